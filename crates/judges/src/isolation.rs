@@ -44,6 +44,7 @@ pub(crate) use within::{Repeats, Update, lost_updates};
 use order::time_edges;
 use promises::{Broken, broken};
 
+pub(crate) use promises::MANY;
 pub(crate) use schedule::fits;
 
 /// The expected models, the allowed assumptions, and the limits.
@@ -116,7 +117,7 @@ pub(crate) struct Inferred<I> {
     pub(crate) undecided: Vec<String>,
     /// The assumptions, and the reasons why the check is weak.
     pub(crate) remarks: Vec<(String, String)>,
-    /// Whether the order of all versions is known. If so, and if there are no anomalies, some order
+    /// Whether an order of all versions is known. If so, and if there are no anomalies, some order
     /// of all transactions explains the history.
     pub(crate) is_complete: bool,
     /// The index that explains the edges.
@@ -265,6 +266,14 @@ pub(crate) fn foreign(
     Some(format!("{count} micro-ops are {what}, and are left out; the first is in T{first}"))
 }
 
+/// The remark of a verdict for which all models were decided.
+const STRONGEST: &str = "strongest model not violated";
+
+/// Whether all models were decided for this verdict.
+pub(crate) fn is_exact(verdict: &Verdict) -> bool {
+    verdict.remarks.iter().any(|(what, _)| what == STRONGEST)
+}
+
 /// The remark for a history without any dependency.
 const NOTHING_SHOWN: &str = "no read or write shows which transaction came before which";
 
@@ -320,7 +329,7 @@ fn models(
     say("violates", names(&boundary.not));
     say("so also violates", names(&boundary.also_not));
     if is_known {
-        say("strongest model not violated", names(&boundary.strongest));
+        say(STRONGEST, names(&boundary.strongest));
     }
     let forbidden = options.forbidden();
     let allowed = all.iter().filter(|anomaly| !forbidden.has(*anomaly));

@@ -19,10 +19,12 @@
 //!             A write with an unknown outcome counts as soon as a transaction has read its value.
 //! CAVEATS     Only one transaction may write a value to a key. Otherwise, it is unknown whose
 //!             write a read shows. The key is then left out, and the history is not called valid.
-//! READ NEXT   rw_register/index.rs → rw_register/versions.rs → isolation.rs
+//! READ NEXT   rw_register/index.rs → rw_register/versions.rs → rw_register/serial.rs →
+//!             isolation.rs
 
 mod explain;
 mod index;
+mod serial;
 mod versions;
 
 use std::collections::BTreeSet;
@@ -71,10 +73,11 @@ pub fn judge(history: &Transactions, options: &Options) -> Verdict {
         linearizable_keys: linearizable_keys || promised(Model::Linearizable),
         ..options.assume
     };
-    // With this many transactions, the judge does not search for an order of all of them. Instead,
-    // it uses the guarantees for single registers that follow from the models.
+    // With this many transactions, the judge cannot prove that they have no order. Instead, it uses
+    // the guarantees for single registers that follow from the models.
     let is_large = !isolation::fits(history.len(), options.budget);
-    if verdict.validity() == Validity::Invalid || assume == options.assume || !is_large {
+    let is_decided = verdict.validity() == Validity::Invalid || isolation::is_exact(&verdict);
+    if is_decided || assume == options.assume || !is_large {
         return verdict;
     }
     isolation::judge(history, &Options { assume, ..options.clone() }, infer)
@@ -97,6 +100,12 @@ fn infer(history: &Transactions, options: &Options) -> Inferred<Index> {
     undecided.extend(isolation::foreign(history, "no reads or writes of registers", is_foreign));
     reads(history, &index, &mut cases);
     within(history, &index, &mut cases);
+    let is_long = history.len() > isolation::MANY;
+    let is_plausible = undecided.is_empty() && cases.kinds() == Anomalies::NONE;
+    let is_complete = is_long && is_plausible && serial::exists(history, &index, &happened);
+    // A serial order satisfies every assumption, so none of them can reveal an anomaly.
+    let assume = if is_complete { Assume::NOTHING } else { options.assume };
+    let options = &Options { assume, ..options.clone() };
     let remarks = versions::order(history, options, &mut index, &mut cases);
     undecided.extend(remarks.undecided);
     let mut graph = Builder::new(history.len());
@@ -104,7 +113,6 @@ fn infer(history: &Transactions, options: &Options) -> Inferred<Index> {
         edges(history, &index, &happened, key, options.assume, &mut graph);
     }
     let remarks = remarks.assumed;
-    let is_complete = false;
     Inferred { graph, happened, anomalies: cases, undecided, remarks, is_complete, index }
 }
 

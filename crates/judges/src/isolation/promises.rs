@@ -46,7 +46,7 @@ const TIME: &[Dependency] = &[Dependency::Process, Dependency::Realtime];
 
 /// If a history has more transactions than this, the search stops early if the expected models are
 /// already broken. It also tries an order that respects the sessions before one that does not.
-const MANY: usize = 2_000;
+pub(crate) const MANY: usize = 2_000;
 
 /// The models with an order of their own, each after the weaker ones. Repeatable read equals
 /// serializability here, because transactions read only keys and no predicates.
