@@ -8,7 +8,7 @@ use splitbrain_core::{
     Choices, Context, Disk as _, Effect, Finding, Key, Node as _, NodeId, Time, Trace, caught,
 };
 
-use super::story::Story;
+use super::story::{CLIENTS, Story};
 use super::{FILE, Head, Input, MAGIC, Note, bytes};
 use crate::data::{forget, unpack};
 use crate::disk::contents;
@@ -56,6 +56,9 @@ pub fn replay(file: &[u8]) -> Result<Replayed, String> {
     let mut frames = frames.into_iter();
     let cut = || "the file is cut: the data of the server at its start is incomplete".to_owned();
     let head: Head = read(frames.next().ok_or_else(cut)?)?;
+    if head.node.0 >= CLIENTS {
+        return Err(format!("it names the server {}, but names are n1 to n{CLIENTS}", head.node));
+    }
     let mut records: Vec<Record> = Vec::new();
     while (records.len() as u64) < head.records {
         records.extend(read::<Vec<Record>>(frames.next().ok_or_else(cut)?)?);
@@ -280,6 +283,15 @@ mod tests {
         }
         assert_eq!(server.store.state().keys, 1, "the test reaches the writes");
         server
+    }
+
+    #[test]
+    fn a_server_with_an_impossible_name_is_refused() {
+        let (node, wall, records, unsynced) = (NodeId(u16::MAX), WALL, 0, 0);
+        let (version, register) = (String::new(), Disk::default().get().clone());
+        let head = Head { version, node, nodes: 1, seed: 0, wall, register, records, unsynced };
+        let head = crate::disk::frame(FILE, 0, &postcard::to_allocvec(&head).unwrap()).unwrap();
+        assert!(replay(&[MAGIC, &head].concat()).unwrap_err().contains("names are n1 to"));
     }
 
     #[test]

@@ -32,7 +32,7 @@ pub(super) struct Story {
 }
 
 /// The first lane of a client. There are never as many servers.
-const CLIENTS: u16 = 10_000;
+pub(super) const CLIENTS: u16 = 10_000;
 /// The number of clients with a lane of their own. The others share the last one.
 const CLIENTS_MAX: u16 = 1_000;
 /// The number of inputs before the end whose messages become events. A recording may have millions.
