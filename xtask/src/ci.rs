@@ -4,12 +4,14 @@ use std::process::{Command, Stdio};
 
 use anyhow::Result;
 
+use crate::chaos::Chaos;
 use crate::plan::{self, Action, Step};
 use crate::tree::Tree;
 use crate::{concordance, course, guide, package, readme, tidy, web};
 
 /// Runs every step. Returns whether all of them passed.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
+    let chaos = Chaos::default();
     let mut steps = vec![
         Step {
             name: "format",
@@ -58,9 +60,25 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         },
     ];
     if !options.iter().any(|option| option == "--quick") {
-        steps.extend(slow_steps(tree));
+        steps.extend(beside_chaos(tree, &chaos, slow_steps(tree)));
     }
     plan::follow("ci", steps)
+}
+
+/// Runs real servers with faults during these steps.
+fn beside_chaos<'a>(tree: &Tree, chaos: &'a Chaos, steps: Vec<Step<'a>>) -> Vec<Step<'a>> {
+    let (program, folder) = (tree.root.join(program()), tree.root.join("target/tmp/chaos"));
+    let first = Step {
+        name: "servers",
+        action: Action::Call(Box::new(move || chaos.start(&program, &folder))),
+        remedy: "The program that the tests use does not start.",
+    };
+    let last = Step {
+        name: "chaos",
+        action: Action::Call(Box::new(|| chaos.verdict())),
+        remedy: "The history and the logs of the servers are in target/tmp/chaos.",
+    };
+    [first].into_iter().chain(steps).chain([last]).collect()
 }
 
 fn slow_steps(tree: &Tree) -> Vec<Step<'_>> {
@@ -108,9 +126,12 @@ fn slow_steps(tree: &Tree) -> Vec<Step<'_>> {
 
 /// The guide is checked with the program that was built for the tests.
 fn guide_options() -> [String; 2] {
-    let program =
-        format!("--program=target/debug/examples/splitbrain-nodes{}", std::env::consts::EXE_SUFFIX);
-    ["--check".to_owned(), program]
+    ["--check".to_owned(), format!("--program={}", program())]
+}
+
+/// The program with all built-in nodes, as the step "programs" builds it.
+fn program() -> String {
+    format!("target/debug/examples/splitbrain-nodes{}", std::env::consts::EXE_SUFFIX)
 }
 
 /// A part of the program that is compiled only on demand. With the same features, all steps use the

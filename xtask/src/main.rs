@@ -10,6 +10,7 @@
 mod bench;
 mod budget;
 mod campaign;
+mod chaos;
 mod ci;
 mod concordance;
 mod course;
@@ -76,13 +77,17 @@ const CHORES: [Chore; 13] = [
                 "only the bugs of these nodes: `raft,abd`; by default, those in SPLITBRAIN_BUGS",
             ),
             ("--shrink", "also print the smallest failing run of each bug"),
+            ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
         ],
         run: mutants::run,
     },
     Chore {
         name: "wrong",
         about: "every wrong program of the course, with the medal that it misses, and the reason",
-        options: &[("--only=NAMES", "only these exercises or programs: `echo,abd/NAME`")],
+        options: &[
+            ("--only=NAMES", "only these exercises or programs: `echo,abd/NAME`"),
+            ("--reports=FOLDER", "also save the screen that a learner gets for each program"),
+        ],
         run: wrong::run,
     },
     Chore {

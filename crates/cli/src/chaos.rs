@@ -8,7 +8,7 @@ use anyhow::{Result, anyhow};
 use clap::Args;
 use splitbrain_core::workload::Workload as _;
 use splitbrain_core::workload::lin_kv::LinKv;
-use splitbrain_core::{Outcome, Validity, Verdict};
+use splitbrain_core::{Injection, Outcome, Time, Validity, Verdict};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::Judge as _;
 use splitbrain_judges::show::visible::{count, plural};
@@ -17,7 +17,7 @@ use splitbrain_lab::{
     write_out,
 };
 use splitbrain_serve::chaos::{
-    Options, Progress, Run, Trouble, chaos as run, draw_faults, rolling_restart,
+    Options, Progress, Run, Trouble, chaos as run, draw_faults, draw_power_cuts, rolling_restart,
 };
 
 #[derive(Args, Debug)]
@@ -29,18 +29,26 @@ pub(crate) struct Chaos {
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=100_000))]
     time_limit: u64,
+    /// The same as --time-limit, in minutes
+    #[arg(long, value_name = "MINUTES", conflicts_with = "time_limit")]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_500))]
+    minutes: Option<u64>,
     /// The seed of requests and faults
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// The kinds of faults: kill, pause, cut, disk, clock; or none
+    /// The kinds of faults: kill (or crash), pause, cut (or partition), disk, clock; or none
     #[arg(long, value_delimiter = ',', value_parser = trouble, value_name = "KINDS")]
     #[arg(default_value = "kill,pause,cut,disk,clock")]
     faults: Vec<Option<Trouble>>,
     /// In place of faults: restart the servers one after another, as for an update, in N rounds. No
     /// request may fail
-    #[arg(long, value_name = "N", conflicts_with_all = ["faults", "time_limit"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["faults", "time_limit", "minutes"])]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     rolling_restart: Option<u32>,
+    /// In place of other faults: N power cuts, some of them while the servers recover
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    #[arg(conflicts_with_all = ["faults", "time_limit", "minutes", "rolling_restart"])]
+    power_cuts: Option<u32>,
     /// The number of servers
     #[arg(long, default_value_t = 3, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=9))]
@@ -68,8 +76,8 @@ pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
     let interrupt = Interrupt::on_signals()?;
     let folder = runs::new_folder(&session.runs, &format!("chaos-{}", options.node))?;
     let faults: BTreeSet<Trouble> = options.faults.iter().flatten().copied().collect();
-    write_err(&format!("{}\n", options.announcement(&faults)))?;
-    let time_limit = Duration::from_secs(options.time_limit);
+    let (time_limit, plan) = options.plan(&faults);
+    write_err(&format!("{}\n", options.announcement(time_limit, &faults)))?;
     let (program, arguments) = match &options.bin {
         Some(program) => (program.clone(), options.args.clone()),
         None => (std::env::current_exe()?, vec!["serve".into(), options.node.clone()]),
@@ -79,14 +87,14 @@ pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
         arguments,
         servers: options.cluster,
         time_limit,
-        faults: draw_faults(&faults, options.cluster, time_limit, options.seed),
+        faults: plan,
         seed: options.seed,
         folder: std::path::absolute(&folder)?,
     };
     let mut next = NEWS;
     let fault = if options.rolling_restart.is_some() { "restart" } else { "fault" };
     let mut progress = |Progress { at, operations, faults }| {
-        if at.since(splitbrain_core::Time::ZERO) >= next {
+        if at.since(Time::ZERO) >= next {
             let (operations, faults) =
                 (plural(operations as u64, "operation"), plural(faults as u64, fault));
             _ = write_err(&format!("{:>4} s  {operations}, {faults}\n", next.as_secs()));
@@ -105,15 +113,31 @@ pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
 }
 
 impl Chaos {
+    /// The duration of the run, and its faults.
+    fn plan(&self, kinds: &BTreeSet<Trouble>) -> (Duration, Vec<Injection>) {
+        if let Some(count) = self.power_cuts {
+            let plan = draw_power_cuts(count, self.cluster, self.seed);
+            let end = plan.last().map_or(Time::ZERO, Injection::ends);
+            return (end.since(Time::ZERO) + Duration::from_secs(1), plan);
+        }
+        let seconds = self.minutes.map_or(self.time_limit, |minutes| minutes * 60);
+        let time_limit = Duration::from_secs(seconds);
+        (time_limit, draw_faults(kinds, self.cluster, time_limit, self.seed))
+    }
+
     /// The plan of the run, in one line.
-    fn announcement(&self, faults: &BTreeSet<Trouble>) -> String {
+    fn announcement(&self, time_limit: Duration, faults: &BTreeSet<Trouble>) -> String {
         let (servers, seed) = (plural(self.cluster.into(), "server"), self.seed);
         if let Some(rounds) = self.rolling_restart {
             return format!("{servers}, seed {seed}, {} of each", plural(rounds.into(), "restart"));
         }
+        let run = format!("{servers} for {} s, seed {seed}", time_limit.as_secs());
+        if let Some(count) = self.power_cuts {
+            return format!("{run}, {}", plural(count.into(), "power cut"));
+        }
         let names: Vec<&str> = faults.iter().map(|kind| kind.name()).collect();
         let names = if names.is_empty() { "none".into() } else { names.join(", ") };
-        format!("{servers} for {} s, seed {seed}, faults: {names}", self.time_limit)
+        format!("{run}, faults: {names}")
     }
 }
 

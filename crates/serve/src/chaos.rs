@@ -33,7 +33,7 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 
-pub use plan::{Trouble, draw_faults};
+pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use rolling::rolling_restart;
 
 use cables::Cables;

@@ -59,6 +59,11 @@ impl FromStr for Trouble {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
+        let name = match name {
+            "crash" => "kill", // the names of `splitbrain sim`
+            "partition" => "cut",
+            name => name,
+        };
         let known = Self::ALL.into_iter().find(|kind| kind.name() == name);
         known.ok_or_else(|| format!("one of {}, none", Self::ALL.map(Self::name).join(", ")))
     }
@@ -71,6 +76,8 @@ const LASTS_MAX: Duration = ms(1_500);
 const CLOCK_LASTS_MAX: Duration = ms(8_000);
 /// The stream of random numbers for the lost disk.
 const LOST_DISK: u64 = 4;
+/// The stream of random numbers for a series of power cuts.
+const POWER_CUTS: u64 = 6;
 /// The role of the server that is hit most often.
 pub(super) const LEADER: &str = "leader";
 
@@ -108,6 +115,33 @@ pub fn draw_faults(
         all.push(Injection { at, lasts, fault }); // rule 2
     }
     all.sort_by_key(|injection| injection.at);
+    all
+}
+
+/// Draws a series of power cuts. Each hits one server, a majority or all of them. About every third
+/// one follows a kill or a power cut so closely that it hits servers that are recovering.
+pub fn draw_power_cuts(count: u32, servers: u16, seed: u64) -> Vec<Injection> {
+    let mut rng = Key::new(seed).derive(POWER_CUTS).rng();
+    let (mut all, mut at) = (Vec::new(), Time::ZERO);
+    let mut targets = Vec::new();
+    for _ in 0..count {
+        let mut losses = vec![DiskLoss::LoseAll];
+        let is_soon = !targets.is_empty() && rng.below(6) == 0;
+        if !is_soon {
+            at += ms(400) + span(&mut rng, ms(200));
+            targets = victims(servers, &mut rng);
+            if rng.below(4) == 0 {
+                losses.insert(0, DiskLoss::KeepAll);
+            }
+        }
+        for disk in losses {
+            let lasts = ms(10) + span(&mut rng, ms(20));
+            let crash = |target| Fault::Crash { target, moment: Moment::Now, disk };
+            let faults = targets.iter().cloned().map(crash);
+            all.extend(faults.map(|fault| Injection { at, lasts, fault }));
+            at += lasts + ms(10) + span(&mut rng, ms(50));
+        }
+    }
     all
 }
 
@@ -211,6 +245,16 @@ mod tests {
     }
 
     #[test]
+    fn a_series_has_as_many_power_cuts_as_were_asked_for() {
+        let plan = draw_power_cuts(200, 3, 1);
+        assert!(plan.is_sorted_by_key(|injection| injection.at));
+        let is_cut =
+            |it: &&Injection| matches!(it.fault, Fault::Crash { disk: DiskLoss::LoseAll, .. });
+        let times: BTreeSet<Time> = plan.iter().filter(is_cut).map(|it| it.at).collect();
+        assert_eq!(times.len(), 200);
+    }
+
+    #[test]
     fn a_cut_in_one_direction_spares_the_other() {
         let [n1, n2, n3] = [0, 1, 2].map(NodeId);
         let one_way = Cut::OneWay { from: vec![n2], to: vec![n1, n3] };
@@ -221,6 +265,7 @@ mod tests {
     #[test]
     fn a_misspelled_kind_is_refused() {
         assert_eq!("disk".parse(), Ok(Trouble::Disk));
+        assert_eq!("partition".parse(), Ok(Trouble::Cut));
         assert!("disc".parse::<Trouble>().unwrap_err().contains("kill, pause, cut, disk, clock"));
     }
 }

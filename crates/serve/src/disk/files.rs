@@ -214,11 +214,12 @@ impl Files for Folder {
 
     fn sync(&mut self) -> io::Result<()> {
         self.current()?.file.sync_data()?;
-        self.trial.as_ref().map_or(Ok(()), |trial| trial.check().and_then(|()| trial.synced()))
+        self.trial.as_mut().map_or(Ok(()), Trial::synced)
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
-        fs::rename(self.path.join(from), self.path.join(to))
+        fs::rename(self.path.join(from), self.path.join(to))?;
+        self.trial.as_ref().map_or(Ok(()), Trial::note)
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {

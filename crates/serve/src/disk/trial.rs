@@ -8,7 +8,7 @@
 //! RULES       Only a server that was started for such a test looks at these files.
 
 use std::fs::{self, File, OpenOptions};
-use std::io;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ use splitbrain_core::Rng;
 const SYNCED: &str = "synced";
 const BROKEN: &str = "broken";
 /// The bytes that a disk writes at once.
-const SECTOR: usize = 512;
+const SECTOR: u64 = 512;
 
 /// The error of a disk that fails on request.
 pub(crate) const ON_REQUEST: &str = "the disk fails on request";
@@ -27,28 +27,37 @@ pub(crate) const ON_REQUEST: &str = "the disk fails on request";
 pub(super) struct Trial {
     broken: PathBuf,
     synced: File,
-    /// The number of the current file, and its length.
+    /// The number of the current file, its length, and the length of its synced part.
     file: u64,
     length: u64,
+    durable: u64,
 }
 
 impl Trial {
     pub(super) fn open(folder: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         let synced = options.create(true).truncate(false).write(true).open(folder.join(SYNCED))?;
-        Ok(Self { broken: folder.join(BROKEN), synced, file: 0, length: 0 })
+        Ok(Self { broken: folder.join(BROKEN), synced, file: 0, length: 0, durable: 0 })
     }
 
     pub(super) fn created(&mut self, name: &str) {
-        (self.file, self.length) = (number(name).unwrap_or(0), 0);
+        (self.file, self.length, self.durable) = (number(name).unwrap_or(0), 0, 0);
     }
 
     pub(super) const fn appended(&mut self, bytes: usize) {
         self.length += bytes as u64;
     }
 
-    pub(super) fn synced(&self) -> io::Result<()> {
-        self.synced.write_all_at(format!("{:020} {:020}", self.file, self.length).as_bytes(), 0)
+    pub(super) fn synced(&mut self) -> io::Result<()> {
+        self.check()?;
+        self.durable = self.length;
+        self.note()
+    }
+
+    /// Notes how much of the current file is durable. A rename needs a new note, too: the last one
+    /// may describe the file that was replaced.
+    pub(super) fn note(&self) -> io::Result<()> {
+        self.synced.write_all_at(format!("{:020} {:020}", self.file, self.durable).as_bytes(), 0)
     }
 
     /// The error of a disk that fails at the moment.
@@ -84,18 +93,17 @@ pub(crate) fn cut_power(folder: &Path, rng: &mut Rng) -> io::Result<()> {
             continue;
         };
         let synced = if file == last { length } else { 0 };
-        let unsynced = entry.metadata()?.len().saturating_sub(synced);
-        let kept = if rng.below(2) == 0 { 0 } else { rng.below(unsynced + 1) };
-        let log = OpenOptions::new().write(true).open(entry.path())?;
-        if unsynced > 0 {
-            log.set_len(synced + kept)?;
-        }
-        for sector in (0..kept).step_by(SECTOR) {
-            if rng.below(3) == 0 {
-                let zeros = [0; SECTOR];
-                let length = usize::try_from(kept - sector).unwrap_or(SECTOR).min(SECTOR);
-                log.write_all_at(&zeros[..length], synced + sector)?;
-            }
+        let mut log = OpenOptions::new().read(true).write(true).open(entry.path())?;
+        let mut unsynced = Vec::new();
+        log.seek(SeekFrom::Start(synced))?;
+        log.read_to_end(&mut unsynced)?;
+        // The zeros at the end of a file are no data.
+        let Some(last) = unsynced.iter().rposition(|byte| *byte != 0) else { continue };
+        let end = synced + if rng.below(3) == 0 { 0 } else { rng.below(last as u64 + 2) };
+        log.set_len(end)?;
+        for sector in (synced / SECTOR..end.div_ceil(SECTOR)).filter(|_| rng.below(3) == 0) {
+            let lost = (sector * SECTOR).max(synced)..((sector + 1) * SECTOR).min(end);
+            log.write_all_at(&lost.clone().map(|_| 0).collect::<Vec<u8>>(), lost.start)?;
         }
     }
     Ok(())

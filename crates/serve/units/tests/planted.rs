@@ -8,7 +8,7 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::Judge as _;
-use splitbrain_serve_units::chaos::{Options, chaos};
+use splitbrain_serve_units::chaos::{Options, chaos, draw_power_cuts};
 use splitbrain_serve_units::{planted, simulated};
 
 /// Cargo builds this program together with the tests.
@@ -90,6 +90,16 @@ fn an_answer_before_the_sync_is_found() {
 }
 
 #[test]
+fn a_recovered_log_that_is_not_synced_is_found() {
+    is_found("recovered-not-synced", &draw_power_cuts(40, 3, 0));
+}
+
+#[test]
+fn a_torn_end_that_stays_in_the_log_is_found() {
+    is_found("torn-tail-kept", &draw_power_cuts(200, 3, 0));
+}
+
+#[test]
 fn a_forgotten_vote_is_found() {
     is_found("forgets-its-vote", &restart_of_a_majority(500));
 }
@@ -103,7 +113,7 @@ fn a_lost_last_record_is_found() {
 
 #[test]
 fn a_read_of_an_old_state_is_found() {
-    is_found("reads-its-own-state", &[]);
+    is_found("stale-read", &[]);
 }
 
 #[test]
