@@ -31,6 +31,7 @@ mod random;
 mod rpc;
 mod rule;
 mod side_by_side;
+mod state_change;
 mod time;
 mod trace;
 mod verdict;
@@ -54,6 +55,7 @@ pub use random::{Key, Ratio, Rng};
 pub use rpc::{CallId, Rpc};
 pub use rule::{broken_rule, rule_name, short_hashes};
 pub use side_by_side::side_by_side;
+pub use state_change::{Printed, StateChange, StateLog, difference};
 pub use time::{Time, ms, us};
 pub use trace::{
     DropReason, Event, EventId, EventKind, Lane, LaneKind, MessageId, MessageText, Trace,

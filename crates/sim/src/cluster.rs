@@ -8,7 +8,8 @@ use std::fmt;
 use std::panic::Location;
 
 use splitbrain_core::{
-    Described, DiskLoss, Lie, MessageText, NodeId, OperationId, ProcessId, Stamp, Time, Verdict,
+    Described, DiskLoss, Lie, MessageText, NodeId, OperationId, Printed, ProcessId, Stamp, Time,
+    Verdict,
 };
 
 use crate::Planned;
@@ -220,7 +221,13 @@ pub trait Cluster {
     /// The name of a timer that is set.
     fn timer(&self, node: NodeId, timer: Slot) -> String;
 
-    /// Whether [`answer_now`](Self::answer_now) works.
+    /// The state of a node as text; `None` if it is down, or if its state cannot be observed.
+    fn state(&self, node: NodeId) -> Option<Printed> {
+        let _ = node;
+        None
+    }
+
+    /// Whether [`answer_now`](Self::answer_now) and [`state`](Self::state) work.
     fn can_answer_now(&self) -> bool {
         false
     }

@@ -7,7 +7,7 @@ use std::panic::Location;
 
 use splitbrain_core::workload::{Topology, Workload};
 use splitbrain_core::{
-    Choices, Context, Disk, DiskLoss, Effect, Fingerprint, Lie, MessageText, Node, NodeId,
+    Choices, Context, Disk, DiskLoss, Effect, Fingerprint, Lie, MessageText, Node, NodeId, Printed,
     RequestId, Said, Start, caught, deceive, file_of,
 };
 
@@ -420,6 +420,11 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
     fn timer(&self, node: NodeId, timer: Slot) -> String {
         let names = &self.nodes[node.index()].timers.names;
         names.get(timer).map_or_else(String::new, |timer| format!("{timer:?}"))
+    }
+
+    fn state(&self, node: NodeId) -> Option<Printed> {
+        let HostedNode { state, cx, .. } = &self.nodes[node.index()];
+        Printed::new(state.as_ref()?, &cx.disk)
     }
 
     fn can_answer_now(&self) -> bool {

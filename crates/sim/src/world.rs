@@ -10,6 +10,7 @@
 //!             world/clients.rs → progress.rs, standstill.rs, health.rs
 //!             world/faults.rs → crashes.rs
 //!             world/turning_point.rs: the event that made an answer wrong
+//!             world/states.rs: the changes of the nodes' states in a failed run
 //!             world/recorded.rs: facts about a run that its trace does not contain
 
 use std::collections::BTreeMap;
@@ -37,6 +38,7 @@ mod progress;
 mod recorded;
 mod seek;
 mod standstill;
+mod states;
 mod timers;
 mod turning_point;
 
@@ -54,6 +56,8 @@ use nodes::Host;
 pub use recorded::{ClockError, Recorded};
 pub(crate) use seek::{Found, TargetFinding, lost_and_duplicated, seek};
 use standstill::Standstill;
+use states::States;
+pub use states::add_state_changes;
 use turning_point::{Asked, Wrong};
 
 /// The id of the finding for a run with more events than its recipe allows.
@@ -117,7 +121,8 @@ pub enum Detail {
     /// Also every event, but not the content of messages. This is fast, and enough for most
     /// diagrams.
     Events,
-    /// Also the content of every message, and the text of the history file.
+    /// Also the content of every message, and the text of the history file. If the run fails, also
+    /// the changes of the nodes' states.
     Full,
 }
 
@@ -151,7 +156,12 @@ pub fn run(subject: &dyn Subject, recipe: &Recipe, detail: Detail) -> Result<Run
     check(subject, recipe)?;
     let mut world = World::new(recipe, subject.cluster(recipe)?, detail);
     world.run_to_end();
+    let is_typed = world.cluster.can_answer_now();
     let (mut run, wrong) = world.finish();
+    let has_story = detail == Detail::Full && is_typed && !run.verdict.findings.is_empty();
+    if let Some(trace) = run.trace.as_mut().filter(|_| has_story) {
+        add_state_changes(subject, recipe, trace);
+    }
     if detail == Detail::Full
         && let (Some(finding), Some(wrong)) = (run.verdict.findings.first_mut(), wrong)
     {
@@ -225,6 +235,8 @@ pub(crate) struct World<'a> {
     target_finding: Option<TargetFinding<'a>>,
     /// The request that copies of the nodes answer after each handler, if there is one.
     asked: Option<Box<Asked>>,
+    /// The changes of the nodes' states, if they are recorded.
+    states: Option<Box<States>>,
 }
 
 impl<'a> World<'a> {
@@ -262,6 +274,7 @@ impl<'a> World<'a> {
             adversary: None,
             target_finding: None,
             asked: None,
+            states: None,
         }
     }
 

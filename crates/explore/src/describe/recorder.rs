@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{
     DropReason, EventId, EventKind, Finding, Fingerprint, Injection, MessageId, NodeId,
-    OperationId, ProcessId, Trace, broken_rule, rule_name,
+    OperationId, Printed, ProcessId, StateLog, Trace, broken_rule, rule_name,
 };
 
 use super::step_text::{CYCLE, name_of, step_text};
@@ -37,6 +37,7 @@ pub(crate) struct Recorder<'a> {
     cluster: &'a mut dyn Cluster,
     layout: &'a Layout,
     trace: TraceWriter,
+    states: StateLog,
     clients: Vec<Client>,
     operations: Vec<ClientOperation>,
     /// The reported facts: for each name and subject, the value and the first node that reported
@@ -137,10 +138,11 @@ impl<'a> Recorder<'a> {
 
     /// The recorded run.
     pub(crate) fn finish(self) -> RecordedRun {
-        let Self { cluster, trace, operations, steps, begins, .. } = self;
+        let Self { cluster, trace, states, operations, steps, begins, .. } = self;
         let (operations, history) = cluster.history(&operations);
         let (trace, faults) = trace.finish();
-        let trace = Trace { operations, digest: digest(&steps), ..trace };
+        let mut trace = Trace { operations, digest: digest(&steps), ..trace };
+        states.write_to(&mut trace);
         RecordedRun { steps, trace, faults, history, begins }
     }
 
@@ -153,6 +155,7 @@ impl<'a> Recorder<'a> {
             cluster,
             layout,
             trace: TraceWriter::new(layout.node_count()),
+            states: StateLog::default(),
             clients: (0..layout.clients).map(client).collect(),
             operations: Vec::new(),
             facts: BTreeMap::new(),
@@ -168,6 +171,7 @@ impl<'a> Recorder<'a> {
             let started = self.trace.event(node.0, None, EventKind::Start);
             if let Some(reaction) = self.cluster.start_text(*seat) {
                 self.effects(node, reaction.effects, Some(started));
+                self.observe(node, None, reaction.state);
             }
         }
         for envelope in first.iter().skip(self.layout.messages()) {
@@ -341,8 +345,16 @@ impl<'a> Recorder<'a> {
         let Some(reaction) = self.cluster.reaction_text(seat, input, step.outcome) else { return };
         let node = NodeId(step.node);
         self.effects(node, reaction.effects, cause);
+        self.observe(node, cause, reaction.state);
         if let Some(crash) = reaction.crash {
             self.trace.crash(node, crash, cause.is_some());
+        }
+    }
+
+    /// Records the state of a node after a handler, unless the node is down.
+    fn observe(&mut self, node: NodeId, event: Option<EventId>, state: Option<Printed>) {
+        if let Some(state) = state {
+            self.states.observe(node, event, state);
         }
     }
 

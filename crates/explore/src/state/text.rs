@@ -5,8 +5,8 @@ use std::fmt::Debug;
 use std::panic::Location;
 
 use splitbrain_core::{
-    Api, Described, Effect, End, ErrorCode, History, Node, NodeId, Operation, Outcome, ProcessId,
-    Stamp,
+    Api, Described, Effect, End, ErrorCode, History, Node, NodeId, Operation, Outcome, Printed,
+    ProcessId, Stamp,
 };
 
 use super::handler::{Crash, Reaction};
@@ -19,6 +19,8 @@ pub(crate) type AnswerText = Result<String, (ErrorCode, String)>;
 #[derive(Clone, Debug)]
 pub(crate) struct ReactionText {
     pub(crate) effects: Vec<EffectText>,
+    /// The state of the node after the reaction; `None` if it is down.
+    pub(crate) state: Option<Printed>,
     /// The crash that ends the reaction, if there is one.
     pub(crate) crash: Option<Crash>,
     /// The number of possible reactions to the same input.
@@ -90,7 +92,9 @@ impl<N: Node> Values<N> {
     pub(crate) fn text_of(&mut self, reaction: &Reaction<N>, of: usize) -> ReactionText {
         let node = reaction.seat.id;
         let texts = reaction.effects.iter().filter_map(|effect| self.effect_text(node, effect));
-        ReactionText { effects: texts.collect(), crash: reaction.crash, of }
+        let state =
+            reaction.seat.up.as_ref().and_then(|node| Printed::new(node, &reaction.seat.disk));
+        ReactionText { effects: texts.collect(), state, crash: reaction.crash, of }
     }
 
     fn effect_text(&mut self, node: NodeId, effect: &Effect<N>) -> Option<EffectText> {

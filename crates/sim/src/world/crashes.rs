@@ -105,6 +105,7 @@ impl World<'_> {
     }
 
     pub(super) fn crash(&mut self, node: NodeId, why: &str, loss: DiskLoss, cause: Cause) {
+        self.observe_last_state(node);
         let host = &mut self.hosts[node.index()];
         let pending = std::mem::take(&mut host.pending);
         let planned = std::mem::take(&mut host.planned_crash);

@@ -148,6 +148,9 @@ impl World<'_> {
             self.on_failure(node, &failure, event);
             return;
         }
+        if self.states.is_some() {
+            self.observe_state(node, input, event);
+        }
         if self.asked.is_some() {
             self.ask_copies(event);
         }

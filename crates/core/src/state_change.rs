@@ -1,0 +1,167 @@
+//! The changes that handlers make to the state of their node.
+//!
+//! PROBLEM     A trace shows what nodes send, but not what they know. The cause of an error is
+//!             often a field that a message has overwritten, or that a restart has emptied.
+//! IDEA        Every node implements `Debug`. An engine prints the node after each handler, and
+//!             compares this text with the previous one, field by field.
+//! RULES       A change is a text of the trace to which no event refers: the word `state`, the
+//!             event, the field, the old value and the new one, separated by tabs. So a reader of
+//!             traces that does not know such texts ignores them.
+//! READ NEXT   state_change/difference.rs
+
+mod difference;
+
+use std::fmt::Debug;
+
+use crate::{EventId, NodeId, Trace, caught};
+
+use difference::Change;
+pub use difference::difference;
+
+/// The beginning of a text that describes a change.
+const MARK: &str = "state\t";
+/// The maximum number of changes of one handler, and of a whole run.
+const CHANGES_OF_EVENT_MAX: usize = 16;
+const CHANGES_MAX: usize = 30_000;
+/// The maximum length of a value, in characters.
+const VALUE_MAX: usize = 400;
+
+/// A change of one field of a node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct StateChange<'a> {
+    /// The event whose handler has made the change. For a restart, the change is the difference
+    /// from the state before the crash.
+    pub event: EventId,
+    /// The path of the field, such as `peers[n2].next`. The register of the disk is `disk`, and its
+    /// log is `disk.log`.
+    pub field: &'a str,
+    /// The old value, or the elements that a collection has lost. Empty if it has gained elements.
+    pub before: &'a str,
+    /// The new value, or the elements that a collection has gained. Empty if it has lost elements.
+    pub after: &'a str,
+}
+
+impl Trace {
+    /// The recorded changes of the nodes' states, in order. Engines record them for short runs of
+    /// nodes in Rust that have failed.
+    pub fn state_changes(&self) -> impl Iterator<Item = StateChange<'_>> {
+        self.texts.iter().filter_map(|text| {
+            let mut parts = text.strip_prefix(MARK)?.split('\t');
+            let event = EventId(parts.next()?.parse().ok()?);
+            let (field, before, after) = (parts.next()?, parts.next()?, parts.next()?);
+            let is_known = event.index() < self.events.len();
+            is_known.then_some(StateChange { event, field, before, after })
+        })
+    }
+}
+
+/// The `Debug` output of a node and of its disk.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Printed {
+    node: String,
+    disk: String,
+}
+
+impl Printed {
+    /// Prints a node and its disk. `None` if an implementation of `Debug` panics.
+    pub fn new(node: &dyn Debug, disk: &dyn Debug) -> Option<Self> {
+        let mut printed = None;
+        _ = caught(|| {
+            printed = Some(Self { node: format!("{node:?}"), disk: format!("{disk:?}") });
+        });
+        printed
+    }
+
+    /// The length of the output.
+    pub const fn bytes(&self) -> usize {
+        self.node.len() + self.disk.len()
+    }
+
+    /// The changes since an earlier state: first those in memory, then those on the disk.
+    fn since(&self, before: &Self) -> Vec<Change> {
+        // An erased disk has no fields before its first write.
+        let [old, new] = [&before.disk, &self.disk]
+            .map(|disk| if disk == "empty" { "Wal { register: empty, log: [] }" } else { disk });
+        let mut changes = difference(&before.node, &self.node, CHANGES_OF_EVENT_MAX);
+        for (field, old, new) in difference(old, new, CHANGES_OF_EVENT_MAX) {
+            let is_nothing = |text: &str| matches!(text, "empty" | "()" | "0" | "None" | "{}");
+            let part = field.strip_prefix("register").map(String::from);
+            let part = part.or_else(|| field.starts_with("log").then(|| format!(".{field}")));
+            if let Some(part) = part.filter(|_| !(is_nothing(&old) && is_nothing(&new))) {
+                changes.push((format!("disk{part}"), old, new));
+            }
+        }
+        changes
+    }
+}
+
+/// Collects the changes of a run.
+#[derive(Clone, Default, Debug)]
+pub struct StateLog {
+    /// The last state of each node.
+    states: Vec<Option<Printed>>,
+    texts: Vec<String>,
+}
+
+impl StateLog {
+    /// Adds the state of a node after the handler of an event. Without an event, the difference
+    /// from the previous state is not recorded.
+    pub fn observe(&mut self, node: NodeId, event: Option<EventId>, state: Printed) {
+        if self.states.len() <= node.index() {
+            self.states.resize(node.index() + 1, None);
+        }
+        let last = &mut self.states[node.index()];
+        let event = event.filter(|_| self.texts.len() < CHANGES_MAX);
+        if let (Some(EventId(event)), Some(before)) = (event, &*last) {
+            for (field, old, new) in state.since(before) {
+                let [field, old, new] = [field, old, new].map(|text| one_line(&text));
+                self.texts.push(format!("{MARK}{event}\t{field}\t{old}\t{new}"));
+            }
+        }
+        *last = Some(state);
+    }
+
+    /// Adds the changes to the trace of their run.
+    pub fn write_to(self, trace: &mut Trace) {
+        trace.texts.extend(self.texts);
+    }
+}
+
+/// The beginning of a text, without tabs and line breaks.
+fn one_line(text: &str) -> String {
+    let mut chars = text.chars().map(|char| if char.is_control() { ' ' } else { char });
+    let line: String = chars.by_ref().take(VALUE_MAX).collect();
+    if chars.next().is_some() { line + "…" } else { line }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Disk as _, Event, EventKind, Time, Wal};
+
+    #[test]
+    fn changes_survive_in_a_trace_file() {
+        let (mut log, mut disk) = (StateLog::default(), Wal::<u8, char>::default());
+        let mut observe = |node, event, state: &str, disk: &Wal<u8, char>| {
+            let state = Printed::new(&format_args!("Voter {{ {state} }}"), disk).unwrap();
+            log.observe(NodeId(node), Some(EventId(event)), state);
+        };
+        observe(1, 0, "term: 1, note: a\tb", &disk);
+        observe(0, 0, "term: 7, note: c", &disk);
+        disk.set(2);
+        disk.sync(1);
+        disk.append('x');
+        observe(1, 1, "term: 2, note: c", &disk);
+        observe(1, 2, "term: 3, note: c", &disk);
+        let event = Event { at: Time::ZERO, lane: 1, cause: None, kind: EventKind::Start };
+        let mut trace = Trace { events: vec![event; 2], ..Trace::default() };
+        log.write_to(&mut trace);
+        let mut file = Vec::new();
+        trace.write(&mut file).unwrap();
+        let trace = Trace::read(&file[..]).unwrap();
+        let change = |field, before, after| StateChange { event: EventId(1), field, before, after };
+        let changes: Vec<_> = trace.state_changes().collect();
+        assert_eq!(changes[..2], [change("term", "1", "2"), change("note", "a b", "c")]);
+        assert_eq!(changes[2..], [change("disk", "0", "2"), change("disk.log", "", "'x'")]);
+    }
+}

@@ -1,0 +1,75 @@
+//! Records how the handlers of a failed run have changed the states of the nodes.
+//!
+//! IDEA        The run happens once more, and each node is printed after each of its handlers. So
+//!             runs that pass never pay for this.
+//! CAVEATS     Only short runs are repeated, and only those of typed nodes. If the states are
+//!             large, the changes end early, except for those of restarts.
+
+use splitbrain_core::{NodeId, StateLog, Trace};
+
+use super::{Detail, Subject, World};
+use crate::Recipe;
+use crate::cluster::Input;
+use crate::recorder::{Cause, NO_EVENT, event_id};
+
+/// Traces with more events get no changes.
+const EVENTS_MAX: usize = 100_000;
+/// The number of bytes that may be printed after ordinary handlers.
+const BYTES_MAX: usize = 16 << 20;
+
+/// The changes so far.
+pub(super) struct States {
+    log: StateLog,
+    bytes: usize,
+    /// The last start of each node. A start counts when the node has handled its setup request.
+    starts: Vec<Cause>,
+}
+
+impl World<'_> {
+    /// Records the state of a node after the handler of this event.
+    #[cold]
+    pub(super) fn observe_state(&mut self, node: NodeId, input: Input, event: Cause) {
+        let Some(states) = &mut self.states else { return };
+        let event = match input {
+            Input::Start if self.cluster.has_setup() => return states.starts[node.index()] = event,
+            Input::Start => event,
+            Input::Setup => states.starts[node.index()],
+            _ if states.bytes > BYTES_MAX => return,
+            _ => event,
+        };
+        if let Some(state) = self.cluster.state(node) {
+            states.bytes += state.bytes();
+            states.log.observe(node, event_id(event), state);
+        }
+    }
+
+    /// Records the state that a node is about to lose, if its last changes were left out.
+    pub(super) fn observe_last_state(&mut self, node: NodeId) {
+        if let Some(states) = self.states.as_mut().filter(|states| states.bytes > BYTES_MAX)
+            && let Some(state) = self.cluster.state(node)
+        {
+            states.log.observe(node, None, state);
+        }
+    }
+}
+
+/// Adds the changes of the nodes' states to the trace of this recipe. [`run`](crate::run) does this
+/// by itself if the run fails.
+pub fn add_state_changes(subject: &dyn Subject, recipe: &Recipe, trace: &mut Trace) {
+    let Some(Ok(mut cluster)) = (trace.events.len() <= EVENTS_MAX).then(|| subject.cluster(recipe))
+    else {
+        return;
+    };
+    if !cluster.can_answer_now() {
+        return;
+    }
+    cluster.trust_handlers();
+    let mut world = World::new(recipe, cluster, Detail::Events);
+    let starts = vec![NO_EVENT; usize::from(recipe.config.nodes)];
+    world.states = Some(Box::new(States { log: StateLog::default(), bytes: 0, starts }));
+    world.run_to_end();
+    // A node that is not deterministic has had another run.
+    if let Some(states) = world.states.filter(|_| world.recorder.digest() == trace.digest) {
+        states.log.write_to(trace);
+    }
+}
