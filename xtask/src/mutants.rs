@@ -17,5 +17,6 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         table.env("SPLITBRAIN_BUGS", nodes);
     }
     table.arg("--").args(shrinks.then_some("--shrink"));
+    table.args(options.iter().filter(|option| option.starts_with("--reports=")));
     Ok(table.status()?.success())
 }

@@ -12,5 +12,9 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     if let Some(programs) = options.iter().find_map(|option| option.strip_prefix("--only=")) {
         test.env("SPLITBRAIN_BUGS", programs);
     }
+    if let Some(folder) = options.iter().find_map(|option| option.strip_prefix("--reports=")) {
+        std::fs::create_dir_all(folder)?;
+        test.env("REPORTS", std::path::absolute(folder)?);
+    }
     Ok(test.status()?.success())
 }

@@ -26,7 +26,7 @@ use std::path::Path;
 use built::{Make, graded, grader};
 use serde::Deserialize;
 use splitbrain_course::{NODE, exercises};
-use splitbrain_lab::exercise::{Graded, Grader, Medal, Standing};
+use splitbrain_lab::exercise::{Graded, Grader, Medal, SHRINK, Standing};
 
 include!(concat!(env!("OUT_DIR"), "/wrong.rs"));
 
@@ -84,8 +84,10 @@ fn missed(graded: &Graded) -> Option<(Medal, String)> {
     Some((medal, by))
 }
 
+#[expect(clippy::disallowed_methods, reason = "REPORTS names a folder for the screens")]
 #[test]
 fn every_wrong_program_misses_its_medal() {
+    let reports = std::env::var_os("REPORTS");
     let built = |wrong: &Wrong| Some((wrong.exercise, wrong.name, wrong.make?));
     let nodes: Vec<_> = WRONG.iter().filter_map(built).collect();
     let (table, errors) = built::for_each(&nodes, |folder, name, built| {
@@ -94,7 +96,12 @@ fn every_wrong_program_misses_its_medal() {
         // A program that misses an earlier medal was built without the code that the last medal
         // needs.
         let prove = !matches!(wrong.medal, Some(Medal::Correct | Medal::Efficient));
-        let graded = graded(&Grader { prove, shrink: 0, ..grader(built, &folder.exercise) });
+        let shrink = if reports.is_some() { SHRINK } else { 0 };
+        let graded = graded(&Grader { prove, shrink, ..grader(built, &folder.exercise) });
+        if let Some(reports) = &reports {
+            let file = Path::new(reports).join(format!("{}.{name}.txt", folder.name));
+            fs::write(file, &graded.screen).expect("the folder of the reports exists");
+        }
         let missed = missed(&graded);
         let row = match (&missed, graded.seed) {
             (None, _) => "wins all medals".to_owned(),

@@ -4,10 +4,12 @@
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 #![expect(clippy::disallowed_methods, reason = "the elapsed time is only printed")]
 
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
 use splitbrain_explore::{Case, Scenario};
+use splitbrain_lab::{Session, Style};
 use splitbrain_models::{explore, explored_mutants, played_mutants};
 use splitbrain_mutants::{EXPLORED, Entry, PLAYED, kill, mutants};
 use splitbrain_sim::{Effort, Recipe, Subject, shrink};
@@ -20,6 +22,7 @@ const SCENARIOS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios");
 
 fn main() -> ExitCode {
     let shrinks = std::env::args().any(|argument| argument == "--shrink");
+    let reports = std::env::args().find_map(|it| it.strip_prefix("--reports=").map(PathBuf::from));
     let mut alive = 0;
     let mut row = |entry: &Entry, killed: Option<(String, String)>| {
         alive += u32::from(killed.is_none());
@@ -33,6 +36,9 @@ fn main() -> ExitCode {
             let mut how = format!("world {}", recipe.seed);
             if shrinks {
                 how += &smallest(&*subject, &recipe, id);
+            }
+            if let Some(folder) = &reports {
+                save_report(&*subject, recipe, folder);
             }
             (id.into(), how)
         });
@@ -69,6 +75,16 @@ fn played(scenario: &str, case: &dyn Case) -> Result<Vec<String>, String> {
     let played = scenario.and_then(|scenario| case.play(&scenario));
     let findings = played.map_err(|why| why.to_string())?.findings;
     Ok(findings.into_iter().map(|found| found.id.into_owned()).collect())
+}
+
+/// Saves the verdict of a failing world in a file that has the name of the bug.
+fn save_report(subject: &dyn Subject, recipe: Recipe, folder: &Path) {
+    let session = Session { style: Style::PLAIN, ..Session::here(false) };
+    let report = session.replay(subject, recipe, SHRINK_WITHIN).expect("the world has run before");
+    let file = folder.join(format!("{}.txt", subject.name().replace('/', ".")));
+    std::fs::create_dir_all(folder)
+        .and_then(|()| std::fs::write(file, session.screen(&report, None)))
+        .expect("the folder of the reports can be written");
 }
 
 /// The size of the smallest failing run, and the cost of finding it.
