@@ -48,10 +48,13 @@ pub fn judge(answers: impl Iterator<Item = Answer>, details: &dyn Details) -> Ve
     verdict
 }
 
-/// The text in quotes, with escapes. The end of a long text is cut off.
+/// The text in quotes, with escapes. The end of a long text is cut off, and its length follows: two
+/// such texts may differ only in their ends.
 pub fn quoted(text: &str) -> String {
     const SHOWN: usize = 60;
     let shown: String = text.chars().take(SHOWN).collect();
-    let cut = if shown.len() < text.len() { "…" } else { "" };
-    format!("{shown:?}{cut}")
+    match shown.len() < text.len() {
+        true => format!("{shown:?}… ({} bytes)", text.len()),
+        false => format!("{shown:?}"),
+    }
 }

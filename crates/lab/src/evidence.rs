@@ -88,6 +88,13 @@ pub(crate) struct Flight {
     pub(crate) source: Option<u32>,
 }
 
+impl Flight {
+    /// The first arrival of the message.
+    pub(crate) const fn arrival(&self) -> Option<EventId> {
+        if let Fate::Arrived(arrival) = self.fate { Some(arrival) } else { None }
+    }
+}
+
 /// The trace with its connections: which events belong to one message, and which operation each
 /// event follows from.
 ///

@@ -10,8 +10,9 @@
 //!             long to prove. Costs are measured in the same worlds that judge the node: a shortcut
 //!             that is cheap because it is wrong wins nothing. The work is limited in worlds and
 //!             states, never in seconds: the same node wins the same medals on every machine.
-//! READ NEXT   measure.rs → grade.rs → prove.rs → what_if.rs
+//! READ NEXT   measure.rs → grade.rs → costs.rs → prove.rs → what_if.rs
 
+mod costs;
 mod grade;
 mod measure;
 mod prove;

@@ -6,11 +6,12 @@
 //!             terminal, lines are broken between words.
 //! READ NEXT   the golden screens in tests/golden/
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use splitbrain_core::{
-    Described, DiskLoss, DropReason, Edge, End, Event, EventKind, Fault, Injection, OperationId,
-    Proof, Time, Validity, Verdict,
+    Described, DiskLoss, DropReason, Edge, End, Event, EventId, EventKind, Fault, Injection,
+    OperationId, Proof, Time, Validity, Verdict,
 };
 
 use crate::evidence::{Evidence, in_brief};
@@ -33,7 +34,7 @@ pub struct Screen<'a> {
     pub metrics: Option<Metrics>,
     /// The elapsed time, if it should be shown.
     pub elapsed: Option<Duration>,
-    /// The maximum number of decisive events to show.
+    /// The number of decisive events to show. If the screen has room, a few more follow.
     pub causes: usize,
     /// The commands that the user can type next.
     pub next: Vec<Step>,
@@ -105,6 +106,13 @@ pub struct Step {
 /// The number of decisive events on a screen that has room for them.
 pub const CAUSES: usize = 5;
 
+/// The maximum number of decisive events.
+const CAUSES_MAX: usize = 7;
+/// The height of a screen. The prompt of the shell needs the last row of the terminal.
+const ROWS: usize = 23;
+/// The indentation of the details of an event, and the maximum number of rows of each.
+const DETAIL_INDENT: usize = 16;
+const DETAIL_LINES: usize = 2;
 const SENTENCE_LINES: usize = 3;
 /// A finding that quotes a malformed message needs more lines: the reader wants to see the message
 /// and the expected format.
@@ -124,29 +132,62 @@ impl Screen<'_> {
 
     /// The same for a terminal with this number of columns. A narrow one needs more lines.
     pub fn render_within(&self, style: Style, columns: usize) -> String {
+        self.render_in(style, columns, ROWS)
+    }
+
+    /// The same, with only as many details as fit this number of rows.
+    pub(crate) fn render_in(&self, style: Style, columns: usize, rows: usize) -> String {
         let columns = page_width(columns);
         let lines = match self.verdict.validity() {
             Validity::Valid => self.passed(columns),
             Validity::Unknown => self.undecided(columns),
-            Validity::Invalid => self.failed(columns),
+            Validity::Invalid => self.failed(columns, rows),
         };
         write_within(lines, style, columns)
     }
 
-    fn failed(&self, columns: usize) -> Vec<Line> {
-        let story = Story::tell(&self.evidence, self.causes);
+    fn failed(&self, columns: usize, rows: usize) -> Vec<Line> {
+        let most = if self.causes == 0 { 0 } else { CAUSES_MAX };
+        let story = Story::ranked(&self.evidence, self.causes, most);
         let mut lines = self.head(columns, Ink::Bad, '✗');
         lines.extend(self.history(columns, &story.operations));
         lines.extend(self.smallest(columns));
+        let mut below = self.faults(columns);
+        below.extend(self.metrics_in_brief());
+        below.extend(self.refusals(columns));
+        below.extend(self.next());
         if !story.lines.is_empty() {
             lines.push(Line::indented(2).then(Ink::Strong, "why it could happen"));
-            lines.extend(story.lines.iter().flat_map(|told| cause(told, columns)));
+            let room = rows.saturating_sub(lines.len() + below.len());
+            lines.extend(self.causes(&story.lines, columns, room));
         }
-        lines.extend(self.faults(columns));
-        lines.extend(self.metrics_in_brief());
-        lines.extend(self.refusals(columns));
-        lines.extend(self.next());
+        lines.extend(below);
         lines
+    }
+
+    /// The decisive events in the order of time. `ranked` has the most important one first. The
+    /// room goes to the events that are always shown, then to the first detail of each, then to
+    /// their other details, and then to further events.
+    fn causes(&self, ranked: &[StoryLine], columns: usize, room: usize) -> Vec<Line> {
+        let (always, further) = ranked.split_at(self.causes.min(ranked.len()));
+        let mut events: BTreeMap<EventId, Vec<Line>> =
+            always.iter().map(|told| (told.event, cause(told, columns))).collect();
+        let mut room = room.saturating_sub(events.values().map(Vec::len).sum());
+        for (skipped, taken) in [(0, 1), (1, usize::MAX)] {
+            for told in always {
+                let lines =
+                    details(told.says.lines().skip(skipped).take(taken), columns, &mut room);
+                events.entry(told.event).or_default().extend(lines);
+            }
+        }
+        for told in further {
+            let mut lines = cause(told, columns);
+            let Some(left) = room.checked_sub(lines.len()) else { break };
+            room = left;
+            lines.extend(details(told.says.lines(), columns, &mut room));
+            events.insert(told.event, lines);
+        }
+        events.into_values().flatten().collect()
     }
 
     fn passed(&self, columns: usize) -> Vec<Line> {
@@ -229,15 +270,16 @@ impl Screen<'_> {
         parts.join(" · ")
     }
 
-    /// The operations, each with its interval on a shared time axis: all of them if there are few,
-    /// otherwise those that show the error.
+    /// The operations, each with its interval on a shared time axis: those that show the error, and
+    /// the others if there are few. An error that no operation shows needs no history.
     fn history(&self, columns: usize, operations: &[OperationId]) -> Vec<Line> {
         let all = self.evidence.operations;
-        let described: Vec<&Described> = if all.len() <= HISTORY_LINES {
-            all.iter().collect()
-        } else {
-            operations.iter().filter_map(|id| all.get(id.index())).collect()
-        };
+        let described: Vec<&Described> =
+            if all.len() <= HISTORY_LINES && (!operations.is_empty() || all.len() <= 2) {
+                all.iter().collect()
+            } else {
+                operations.iter().filter_map(|id| all.get(id.index())).collect()
+            };
         // The first operations give the context, and the last one shows the error: the middle is
         // left out.
         let head = HISTORY_LINES.min(described.len());
@@ -506,10 +548,7 @@ fn cause(told: &StoryLine, columns: usize) -> Vec<Line> {
     if columns >= COLUMNS {
         let room = COLUMNS.saturating_sub(begins + 2 + width(&told.sentence));
         let position = source(position, room.clamp(12, SOURCE_COLUMNS));
-        let line = time.then(Ink::Plain, told.sentence.clone()).flush_right(Ink::Dim, position);
-        let says = (!told.says.is_empty())
-            .then(|| Line::indented(begins + 2).then(Ink::Dim, told.says.clone()));
-        return [line].into_iter().chain(says).collect();
+        return vec![time.then(Ink::Plain, told.sentence.clone()).flush_right(Ink::Dim, position)];
     }
     let mut lines: Vec<Line> = Vec::new();
     for text in wrapped(&told.sentence, columns - begins, 9) {
@@ -519,6 +558,22 @@ fn cause(told: &StoryLine, columns: usize) -> Vec<Line> {
     let last = lines.pop().unwrap_or(time);
     let position = source(position, (columns - begins).min(SOURCE_COLUMNS));
     lines.extend(last.beside(columns, Ink::Dim, position));
+    lines
+}
+
+/// The details below a decisive event, as far as there is room. They use up this room.
+fn details<'a>(
+    texts: impl Iterator<Item = &'a str>,
+    columns: usize,
+    room: &mut usize,
+) -> Vec<Line> {
+    let indent = if columns < COLUMNS { 6 } else { DETAIL_INDENT };
+    let mut lines = Vec::new();
+    for text in texts {
+        let rows = wrapped(text, columns - indent, DETAIL_LINES.min(*room));
+        *room -= rows.len();
+        lines.extend(rows.into_iter().map(|row| Line::indented(indent).then(Ink::Dim, row)));
+    }
     lines
 }
 

@@ -7,15 +7,21 @@
 //!             answering nodes that were lost, late or never sent, writes lost in a crash, changes
 //!             of role. Give each event a weight, and keep the heaviest.
 //! RULES       Each line has the time, one sentence, and at the end the line of code that sent the
-//!             message. Events after the last answer are ignored, because they cannot have caused
-//!             it.
+//!             message. Details below it show the message, and how the node's state has changed.
+//!             Events after the last answer are ignored, because they cannot have caused it.
 //! CAVEATS     Weights are a judgement, not a proof. The listing and the diagram show the whole
 //!             run.
-//! READ NEXT   evidence.rs → story.rs → story/listing.rs
+//! READ NEXT   evidence.rs → story.rs → story/details.rs → story/messages.rs → story/values.rs →
+//!             story/conflict.rs → story/stuck.rs → story/silence.rs → story/listing.rs
 
+mod conflict;
+mod details;
+mod excerpt;
 mod listing;
 mod messages;
 mod silence;
+mod stuck;
+mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,9 +32,11 @@ use splitbrain_core::{
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
 use splitbrain_judges::COUNTED_TWICE;
-use splitbrain_judges::show::visible::{clock, listed, plural, shown};
+use splitbrain_judges::show::visible::{clock, plural, shown};
 use splitbrain_sim::{LEADS, RUNAWAY};
 
+pub(crate) use details::Changes;
+use details::is_increment;
 pub(crate) use listing::{Item, ItemKind, Rank, items, lost};
 pub use listing::{listing, transcript};
 
@@ -53,7 +61,8 @@ pub struct StoryLine {
     pub source: Option<String>,
     /// The event; the first one if the line stands for several equal events.
     pub event: EventId,
-    /// The content of the message, if it matters. Safe to print.
+    /// Details, one in each line: the content of the message, and the changes of the node's state.
+    /// Safe to print.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub says: String,
 }
@@ -61,6 +70,14 @@ pub struct StoryLine {
 impl Story {
     /// Selects at most `lines` decisive events. Without a finding, the story is empty.
     pub fn tell(evidence: &Evidence<'_>, lines: usize) -> Self {
+        let mut story = Self::ranked(evidence, lines, lines);
+        story.lines.sort_by_key(|line| line.event);
+        story
+    }
+
+    /// Selects the `least` most important events, and then others that are worth reading, up to
+    /// `most` in all. The lines are in the order of their importance.
+    pub(crate) fn ranked(evidence: &Evidence<'_>, least: usize, most: usize) -> Self {
         let Some(first) = evidence.findings.first() else { return Self::default() };
         let threads = Threads::new(evidence);
         let mut operations: Vec<OperationId> = first
@@ -78,41 +95,48 @@ impl Story {
             builder.add_turning_point(turning_point);
         }
         match (&*first.id, &*first.events) {
-            (RUNAWAY, _) => builder.add_floods(Time::ZERO, usize::MAX),
-            ("LIVE-NO-PROGRESS", _) => {
-                let last = threads.trace.events.last().map_or(Time::ZERO, |event| event.at);
-                let since = last.as_nanos().saturating_sub(LAST_MOMENTS);
-                builder.add_floods(Time::from_nanos(since), 2);
-            }
+            (RUNAWAY, _) => builder.add_floods(Time::ZERO, usize::MAX, weight::VIOLATED),
             ("NODE-PANIC", [panic]) => builder.add_last_messages(*panic),
-            _ => (),
+            ("LIVE-NO-PROGRESS" | "LIVE-UNAVAILABLE" | "LIVE-STANDSTILL", _) => {
+                builder.add_standstill();
+            }
+            ("LIVE-UNANSWERED", _) => builder.add_forgotten_request(),
+            ("LEDGER-DOUBLE-SPEND" | "duplicate-elements", _) => builder.add_doubled_value(),
+            (id, _) if id.ends_with("-LOST") => builder.add_lost_value(),
+            _ => builder.add_source_of_answer(first.turning_point.as_ref().map(|it| it.event)),
         }
-        let lines = builder.heaviest(lines);
+        let lines = builder.heaviest(least, most);
         Self { operations: builder.operations, lines }
     }
 }
 
-/// The maximum length of the sentence about a turning point. A longer one would be cut.
-const SENTENCE: usize = 56;
-/// The maximum length of a message below its line.
-const SAYS: usize = 64;
-/// If requests stay without an answer, the story shows what the nodes do in the last second.
-const LAST_MOMENTS: u64 = 1_000_000_000;
+/// The maximum length of the sentence about a turning point. A longer one would be cut, so the
+/// change of the answer becomes a detail.
+const SENTENCE: usize = 50;
+/// The number of notes of a node that count as its last ones.
+const LAST_NOTES: usize = 2;
 /// The number of kinds of messages whose last one before a panic is shown.
 const KINDS_BEFORE_PANIC: usize = 2;
 
-/// The weights of the lines. A line lighter than `NOISE` is never shown.
+/// The weights of the lines. A line lighter than `NOISE` is never shown, and one lighter than
+/// `WORTH_READING` only if there are too few others.
 mod weight {
     pub(super) const VIOLATED: u32 = 100;
     pub(super) const TURNING_POINT: u32 = 99;
     pub(super) const BELIEVED: u32 = 98;
     pub(super) const EVIDENCE: u32 = 95;
+    pub(super) const VALUE: u32 = 93;
     pub(super) const CRASH_WITH_LOSS: u32 = 90;
+    pub(super) const STUCK: u32 = 89;
     pub(super) const LIE: u32 = 88;
+    pub(super) const FORGETTING: u32 = 87;
+    pub(super) const RARE: u32 = 86;
     pub(super) const SILENCE: u32 = 84;
     pub(super) const UNINFORMED: u32 = 82;
     pub(super) const ROLE_OF_ANSWERER: u32 = 75;
+    pub(super) const LAST_NOTE: u32 = 74;
     pub(super) const ANSWER: u32 = 70;
+    pub(super) const WORTH_READING: u32 = 66;
     pub(super) const LATE: u32 = 65;
     pub(super) const TWICE: u32 = 62;
     pub(super) const LOST: u32 = 60;
@@ -131,6 +155,7 @@ mod weight {
 struct StoryBuilder<'a> {
     evidence: &'a Evidence<'a>,
     threads: &'a Threads<'a>,
+    changes: Changes<'a>,
     operations: Vec<OperationId>,
     /// The operations that add a value which all nodes must learn, each with its value.
     values: Vec<(OperationId, &'a str)>,
@@ -182,6 +207,7 @@ impl<'a> StoryBuilder<'a> {
         let mut builder = Self {
             evidence,
             threads,
+            changes: Changes::new(threads),
             operations,
             values,
             answers,
@@ -235,34 +261,78 @@ impl<'a> StoryBuilder<'a> {
         ));
     }
 
-    /// The heaviest lines, in order of time.
-    fn heaviest(&mut self, count: usize) -> Vec<StoryLine> {
+    /// Adds details to the line that was added last.
+    fn detail(&mut self, details: impl IntoIterator<Item = String>) {
+        let Some((_, line)) = self.lines.last_mut() else { return };
+        for detail in details {
+            if !line.says.is_empty() {
+                line.says.push('\n');
+            }
+            line.says += &detail;
+        }
+    }
+
+    /// Adds an event with its message, and with the changes that its handler has made.
+    fn add_handler(&mut self, weight: u32, event: EventId) {
+        let Some(sentence) = self.sentence(event) else { return };
+        let source = self.threads.flight(event).and_then(|flight| flight.source);
+        self.add(weight, event, &sentence, source);
+        self.detail(self.changes.of_handler(event));
+    }
+
+    /// The heaviest lines, the heaviest first.
+    fn heaviest(&mut self, least: usize, most: usize) -> Vec<StoryLine> {
         let mut lines = std::mem::take(&mut self.lines);
         lines.sort_by_key(|(weight, line)| (std::cmp::Reverse(*weight), line.event));
         let mut seen = BTreeSet::new();
         lines.retain(|(weight, line)| *weight >= weight::NOISE && seen.insert(line.event));
         // Equal notes share one line.
         let is_note = |id| matches!(self.threads.kind(id), EventKind::Note { .. });
-        let mut notes: BTreeMap<String, usize> = BTreeMap::new();
+        let mut notes: BTreeMap<(String, String), usize> = BTreeMap::new();
+        let words = |line: &StoryLine| (line.sentence.clone(), line.says.clone());
         for (_, line) in lines.iter().filter(|(_, line)| is_note(line.event)) {
-            *notes.entry(line.sentence.clone()).or_default() += 1;
+            *notes.entry(words(line)).or_default() += 1;
         }
         lines.retain_mut(|(_, line)| {
             if !is_note(line.event) {
                 return true;
             }
-            let times = notes.remove(&line.sentence);
+            let times = notes.remove(&words(line));
             if let Some(many @ 2..) = times {
                 line.sentence += &format!(" ({many} times)");
             }
             times.is_some()
         });
-        lines.truncate(count);
-        lines.sort_by_key(|(_, line)| line.event);
-        lines.into_iter().map(|(_, line)| line).collect()
+        let worth = lines.iter().filter(|(weight, _)| *weight >= weight::WORTH_READING).count();
+        lines.truncate(worth.clamp(least, most.max(least)));
+        let mut lines: Vec<StoryLine> = lines.into_iter().map(|(_, line)| line).collect();
+        self.remove_repeated_details(&mut lines);
+        lines
+    }
+
+    /// Removes the changes that another line shows: those of an answer's request, and those of a
+    /// crash if its restart or another crash has the same.
+    fn remove_repeated_details(&self, lines: &mut [StoryLine]) {
+        let mut restarts = BTreeSet::new();
+        let detailed = lines.iter().filter(|line| !line.says.is_empty());
+        let detailed: BTreeSet<EventId> = detailed.map(|line| line.event).collect();
+        for line in lines {
+            let is_answer = self.answers.iter().any(|(answer, _)| *answer == line.event);
+            let request = self.threads.cause(line.event).filter(|it| {
+                is_answer && self.changes.in_words(*it, "").is_some_and(|words| words == line.says)
+            });
+            let other = self.changes.restart_after(line.event).or(request);
+            let is_told = other.is_some_and(|other| detailed.contains(&other));
+            let forgotten =
+                line.says.split_once(" after the restart: ").map(|(_, it)| it.to_owned());
+            if is_told || forgotten.is_some_and(|forgotten| !restarts.insert(forgotten)) {
+                line.says.clear();
+            }
+        }
     }
 
     fn collect(&mut self, named: &[EventId]) {
+        self.add_named(named);
         self.add_answers();
         self.add_messages();
         self.add_losses();
@@ -274,33 +344,7 @@ impl<'a> StoryBuilder<'a> {
                 self.add_event(id);
             }
         }
-        let is_known = |id: &EventId| id.index() < self.threads.trace.events.len();
-        let mut named: Vec<EventId> = named.iter().copied().filter(is_known).collect();
-        if let [before, broken] = *named
-            && let EventKind::Violated { .. } = self.threads.kind(broken)
-            && let Some(cause) = self.threads.cause(broken)
-        {
-            if let Some(lie) = self.believed_lie(broken, cause)
-                && let Some(sentence) = self.sentence(lie)
-            {
-                self.add(weight::BELIEVED, lie, &sentence, None);
-            }
-            // An expired timer explains nothing, and the role that the node then takes has its own
-            // line.
-            named = self.messages_of_common_sender(before, cause).into();
-            named.retain(|id| self.threads.flight(*id).is_some());
-            match *named {
-                // The finding's sentence already names the broken rule.
-                [one, other] => named.extend(self.crash_between(one, other)),
-                _ => named.push(broken),
-            }
-        }
-        for id in named {
-            let source = self.threads.flight(id).and_then(|flight| flight.source);
-            if let Some(sentence) = self.sentence(id) {
-                self.add(weight::EVIDENCE, id, &sentence, source);
-            }
-        }
+        self.add_last_notes();
     }
 
     /// Adds the answers that the clients received.
@@ -318,6 +362,16 @@ impl<'a> StoryBuilder<'a> {
             let source = self.threads.flight(answer).and_then(|flight| flight.source);
             let bonus = if Some(answer) == last { 20 } else { u32::from(at == 0) * 10 };
             self.add(weight::ANSWER + bonus, answer, &answered(described), source);
+            // The changes of a request that is answered at once show how the node has stored it.
+            let request = self.arrival(id).filter(|it| self.threads.cause(answer) == Some(*it));
+            self.detail(request.and_then(|request| self.changes.in_words(request, "")));
+            let last = self.threads.cause(answer).filter(|_| request.is_none());
+            let label =
+                last.and_then(|it| self.threads.flight(it)).map(|it| self.threads.label(it));
+            let quorum = label.zip(last.and_then(|last| self.quorum(last)));
+            self.detail(
+                quorum.map(|(label, from)| from.replacen(" it ", &format!(" {label} "), 1)),
+            );
         }
     }
 
@@ -326,68 +380,38 @@ impl<'a> StoryBuilder<'a> {
         let TurningPoint { event, before, after } = turning_point;
         let asked = self.operations.last().map(|id| &self.evidence.operations[id.index()]);
         let (Some(asked), Some(what)) = (asked, self.sentence(*event)) else { return };
-        let Some(changed) = changed(&shown(&asked.request, 16), before, after) else { return };
-        let sentence = format!("{what}: {changed}");
-        if sentence.chars().count() > SENTENCE {
-            return;
-        }
+        let changed = changed(&shown(&asked.request, 16), before, after);
+        let sentence = changed.as_ref().map(|changed| format!("{what}: {changed}"));
         let source = self.threads.flight(*event).and_then(|flight| flight.source);
-        self.add(weight::TURNING_POINT, *event, &sentence, source);
-        if let (Some(flight), Some((_, line))) =
-            (self.threads.flight(*event), self.lines.last_mut())
-            && !self.threads.is_client(flight.from)
-        {
-            let (_, body) = self.threads.trace.message(flight.message);
-            line.says = shown(&short_hashes(&shown(body, 240)), SAYS);
+        match sentence.filter(|sentence| sentence.chars().count() <= SENTENCE) {
+            Some(sentence) => self.add(weight::TURNING_POINT, *event, &sentence, source),
+            None => {
+                self.add(weight::TURNING_POINT, *event, &what, source);
+                let wrong = || format!("{} gets a wrong answer", shown(&asked.request, 24));
+                self.detail([format!("from now on: {}", changed.unwrap_or_else(wrong))]);
+            }
         }
+        self.detail(self.changes.of_handler(*event));
     }
 
-    /// Adds the events that keep the nodes busy after `since`: the lines of code and the timers
-    /// that each account for at least a tenth of all sends and timer expiries. Adds at most `most`
-    /// of them, those with the most events.
-    fn add_floods(&mut self, since: Time, most: usize) {
+    /// Adds the last notes of the nodes whose answer is wrong or missing.
+    fn add_last_notes(&mut self) {
         let threads = self.threads;
-        let mut groups: BTreeMap<(bool, &str), Vec<EventId>> = BTreeMap::new();
-        for at in 0..threads.trace.events.len() {
-            let id = EventId(u32::try_from(at).unwrap_or(u32::MAX));
-            if threads.at(id) < since {
-                continue;
-            }
-            let (is_sent, text) = match threads.kind(id) {
-                EventKind::Send { source, .. } if !threads.is_client(threads.lane(id)) => {
-                    (true, source)
+        for lane in self.erring.clone() {
+            let is_note = |id: &EventId| match threads.kind(*id) {
+                EventKind::Note { text } => {
+                    threads.lane(*id) == lane && !threads.trace.text(text).starts_with(LIES)
                 }
-                EventKind::TimerFire { timer } => (false, Some(timer)),
-                _ => continue,
+                _ => false,
             };
-            let text = text.map_or("", |text| threads.trace.text(text));
-            groups.entry((is_sent, text)).or_default().push(id);
-        }
-        let all: usize = groups.values().map(Vec::len).sum();
-        let mut groups: Vec<_> =
-            groups.into_iter().filter(|(_, it)| it.len() * 10 >= all).collect();
-        groups.sort_by_key(|((is_sent, _), group)| std::cmp::Reverse((*is_sent, group.len())));
-        for ((is_sent, text), group) in groups.into_iter().take(most) {
-            let lanes: BTreeSet<u16> = group.iter().map(|id| threads.lane(*id)).collect();
-            let names: Vec<String> = lanes.into_iter().map(|lane| threads.name(lane)).collect();
-            let who = match names.len() {
-                ..=3 => listed(&names),
-                many => plural(many as u64, "node"),
-            };
-            let times = plural(group.len() as u64, "time");
-            if !is_sent {
-                let sentence = format!("timer {} of {who} expires {times}", shown(text, 24));
-                self.add(weight::VIOLATED, group[0], &sentence, None);
-                continue;
+            let notes = (0..self.end.0).rev().map(EventId).filter(is_note).take(LAST_NOTES);
+            for (later, note) in (0..).zip(notes) {
+                let Some(sentence) = self.sentence(note) else { continue };
+                self.add(weight::LAST_NOTE - later * 4, note, &sentence, None);
+                if later == 0 && self.is_long_ago(note) {
+                    self.detail([format!("this is the last note of {}", threads.name(lane))]);
+                }
             }
-            let flights = group.iter().filter_map(|id| threads.flight(*id));
-            let mut labels: BTreeSet<String> = flights.map(|it| threads.label(it)).collect();
-            let label = labels.pop_first().filter(|_| labels.is_empty());
-            let what = label.unwrap_or_else(|| "messages".into());
-            let sentence =
-                format!("{who} send{} {what} {times}", if names.len() == 1 { "s" } else { "" });
-            let source = threads.flight(group[0]).and_then(|flight| flight.source);
-            self.add(weight::VIOLATED, group[0], &sentence, source);
         }
     }
 
@@ -435,91 +459,13 @@ impl<'a> StoryBuilder<'a> {
             let Some(flight) = threads.flight(id).filter(|_| !threads.is_client(from)) else {
                 continue;
             };
-            if kinds.insert(threads.brief(flight))
-                && let Some(sentence) = self.sentence(id)
-            {
-                self.add(weight::LATE, id, &sentence, flight.source);
+            if kinds.insert(threads.brief(flight)) {
+                self.add_handler(weight::SILENCE, id);
             }
             if kinds.len() == KINDS_BEFORE_PANIC {
                 return;
             }
         }
-    }
-
-    /// The two messages that best explain why two nodes contradict each other. `one` and `other`
-    /// are the events that directly led to the contradiction. Often a third node has sent the same
-    /// message, such as a vote, to both nodes, because any two majorities share a node. These two
-    /// messages explain more than `one` and `other`, which may come from different senders.
-    fn messages_of_common_sender(&self, one: EventId, other: EventId) -> [EventId; 2] {
-        let (first, second) =
-            (self.senders_of_same_message(one), self.senders_of_same_message(other));
-        let both = first.iter().filter_map(|(from, id)| Some([*id, *second.get(from)?]));
-        both.max().unwrap_or([one, other])
-    }
-
-    /// The lie that best explains why a node broke a rule. Only a lie that made this node send
-    /// something counts, and the latest one explains most. But the last messages are usually votes,
-    /// and many of them are alike. So a lie of another kind than the message `last`, such as a
-    /// proposal, is preferred.
-    fn believed_lie(&self, broken: EventId, last: EventId) -> Option<EventId> {
-        let threads = self.threads;
-        let lane = threads.lane(broken);
-        let before = || (0..broken.0).map(EventId);
-        let is_sent = |id: &EventId| matches!(threads.kind(*id), EventKind::Send { .. });
-        let answers = before().filter(|id| threads.lane(*id) == lane && is_sent(id));
-        let acted: BTreeSet<EventId> = answers.filter_map(|id| threads.cause(id)).collect();
-        let kind = |id| threads.flight(id).map(|flight| threads.brief(flight));
-        let mut believed = Vec::new();
-        for note in before() {
-            // The trace has a note about the lie, and directly after it the sending of the false
-            // message.
-            let next = EventId(note.0 + 1);
-            if let EventKind::Note { text } = threads.kind(note)
-                && threads.trace.text(text).starts_with(LIES)
-                && is_sent(&next)
-                && threads.lane(next) == threads.lane(note)
-                && let Some(Flight { to, fate: Fate::Arrived(arrival), .. }) = threads.flight(next)
-                && *to == lane
-                && acted.contains(arrival)
-            {
-                believed.push((kind(next) != kind(last), *arrival, note));
-            }
-        }
-        believed.into_iter().max().map(|(.., note)| note)
-    }
-
-    /// The crash that made a sender forget its first message before it sent the second one.
-    fn crash_between(&self, one: EventId, other: EventId) -> Option<EventId> {
-        let [first, second] = [one, other].map(|id| self.threads.flight(id));
-        let (first, second) = (first?, second?);
-        let between = first.send.min(second.send).0..first.send.max(second.send).0;
-        let is_crash = |id: &EventId| {
-            let event = &self.threads.trace.events[id.index()];
-            event.lane == first.from && matches!(event.kind, EventKind::Crash { .. })
-        };
-        between.map(EventId).find(is_crash).filter(|_| first.from == second.from)
-    }
-
-    /// The nodes that sent the same message as `last` to its receiver, each with the last arrival.
-    /// Only messages after the receiver's last change of role count.
-    fn senders_of_same_message(&self, last: EventId) -> BTreeMap<u16, EventId> {
-        let threads = self.threads;
-        let label = |id| threads.flight(id).map(|flight| threads.label(flight));
-        let said = label(last);
-        let changes = |id: &EventId| {
-            matches!(threads.kind(*id), EventKind::Role { .. }) && threads.cause(*id) != Some(last)
-        };
-        let mut heard = BTreeMap::new();
-        let before = (0..=last.0).rev().map(EventId);
-        let here = before.filter(|id| threads.lane(*id) == threads.lane(last));
-        for id in here.take_while(|id| !changes(id)) {
-            if let EventKind::Deliver { from, .. } = threads.kind(id)
-                && label(id) == said
-            {
-                heard.entry(from).or_insert(id);
-            }
-        }
-        heard
     }
 
     /// The event in which the operation's request arrived at its node.
@@ -568,9 +514,8 @@ impl<'a> StoryBuilder<'a> {
             _ => false,
         };
         let weight = match threads.kind(id) {
-            EventKind::Violated { .. } => weight::VIOLATED,
-            EventKind::Crash { lost: 1.., .. } => weight::CRASH_WITH_LOSS,
-            EventKind::Crash { .. } => weight::CRASH + bonus,
+            EventKind::Violated { .. } => return self.add_violation(weight::VIOLATED, id),
+            EventKind::Crash { lost, .. } => return self.add_crash(id, lost, bonus),
             EventKind::Role { .. } if is_first_role => 0,
             EventKind::Role { .. } if self.is_last_role_before_answer(id) => {
                 weight::ROLE_OF_ANSWERER
@@ -579,17 +524,40 @@ impl<'a> StoryBuilder<'a> {
             EventKind::Role { .. } if self.last_roles.contains(&id) => weight::ROLE + bonus,
             EventKind::Role { .. } => weight::EARLIER_ROLE,
             EventKind::Note { text } if threads.trace.text(text).starts_with(LIES) => {
-                if self.concerns(id) { weight::LIE } else { weight::NOTE }
+                return self
+                    .add_lie(if self.concerns(id) { weight::LIE } else { weight::NOTE }, id);
             }
             EventKind::Note { .. } if self.concerns(id) => weight::NOTE + 15,
             EventKind::Note { .. } => weight::NOTE,
             EventKind::Start if threads.at(id) > Time::ZERO => weight::RESTART,
-            EventKind::Pause => weight::PAUSE + bonus,
+            EventKind::Pause if is_erring => weight::LAST_NOTE,
+            EventKind::Pause => weight::PAUSE,
             EventKind::FaultBegin { injection, .. } if self.is_silent(injection) => weight::FAULT,
             _ => return,
         };
         if let Some(sentence) = self.sentence(id) {
             self.add(weight, id, &sentence, None);
+            let cause =
+                threads.cause(id).filter(|_| matches!(threads.kind(id), EventKind::Role { .. }));
+            self.detail(cause.and_then(|cause| self.changes.body(cause, "")));
+        }
+    }
+
+    /// Adds a crash, and the part of the state that the restart has not restored.
+    fn add_crash(&mut self, crash: EventId, lost: u32, bonus: u32) {
+        let restart = self.changes.restart_after(crash).filter(|restart| *restart < self.end);
+        let forgotten = restart.and_then(|restart| self.changes.in_words(restart, ""));
+        let only_counts = restart.is_some_and(|it| self.changes.of(it).iter().all(is_increment));
+        let weight = match (lost, &forgotten) {
+            (1.., _) => weight::CRASH_WITH_LOSS,
+            (0, Some(_)) if only_counts => weight::CRASH + bonus,
+            (0, Some(_)) if self.erring.contains(&self.threads.lane(crash)) => weight::FORGETTING,
+            (0, Some(_)) => weight::LAST_NOTE,
+            (0, None) => weight::CRASH + bonus,
+        };
+        if let Some(sentence) = self.sentence(crash) {
+            self.add(weight, crash, &sentence, None);
+            self.detail(forgotten);
         }
     }
 

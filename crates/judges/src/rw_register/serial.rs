@@ -93,7 +93,8 @@ impl<'a> Search<'a> {
                 touches.push((access.transaction, touch));
             }
         }
-        let touches = ByKey::new(history.len(), Touch { key: 0, read: None, wrote: None }, &touches);
+        let touches =
+            ByKey::new(history.len(), Touch { key: 0, read: None, wrote: None }, &touches);
         let ids = history.ids().filter(|id| happened[id.index()]);
         let mut by_begin: Vec<u32> = ids.map(|id| id.0).collect();
         by_begin.sort_by_key(|id| history.invoked(OperationId(*id)));

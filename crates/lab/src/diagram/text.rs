@@ -10,7 +10,7 @@ use splitbrain_core::{EventId, NodeId, Time};
 
 use super::scene::Scene;
 use crate::evidence::{Evidence, Fate, Flight, Threads};
-use crate::story::{Item, ItemKind, Rank, Story, items, sentence};
+use crate::story::{Changes, Item, ItemKind, Rank, Story, items, sentence};
 use crate::style::{COLUMNS, Ink, Line, Style, write};
 use splitbrain_judges::show::visible::{clock, plural, shown, width};
 
@@ -89,8 +89,9 @@ pub struct RunStep {
     pub frame: Frame,
     /// The event of the row.
     pub event: EventId,
-    /// The whole message with its fields. Empty if there is no message, or if the row and its
-    /// description already contain everything. Safe to print.
+    /// The whole message with its fields, and in a second line the changes of the node's state.
+    /// The message is left out if the row and its description already contain everything. Safe to
+    /// print.
     pub says: String,
     /// The nodes that take part, each with the time of its part: for a message, first the sender
     /// and then the receiver, if the message arrived.
@@ -106,6 +107,9 @@ pub fn steps(evidence: &Evidence<'_>, lines: usize, style: Style) -> (String, Ve
     let evidence = &Evidence { trace: &evidence.decisive(), ..*evidence };
     let scene = Scene::new(evidence);
     let (picture, items, _) = drawn(evidence, &scene, lines);
+    let (rows, changes) = (picture.rows(&items, lines), Changes::new(&scene.threads));
+    let has_row =
+        |id: &EventId| rows.iter().any(|row| matches!(row, Row::Arrival(it, _) if it == id));
     let step = |row: &Row<'_>| {
         let (event, flight) = match row {
             Row::Item(Item { event, kind: ItemKind::Flight { flight, .. }, .. }) => {
@@ -126,16 +130,17 @@ pub fn steps(evidence: &Evidence<'_>, lines: usize, style: Style) -> (String, Ve
                 .map(|text| shown(scene.threads.trace.text(text), 200)),
             is_decisive: told.is_some(),
         };
-        let says = flight.map_or_else(String::new, |flight| whole(&scene.threads, flight));
-        let says = if plain_letters(&frame.sentence).contains(&plain_letters(&says)) {
-            String::new()
-        } else {
-            says
-        };
+        let message = flight.map(|flight| whole(&scene.threads, flight));
+        let message =
+            message.filter(|it| !plain_letters(&frame.sentence).contains(&plain_letters(it)));
+        // A message that arrives in the row in which it is sent has no row for its arrival.
+        let handled = sent.and_then(Flight::arrival).filter(|it| !has_row(it)).unwrap_or(event);
+        let says: Vec<String> = message.into_iter().chain(changes.in_words(handled, "")).collect();
+        let says = says.join("\n");
         RunStep { says, nodes: parts(&scene.threads, event, flight), event, frame }
     };
     let head = write([picture.head()], style).trim_end().into();
-    (head, picture.rows(&items, lines).iter().map(step).collect())
+    (head, rows.iter().map(step).collect())
 }
 
 /// The text of a row with a single node, after the name of the node.

@@ -13,6 +13,7 @@ use splitbrain_explore::{Counterexample, ExploreError, Explored};
 use splitbrain_judges::show::visible::plural;
 use splitbrain_sim::{FaultPlan, Subject, Variety};
 
+use super::costs::Costs;
 use super::screen::{self, Failed};
 use super::{
     EVERY_RUN, Exercise, FIRST_STATES, Graded, Learner, Measured, Medal, Proof, Prover, Runs,
@@ -149,7 +150,9 @@ pub fn grade_for(
         grading.prove(control, &mut graded)?;
     }
     if graded.screen.is_empty() {
-        graded.screen = screen::passed(grader.exercise, &report, &graded, learner, grader.style);
+        let costs = grading.costs(&graded);
+        let result = (&graded, costs.as_ref());
+        graded.screen = screen::passed(grader.exercise, &report, result, learner, grader.style);
     }
     Ok(graded)
 }
@@ -179,6 +182,19 @@ impl Grading<'_> {
             shrink_budget: self.grader.shrink,
             alone: false,
         }
+    }
+
+    /// The origins of the cost for which a correct node has missed a medal.
+    fn costs(&self, graded: &Graded) -> Option<Costs> {
+        let Grader { exercise, subject, .. } = self.grader;
+        let exceeded =
+            graded.exceeded().filter(|_| graded.standing(Medal::Correct) == Standing::Won)?;
+        // The proofs end with the one whose limit is exceeded.
+        let worlds = match exercise.proofs[..graded.proofs.len()].last() {
+            Some(Proof::Worlds(worlds)) => worlds,
+            _ => &exercise.worlds,
+        };
+        Costs::of(*subject, &self.plan(worlds), exceeded.limit.measure)
     }
 
     /// Tests the node for the medal *proven*, up to the first proof that fails.

@@ -9,11 +9,15 @@ use std::time::Duration;
 use splitbrain_core::{Validity, Verdict};
 use splitbrain_judges::show::visible::{plural, span, width, wrapped};
 
+use super::costs::Costs;
 use super::{Exercise, Graded, Learner, Measured, Medal, Standing};
 use crate::campaign::Report;
 use crate::evidence::Evidence;
 use crate::screen::{Counts, Screen};
 use crate::style::{Ink, Line, Style, page_width, write_within};
+
+/// The height of a screen.
+const ROWS: usize = 20;
 
 /// A failure, and the evidence for it.
 pub(super) struct Failed<'a> {
@@ -38,12 +42,12 @@ pub(super) fn failed(
         counts: failed.counts,
         metrics: None,
         elapsed: (!failed.elapsed.is_zero()).then_some(failed.elapsed),
-        // The medals and the keys need room below, so three events must be enough.
+        // The medals and the keys need room below, so three events may have to be enough.
         causes: 3,
         next: Vec::new(),
     };
     let columns = page_width(learner.columns);
-    screen.render_within(style, columns)
+    screen.render_in(style, columns, ROWS - 1)
         + &write_within([in_brief(exercise, graded, columns)], style, columns)
 }
 
@@ -51,7 +55,7 @@ pub(super) fn failed(
 pub(super) fn passed(
     exercise: &Exercise,
     report: &Report,
-    graded: &Graded,
+    (graded, costs): (&Graded, Option<&Costs>),
     learner: &Learner,
     style: Style,
 ) -> String {
@@ -101,6 +105,9 @@ pub(super) fn passed(
     });
     lines.push(row(Medal::Proven).then(Ink::Plain, format!("  {first}")));
     lines.extend(proofs.map(|more| Line::indented(16).then(Ink::Plain, more)));
+    // The advice for the next step needs three rows below this screen.
+    let room = (ROWS - 3).saturating_sub(lines.len());
+    lines.extend(costs.into_iter().flat_map(|costs| costs.lines(columns, room)));
     write_within(lines, style, columns)
 }
 

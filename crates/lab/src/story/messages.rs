@@ -12,6 +12,10 @@ use crate::evidence::{Fate, Flight};
 /// Messages that arrived again: the sender, the receiver, the text; and each further arrival.
 type Repeats = BTreeMap<(u16, u16, String), Vec<EventId>>;
 
+/// Up to this number, lost or duplicated messages are rare. Shrinking has then kept each of them
+/// because the failure needs it.
+const RARE_MAX: usize = 3;
+
 impl StoryBuilder<'_> {
     /// Adds the messages between nodes that led to an answer, arrived too late for an answer, or
     /// arrived twice.
@@ -74,6 +78,22 @@ impl StoryBuilder<'_> {
             }
         }
         self.add_repeats(again);
+        self.add_rare_copies();
+    }
+
+    /// Adds the messages that the network has duplicated, if there are only a few.
+    fn add_rare_copies(&mut self) {
+        let threads = self.threads;
+        let copies = threads.flights.iter().flat_map(|flight| &flight.copies);
+        let copies: Vec<EventId> = copies.copied().filter(|copy| *copy < self.end).collect();
+        for copy in copies.iter().filter(|_| copies.len() <= RARE_MAX) {
+            let Some(sentence) = self.sentence(*copy) else { continue };
+            let source = threads.flight(*copy).and_then(|flight| flight.source);
+            let weight =
+                if self.changes.of(*copy).is_empty() { weight::TWICE } else { weight::RARE };
+            self.add(weight, *copy, &format!("{sentence} a second time"), source);
+            self.detail(self.changes.of_handler(*copy));
+        }
     }
 
     /// Adds messages that arrived more than once. Each has one line, however often it arrived.
@@ -108,6 +128,13 @@ impl StoryBuilder<'_> {
         // nothing. Only the JSON messages of an external program can be searched for the value.
         let is_carried =
             !self.values.is_empty() && groups.keys().any(|(.., operation)| operation.is_some());
+        let lost = |only: Option<DropReason>| -> usize {
+            let groups =
+                groups.iter().filter(|((_, _, reason, _), _)| only.is_none_or(|it| it == *reason));
+            groups.map(|(_, flights)| flights.len()).sum()
+        };
+        let (all_are_rare, losses_are_rare) =
+            (lost(None) <= RARE_MAX, lost(Some(DropReason::Loss)) <= RARE_MAX);
         for ((from, label, reason, operation), flights) in groups {
             let first = flights[0];
             let body = self.threads.trace.message(first.message).1;
@@ -127,7 +154,15 @@ impl StoryBuilder<'_> {
             };
             // The sender of a response has already processed the request, so its loss weighs less.
             let is_response = self.threads.is_response(first);
+            let is_rare = match reason {
+                DropReason::Loss => losses_are_rare,
+                DropReason::Partition => all_are_rare,
+                DropReason::Down | DropReason::NoSuchNode => false,
+            };
             let weight = match self.is_surplus {
+                _ if is_rare && !self.between_clients(first) && !self.changes.all.is_empty() => {
+                    weight::RARE
+                }
                 true if is_response => weight::LOST,
                 true => 0,
                 false => weight - u32::from(is_response) * 10,
@@ -139,12 +174,15 @@ impl StoryBuilder<'_> {
             let from = self.threads.name(from);
             let sentence = format!("{label} of {from} {}", loss(&names, &again, reason));
             self.add(weight, first.send, &sentence, first.source);
+            self.detail(
+                self.changes.body(first.send, "").filter(|_| label == self.threads.label(first)),
+            );
         }
     }
 }
 
 /// How messages to these nodes were lost. `again` says how often, if more than once.
-fn loss(receivers: &[String], again: &str, reason: DropReason) -> String {
+pub(super) fn loss(receivers: &[String], again: &str, reason: DropReason) -> String {
     let (to, is_one) = (listed(receivers), receivers.len() == 1);
     match reason {
         DropReason::Loss => format!("never reaches {to}{again}: lost"),

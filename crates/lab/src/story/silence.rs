@@ -24,14 +24,18 @@ const SILENCE: Duration = Duration::from_secs(2);
 const NAMED_MAX: usize = 2;
 
 impl StoryBuilder<'_> {
+    /// Whether the story goes on for a long time after this event.
+    pub(super) fn is_long_ago(&self, event: EventId) -> bool {
+        let events = &self.threads.trace.events;
+        let end = events.get(self.end.index()).or(events.last());
+        end.is_some_and(|end| self.threads.at(event) + SILENCE <= end.at)
+    }
+
     /// Adds the last message of each node whose answer is wrong or missing, if the node was silent
     /// from then on.
     pub(super) fn add_silences(&mut self) {
         let threads = self.threads;
-        let Some(end) = threads.trace.events.get(self.end.index()).or(threads.trace.events.last())
-        else {
-            return;
-        };
+        let wrong = self.answers.iter().max().map(|(_, lane)| *lane);
         for lane in self.erring.clone() {
             let is_its = |flight: &&Flight| {
                 [flight.from, flight.to].contains(&lane)
@@ -41,7 +45,7 @@ impl StoryBuilder<'_> {
             let Some(last) = threads.flights.iter().filter(is_its).max_by_key(|it| it.send) else {
                 continue;
             };
-            if threads.at(last.send) + SILENCE > end.at {
+            if !self.is_long_ago(last.send) || last.from == last.to {
                 continue;
             }
             let [name, from, to] = [lane, last.from, last.to].map(|lane| threads.name(lane));
@@ -53,7 +57,9 @@ impl StoryBuilder<'_> {
             };
             let lost = if matches!(last.fate, Fate::Lost(..)) { ", lost" } else { "" };
             let sentence = format!("last message to or from {name}: {what}{lost}");
-            self.add(weight::SILENCE, last.send, &sentence, last.source);
+            let is_wrong = wrong.is_none_or(|wrong| wrong == lane);
+            let weight = if is_wrong { weight::SILENCE } else { weight::LATE };
+            self.add(weight, last.send, &sentence, last.source);
         }
     }
 

@@ -176,7 +176,8 @@ impl Steps {
         self.run.recipe.as_ref().map_or(0, |recipe| recipe.config.nodes)
     }
 
-    /// What happens in a step, the whole message, the clocks, and the code that sends the message.
+    /// What happens in a step, the whole message, the changes of the state, the clocks, and the
+    /// code that sends the message.
     fn about(&self, root: &Path, step: &RunStep, size: Size, style: Style) -> String {
         let mut text = String::new();
         let mark = if step.frame.is_decisive { "  (decisive)" } else { "" };
@@ -184,10 +185,10 @@ impl Steps {
         for line in wrapped(&sentence, size.columns.saturating_sub(2), 3) {
             _ = writeln!(text, "  {}", strong(&line, style));
         }
-        if !step.says.is_empty() {
+        for says in step.says.lines() {
             // JSON has no blanks between its fields, so there would be no place to break a line.
-            let is_dense = !step.says.contains(' ');
-            let says = if is_dense { step.says.replace(',', ", ") } else { step.says.clone() };
+            let is_dense = !says.contains(' ');
+            let says = if is_dense { says.replace(',', ", ") } else { says.to_owned() };
             for line in wrapped(&says, size.columns.saturating_sub(4), (size.rows / 4).max(2)) {
                 _ = writeln!(text, "    {line}");
             }

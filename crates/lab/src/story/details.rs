@@ -1,0 +1,124 @@
+//! The details below a line of a story: the content of a message, and the changes of a state.
+
+use std::collections::BTreeMap;
+
+use splitbrain_core::{EventId, EventKind, StateChange};
+use splitbrain_judges::show::visible::shown;
+
+use super::excerpt::{contains, excerpt, field_name};
+use crate::evidence::Threads;
+
+/// The maximum length of a detail, and of a message and a value in it.
+const DETAIL: usize = 190;
+pub(super) const TEXT: usize = 120;
+const VALUE: usize = 60;
+
+/// The changes of the nodes' states in a run.
+pub(crate) struct Changes<'a> {
+    threads: &'a Threads<'a>,
+    /// In the order of their events.
+    pub(crate) all: Vec<StateChange<'a>>,
+    /// For each crash, the restart after it.
+    restarts: BTreeMap<EventId, EventId>,
+}
+
+impl<'a> Changes<'a> {
+    pub(crate) fn new(threads: &'a Threads<'a>) -> Self {
+        let mut all: Vec<StateChange<'a>> = threads.trace.state_changes().collect();
+        all.sort_by_key(|change| change.event);
+        let (mut restarts, mut crashes) = (BTreeMap::new(), BTreeMap::new());
+        for (id, event) in (0..).map(EventId).zip(&threads.trace.events) {
+            match event.kind {
+                EventKind::Crash { .. } => _ = crashes.insert(event.lane, id),
+                EventKind::Start => restarts.extend(crashes.remove(&event.lane).zip(Some(id))),
+                _ => (),
+            }
+        }
+        Self { threads, all, restarts }
+    }
+
+    /// The changes that the handler of this event has made.
+    pub(crate) fn of(&self, event: EventId) -> &[StateChange<'a>] {
+        let begin = self.all.partition_point(|change| change.event < event);
+        &self.all[begin..self.all.partition_point(|change| change.event <= event)]
+    }
+
+    /// The restart after this event, if the event is a crash.
+    pub(super) fn restart_after(&self, crash: EventId) -> Option<EventId> {
+        self.restarts.get(&crash).copied()
+    }
+
+    /// The message of an event, and the changes that its handler has made.
+    pub(crate) fn of_handler(&self, event: EventId) -> Vec<String> {
+        self.about(event, "")
+    }
+
+    /// The same, with the parts that contain this value first.
+    pub(super) fn about(&self, event: EventId, value: &str) -> Vec<String> {
+        [self.body(event, value), self.in_words(event, value)].into_iter().flatten().collect()
+    }
+
+    /// The content of the event's message, if it is one between nodes, and more than its name.
+    pub(crate) fn body(&self, event: EventId, value: &str) -> Option<String> {
+        let threads = self.threads;
+        let is_between_nodes = |lanes: [u16; 2]| !lanes.iter().any(|lane| threads.is_client(*lane));
+        let flight = threads.flight(event).filter(|it| is_between_nodes([it.from, it.to]))?;
+        let (label, body) = threads.trace.message(flight.message);
+        // The line above the detail has the name of the message.
+        let content = body.strip_prefix(label).unwrap_or(body);
+        let content =
+            content.strip_prefix('(').and_then(|it| it.strip_suffix(')')).unwrap_or(content);
+        let content = content.strip_prefix(label).unwrap_or(content).trim_start();
+        (!content.is_empty()).then(|| excerpt(content, value, TEXT))
+    }
+
+    /// `n2: sum 4 → 0; seen gains 7`. The changes that contain this value come first, then the
+    /// short ones. A change is left out if another field has changed in the same way.
+    pub(crate) fn in_words(&self, event: EventId, value: &str) -> Option<String> {
+        let mut changes: Vec<&StateChange<'_>> = Vec::new();
+        let length = |change: &StateChange<'_>| change.before.len() + change.after.len();
+        for change in self.of(event) {
+            let is_same = |other: &&StateChange<'_>| {
+                (other.before, other.after) == (change.before, change.after)
+            };
+            let is_minor = change.field.starts_with("disk") || length(change) > VALUE / 4;
+            if !(is_minor && changes.iter().any(is_same)) {
+                changes.push(change);
+            }
+        }
+        let is_restart = self.threads.kind(changes.first()?.event) == EventKind::Start;
+        changes.sort_by_key(|change| {
+            let is_other = !contains(change.before, value) && !contains(change.after, value);
+            (is_other, is_restart && is_increment(change), length(change) / VALUE)
+        });
+        let name = self.threads.name(self.threads.lane(event));
+        let after = if is_restart { " after the restart" } else { "" };
+        let parts: Vec<String> = changes.iter().map(|it| change_in_words(it, value)).collect();
+        Some(shown(&format!("{name}{after}: {}", parts.join("; ")), DETAIL))
+    }
+}
+
+/// Whether one number has grown by one, as a counter of restarts does.
+pub(super) fn is_increment(change: &StateChange<'_>) -> bool {
+    let [old, new] =
+        [change.before, change.after].map(|text| text.split(|c: char| !c.is_alphanumeric()));
+    let mut different = old.zip(new).filter(|(old, new)| old != new);
+    let next = |old: &str| Some(old.parse::<u64>().ok()?.checked_add(1)?.to_string());
+    different.next().is_some_and(|(old, new)| next(old).is_some_and(|next| next == new))
+        && different.next().is_none()
+}
+
+fn change_in_words(change: &StateChange<'_>, value: &str) -> String {
+    let field = field_name(change.field);
+    // With the name of the field before it, `Term(2)` becomes 2.
+    let key = format!("{}: ", change.field.rsplit('.').next().unwrap_or_default());
+    let [old, new] = [change.before, change.after].map(|part| {
+        let short = excerpt(&format!("{key}{part}"), value, VALUE + key.len());
+        short.strip_prefix(&key).map_or_else(|| excerpt(part, value, VALUE), String::from)
+    });
+    match (change.before, change.after) {
+        ("", _) => format!("{field} gains {new}"),
+        (_, "") => format!("{field} loses {old}"),
+        _ => format!("{field} {old} → {new}"),
+    }
+}

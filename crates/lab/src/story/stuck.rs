@@ -1,0 +1,205 @@
+//! A cluster that does not answer, or never stops sending: what its nodes repeat, and the states in
+//! which they stay.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use splitbrain_core::{End, EventId, EventKind, StateChange, Time};
+use splitbrain_judges::show::visible::{listed, plural, shown};
+
+use super::excerpt::{excerpt, field_name};
+use super::{StoryBuilder, weight};
+use crate::evidence::Flight;
+
+/// The story shows what the nodes do in the last second.
+const LAST_MOMENTS: u64 = 1_000_000_000;
+/// The time in which the first request without an answer may still change the nodes.
+const ATTEMPT: Duration = Duration::from_millis(500);
+/// The number of kinds of repeated messages, and of nodes whose last changes are shown.
+const FLOODS_MAX: usize = 2;
+const NODES_MAX: usize = 2;
+
+impl StoryBuilder<'_> {
+    /// Adds the reasons why requests stay without an answer.
+    pub(super) fn add_standstill(&mut self) {
+        let threads = self.threads;
+        // In a cluster that is stuck, every message is repeated.
+        self.lines.retain(|(weight, _)| *weight != weight::TWICE);
+        let end = threads.trace.events.get(self.end.index()).or(threads.trace.events.last());
+        let end = end.map_or(0, |event| event.at.as_nanos());
+        let since = Time::from_nanos(end.saturating_sub(LAST_MOMENTS));
+        self.add_floods(since, FLOODS_MAX, weight::RARE - 1);
+        self.add_lasting_changes();
+        let request = self.operations.last().and_then(|id| self.arrival(*id));
+        if let Some(request) = request.filter(|it| self.are_ignored(&BTreeSet::from([*it]))) {
+            self.add_handler(weight::STUCK, request);
+            self.detail([format!("{} does nothing", threads.name(threads.lane(request)))]);
+        }
+    }
+
+    /// Adds what became of a single request that has no answer.
+    pub(super) fn add_forgotten_request(&mut self) {
+        let threads = self.threads;
+        let request = self.operations.first().copied();
+        let is_its = |flight: &&Flight| {
+            threads.root(flight.send) == request && !self.between_clients(flight)
+        };
+        let first = threads.flights.iter().find(is_its).map(|flight| flight.message);
+        let is_same = |flight: &&Flight| {
+            first.is_some_and(|first| {
+                threads.trace.message(first) == threads.trace.message(flight.message)
+            })
+        };
+        let arrivals = threads.flights.iter().filter(is_same).filter_map(Flight::arrival);
+        let again: BTreeSet<EventId> = arrivals.skip(1).collect();
+        if let Some(event) = again.first().filter(|_| self.are_ignored(&again)) {
+            self.add_handler(weight::STUCK, *event);
+            self.detail(["this repetition has no effect, and gets no answer".into()]);
+        }
+    }
+
+    /// Adds the events that keep the nodes busy after `since`: the messages and the timers that
+    /// each account for at least a tenth of all sends and timer expiries. Adds at most `most` of
+    /// them, those with the most events.
+    pub(super) fn add_floods(&mut self, since: Time, most: usize, weight: u32) {
+        let threads = self.threads;
+        let mut groups: BTreeMap<(bool, Option<&str>, &str), Vec<EventId>> = BTreeMap::new();
+        for (id, event) in (0..=self.end.0).map(EventId).zip(&threads.trace.events) {
+            let kind = match event.kind {
+                _ if event.at < since || threads.is_client(event.lane) => continue,
+                EventKind::Send { to, .. } if threads.is_client(to) && since > Time::ZERO => {
+                    continue;
+                }
+                EventKind::Send { source, message, .. } => (
+                    true,
+                    source.map(|it| threads.trace.text(it)),
+                    threads.trace.message(message).0,
+                ),
+                EventKind::TimerFire { timer } => (false, None, threads.trace.text(timer)),
+                _ => continue,
+            };
+            groups.entry(kind).or_default().push(id);
+        }
+        let all: usize = groups.values().map(Vec::len).sum();
+        let is_many = |(_, group): &(_, Vec<EventId>)| group.len() > 1 && group.len() * 10 >= all;
+        let mut groups: Vec<_> = groups.into_iter().filter(is_many).collect();
+        groups.sort_by_key(|((is_sent, ..), group)| Reverse((*is_sent, group.len())));
+        for ((is_sent, _, name), group) in groups.into_iter().take(most) {
+            let lanes: BTreeSet<u16> = group.iter().map(|id| threads.lane(*id)).collect();
+            let names: Vec<String> = lanes.into_iter().map(|lane| threads.name(lane)).collect();
+            let who = match names.len() {
+                ..=3 => listed(&names),
+                many => plural(many as u64, "node"),
+            };
+            let (name, times) = (shown(name, 24), plural(group.len() as u64, "time"));
+            let sentence = match (is_sent, names.len()) {
+                (true, 1) => format!("{who} sends {name} {times}"),
+                (true, _) => format!("{who} send {name} {times}"),
+                (false, _) => format!("timer {name} of {who} expires {times}"),
+            };
+            let flights: Vec<&Flight> = group.iter().filter_map(|id| threads.flight(*id)).collect();
+            let arrivals: BTreeSet<EventId> =
+                flights.iter().filter_map(|it| it.arrival()).collect();
+            let receivers: BTreeSet<String> =
+                flights.iter().map(|it| threads.name(it.to)).collect();
+            let receivers = listed(&Vec::from_iter(receivers));
+            let remark = match (is_sent, arrivals.is_empty()) {
+                (true, true) => Some(format!("always to {receivers}, and none arrives")),
+                (true, false) => {
+                    self.are_ignored(&arrivals).then(|| format!("no effect on {receivers}"))
+                }
+                (false, _) => None,
+            };
+            let source = flights.first().and_then(|flight| flight.source);
+            // Messages that have an effect may be ordinary heartbeats.
+            let is_futile = remark.is_some() || weight == weight::VIOLATED;
+            self.add(if is_futile { weight } else { weight::ANSWER }, group[0], &sentence, source);
+            let parts = [self.changes.body(group[0], ""), remark];
+            let parts: Vec<String> = parts.into_iter().flatten().collect();
+            self.detail((!parts.is_empty()).then(|| parts.join("; ")));
+        }
+    }
+
+    /// Whether the handlers of these events have neither changed nor sent anything.
+    fn are_ignored(&self, events: &BTreeSet<EventId>) -> bool {
+        let is_effect = |event: &splitbrain_core::Event| {
+            let is_timer = matches!(event.kind, EventKind::TimerSet { .. });
+            !is_timer && event.cause.is_some_and(|cause| events.contains(&cause))
+        };
+        // The changes of a long run may end early.
+        let is_known = self.changes.all.last().is_some() && !events.is_empty();
+        is_known
+            && events.iter().all(|event| self.changes.of(*event).is_empty())
+            && !self.threads.trace.events.iter().any(is_effect)
+    }
+
+    /// Adds the values that the fields of some nodes have taken for good. Numbers and fields inside
+    /// a collection that still changes are left out: they explain little.
+    fn add_lasting_changes(&mut self) {
+        let threads = self.threads;
+        let mut last: BTreeMap<(u16, &str), &StateChange<'_>> = BTreeMap::new();
+        for change in self.changes.all.iter().take_while(|change| change.event < self.end) {
+            let lane = threads.lane(change.event);
+            let from = (lane, change.field);
+            let inner = last
+                .range(from..)
+                .take_while(|((of, it), _)| *of == lane && it.starts_with(change.field));
+            let inner: Vec<_> = inner
+                .map(|(key, _)| *key)
+                .filter(|(_, it)| it[change.field.len()..].starts_with(['.', '[']))
+                .collect();
+            inner.iter().for_each(|key| _ = last.remove(key));
+            last.insert(from, change);
+        }
+        // Each attempt of the client changes some fields.
+        let failed = self.evidence.operations.iter().rev().take_while(|it| it.end != End::Ok);
+        let since = failed.last().map_or(Time::ZERO, |first| first.invoked);
+        let mut lasting: BTreeMap<u16, Vec<&StateChange<'_>>> = BTreeMap::new();
+        for ((lane, field), change) in last {
+            let is_value = !change.after.is_empty() && change.after.parse::<u64>().is_err();
+            let is_attempt =
+                threads.at(change.event) > since + ATTEMPT || change.after.contains("RequestId");
+            if is_value
+                && !is_attempt
+                && self.is_long_ago(change.event)
+                && !field.starts_with("disk")
+            {
+                lasting.entry(lane).or_default().push(change);
+            }
+        }
+        let mut nodes: Vec<(u16, Vec<&StateChange<'_>>)> = lasting.into_iter().collect();
+        nodes.iter_mut().for_each(|(_, changes)| changes.sort_by_key(|it| Reverse(it.event)));
+        let leader = self.last_leader.map(|id| threads.lane(id));
+        let is_asked = |lane: u16| {
+            self.operations.iter().any(|id| self.evidence.operations[id.index()].node.0 == lane)
+        };
+        nodes.sort_by_key(|(lane, all)| {
+            Reverse((leader == Some(*lane), is_asked(*lane), all[0].event))
+        });
+        let lines: Vec<_> = nodes
+            .iter()
+            .take(NODES_MAX)
+            .map(|(lane, all)| (all[0].event, *lane, values(all)))
+            .collect();
+        for (later, (event, lane, values)) in (0..).zip(lines) {
+            let Some(sentence) = self.sentence(event) else { continue };
+            let source = threads.flight(event).and_then(|flight| flight.source);
+            self.add(weight::STUCK - later * 6, event, &sentence, source);
+            self.detail([format!("from now on, {} keeps {values}", threads.name(lane))]);
+        }
+    }
+}
+
+/// The values that these changes have left.
+fn values(changes: &[&StateChange<'_>]) -> String {
+    let value = |change: &&StateChange<'_>| {
+        let (field, value) = (field_name(change.field), excerpt(change.after, "", 48));
+        if change.before.is_empty() {
+            format!("{value} in {field}")
+        } else {
+            format!("{field}: {value}")
+        }
+    };
+    shown(&changes.iter().take(6).map(value).collect::<Vec<_>>().join("; "), 160)
+}

@@ -1,0 +1,313 @@
+//! The way of a value through the states of the nodes.
+//!
+//! PROBLEM     A value is missing in an answer, or a wrong one is there. The messages do not show
+//!             which node had it, and which handler removed or replaced it.
+//! IDEA        Look for the value in the changes of the nodes' states.
+//! CAVEATS     Values are compared as text, so a small number may also be a term or an index.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use splitbrain_core::{EventId, EventKind, StateChange};
+use splitbrain_judges::show::visible::listed;
+
+use super::excerpt::{contains, field_name};
+use super::messages::loss;
+use super::{StoryBuilder, weight};
+use crate::evidence::{Fate, Flight};
+
+/// The number of nodes that a detail names, and of handlers that get a line of their own.
+const NAMED_MAX: usize = 3;
+const HANDLERS_MAX: usize = 3;
+
+/// The fields that contain a value, by node, each with the event in which it got the value.
+type Holders<'a> = BTreeMap<u16, BTreeMap<&'a str, EventId>>;
+
+impl<'a> StoryBuilder<'a> {
+    /// Adds the handlers that removed a missing value, the nodes that still have it, and the last
+    /// message in which one of them could have passed it on.
+    pub(super) fn add_lost_value(&mut self) {
+        let Some((value, asked)) = self.lost_value() else { return };
+        let Some(&(answer, lane)) = self.answers.iter().max() else { return };
+        let (mut holders, mut removals) = (Holders::new(), Vec::new());
+        let since = self.changes.all.iter().filter(|it| (asked..answer).contains(&it.event));
+        for change in since.filter(|it| !is_number(it.before) || !is_number(it.after)) {
+            let fields = holders.entry(self.threads.lane(change.event)).or_default();
+            match (has_value(change.before, value), has_value(change.after, value)) {
+                (false, true) => _ = fields.entry(change.field).or_insert(change.event),
+                (true, false) => {
+                    fields.retain(|field, _| !field.starts_with(change.field));
+                    removals.extend((!is_task(change.before)).then_some(change.event));
+                }
+                _ => (),
+            }
+        }
+        holders.retain(|_, fields| !fields.is_empty());
+        removals.dedup();
+        // A removal that concerns the node with the wrong answer explains most.
+        let name = self.threads.name(lane);
+        removals.sort_by_key(|event| {
+            let is_it =
+                |it: &StateChange<'_>| contains(it.field, &name) || contains(it.before, &name);
+            self.threads.lane(*event) == lane || self.changes.of(*event).iter().any(is_it)
+        });
+        for (later, event) in (0..).zip(removals.into_iter().rev().take(HANDLERS_MAX)) {
+            let Some(sentence) = self.sentence(event) else { continue };
+            let source = self.threads.flight(event).and_then(|flight| flight.source);
+            self.add(weight::VALUE - later * 10, event, &sentence, source);
+            self.detail(self.changes.about(event, value));
+        }
+        self.add_last_chance(value, lane, &holders);
+        let parts = [self.whereabouts(value, lane, &holders), self.asked_for(answer)];
+        let says = parts.into_iter().flatten().collect::<Vec<_>>().join("\n");
+        for (weight, line) in self.lines.iter_mut().filter(|(_, line)| line.event == answer) {
+            (*weight, line.says) = (weight::EVIDENCE, says.clone());
+        }
+    }
+
+    /// Adds the handlers that wrote a value to a log, if an answer shows this value twice.
+    pub(super) fn add_doubled_value(&mut self) {
+        let Some(&(answer, lane)) = self.answers.iter().max() else { return };
+        let shown =
+            self.operations.last().map_or("", |id| &self.evidence.operations[id.index()].answer);
+        let elements = shown.split([' ', '{', '}']).filter_map(|it| it.split('→').next());
+        let numbers: Vec<&str> = elements.filter(|it| is_number(it)).collect();
+        let twice =
+            numbers.iter().find(|it| numbers.iter().filter(|other| other == it).count() > 1);
+        let Some(value) = twice else { return };
+        let gains = self.changes.all.iter().filter(|change| {
+            change.event < answer
+                && has_value(change.after, value)
+                && !has_value(change.before, value)
+        });
+        let gains: Vec<_> =
+            gains.filter(|change| !is_number(change.after) || change.before.is_empty()).collect();
+        let is_first = |change: &&&StateChange<'_>| {
+            // A node that repeats the work of another one changes the same field in the same way.
+            let is_same = |other: &&StateChange<'_>| {
+                (other.field, other.after) == (change.field, change.after)
+            };
+            let first =
+                gains.iter().copied().find(is_same).map_or(lane, |it| self.threads.lane(it.event));
+            change.field.starts_with("disk.log") && first == self.threads.lane(change.event)
+        };
+        let mut events: Vec<EventId> = gains.iter().filter(is_first).map(|it| it.event).collect();
+        events.dedup();
+        // The moment at which a read shows it for the second time explains less than these.
+        for (weight, _) in self.lines.iter_mut().filter(|_| events.len() > 1) {
+            *weight = (*weight).min(weight::CRASH_WITH_LOSS);
+        }
+        for event in events.into_iter().rev().take(HANDLERS_MAX) {
+            let Some(sentence) = self.sentence(event) else { continue };
+            let source = self.threads.flight(event).and_then(|flight| flight.source);
+            self.add(weight::VALUE, event, &sentence, source);
+            self.detail(self.changes.in_words(event, value));
+        }
+    }
+
+    /// Adds the last handlers that changed the field from which the wrong answer comes.
+    pub(super) fn add_source_of_answer(&mut self, turning_point: Option<EventId>) {
+        let threads = self.threads;
+        let last = self.operations.last().map(|id| &*self.evidence.operations[id.index()].answer);
+        let (Some(value), Some(&(answer, lane))) = (last, self.answers.iter().max()) else {
+            return;
+        };
+        let mut asked: BTreeSet<u16> = threads.past(answer).map(|id| threads.lane(id)).collect();
+        asked.insert(lane);
+        let mut fields: BTreeMap<(u16, &str), Vec<&StateChange<'_>>> = BTreeMap::new();
+        for change in self.changes.all.iter().take_while(|change| change.event < answer) {
+            fields.entry((threads.lane(change.event), change.field)).or_default().push(change);
+        }
+        fields.retain(|(lane, field), changes| {
+            let is_value = |last: &&StateChange<'_>| last.after == value && !last.before.is_empty();
+            // Many counters have the value of a single digit by chance.
+            let named = format!("{}: {value}", field.rsplit('.').next().unwrap_or(field));
+            let is_sent = |id: EventId| {
+                threads
+                    .flight(id)
+                    .is_some_and(|it| contains(threads.trace.message(it.message).1, &named))
+            };
+            let is_meant = match turning_point {
+                Some(event) => changes.iter().any(|change| change.event == event),
+                None => value.len() > 1 || threads.past(answer).any(is_sent),
+            };
+            asked.contains(lane) && changes.last().is_some_and(is_value) && is_meant
+        });
+        let source = fields.into_values().max_by_key(Vec::len).unwrap_or_default();
+        let events = source.iter().rev().map(|change| change.event);
+        // Later changes only pass on a value that is already wrong.
+        let events: Vec<EventId> =
+            events.filter(|it| turning_point.is_none_or(|last| *it <= last)).collect();
+        if let Some(event) = turning_point {
+            self.add_earlier_removal(event);
+        } else if events.is_empty() {
+            self.add_last_change(lane, answer);
+        }
+        if events.is_empty() {
+            self.add_undone();
+        }
+        let weights = [weight::VALUE, weight::RARE, weight::RARE - 1];
+        for (weight, event) in weights.into_iter().zip(events) {
+            self.add_handler(weight, event);
+        }
+    }
+
+    /// Adds the handler that removed what this event adds again: the node has forgotten it.
+    fn add_earlier_removal(&mut self, event: EventId) {
+        let mut added =
+            self.changes.of(event).iter().filter(|it| it.before.is_empty() && !is_task(it.after));
+        let removal = added.find_map(|added| {
+            let mut earlier = self.changes.all.iter().rev().filter(|it| it.event < event);
+            earlier.find(|change| self.removes(change, added))
+        });
+        if let Some(removal) = removal.map(|change| change.event) {
+            self.add_handler(weight::VALUE + 1, removal);
+        }
+    }
+
+    /// Whether a change removes what another change of the same node adds.
+    fn removes(&self, change: &StateChange<'_>, added: &StateChange<'_>) -> bool {
+        self.threads.lane(change.event) == self.threads.lane(added.event)
+            && (change.field, change.after) == (added.field, "")
+            && contains(change.before, added.after)
+    }
+
+    /// Adds the last message of another node that changed this node before it answered.
+    fn add_last_change(&mut self, lane: u16, answer: EventId) {
+        let threads = self.threads;
+        let is_news = |event: &EventId| match threads.kind(*event) {
+            EventKind::Deliver { from, .. } => from != lane && !threads.is_client(from),
+            _ => false,
+        };
+        let events = self.changes.all.iter().rev().map(|change| change.event);
+        let last = events.filter(|it| *it < answer && threads.lane(*it) == lane).find(is_news);
+        // The reply that completes the answer only ends the work on the request.
+        let last = last.filter(|last| threads.cause(answer) != Some(*last));
+        last.into_iter().for_each(|event| self.add_handler(weight::LAST_NOTE, event));
+    }
+
+    /// Adds the first handler that removed something which the request of an operation had added.
+    fn add_undone(&mut self) {
+        let Some(request) = self.operations.first().and_then(|id| self.arrival(*id)) else {
+            return;
+        };
+        let added =
+            self.changes.of(request).iter().filter(|it| it.before.is_empty() && !is_task(it.after));
+        let undone = added.filter_map(|added| {
+            let mut later =
+                self.changes.all.iter().filter(|it| (request..self.end).contains(&it.event));
+            later.find(|change| self.removes(change, added))
+        });
+        let first = undone.map(|change| change.event).min();
+        first.into_iter().for_each(|event| self.add_handler(weight::RARE, event));
+    }
+
+    /// The nodes that were asked for this answer, if there are any.
+    fn asked_for(&self, answer: EventId) -> Option<String> {
+        let threads = self.threads;
+        let (lane, request) = (threads.lane(answer), threads.root(answer)?);
+        let is_question = |flight: &&Flight| {
+            flight.from == lane
+                && flight.send < answer
+                && threads.root(flight.send) == Some(request)
+        };
+        let asked: BTreeSet<u16> =
+            threads.flights.iter().filter(is_question).map(|it| it.to).collect();
+        let names: Vec<String> = asked.into_iter().map(|lane| threads.name(lane)).collect();
+        (!names.is_empty()).then(|| format!("{} has asked {}", threads.name(lane), listed(&names)))
+    }
+
+    /// The value that the first operation has stored, and the arrival of its request.
+    fn lost_value(&self) -> Option<(&'a str, EventId)> {
+        let id = *self.operations.first()?;
+        let (_, rest) = self.evidence.operations[id.index()].request.split_once(' ')?;
+        let value = rest.split(|char: char| !char.is_ascii_digit()).next()?;
+        Some((value, self.arrival(id)?)).filter(|_| !value.is_empty())
+    }
+
+    /// Adds the last message that a node with the value has sent to the node that lacks it.
+    fn add_last_chance(&mut self, value: &str, lane: u16, holders: &Holders<'_>) {
+        let threads = self.threads;
+        let is_chance = |flight: &&Flight| {
+            let since = holders.get(&flight.from).and_then(|fields| fields.values().min());
+            flight.to == lane
+                && since.is_some_and(|since| (*since..self.end).contains(&flight.send))
+        };
+        let chances: Vec<&Flight> = threads.flights.iter().filter(is_chance).collect();
+        let has_it = |flight: &&&Flight| has_value(threads.trace.message(flight.message).1, value);
+        // A node that asks others for its answer need not have the value itself.
+        let asks = self.answers.iter().max().is_some_and(|(it, _)| self.asked_for(*it).is_some());
+        let brings = |flight: &&Flight| match (flight.fate, holders.get(&flight.to)) {
+            (Fate::Arrived(arrival), Some(fields)) => {
+                !self.between_clients(flight) && fields.values().any(|since| *since == arrival)
+            }
+            _ => false,
+        };
+        let all: Vec<&Flight> = threads.flights.iter().filter(brings).collect();
+        let with_value = if asks { all.iter().rfind(has_it) } else { chances.iter().rfind(has_it) };
+        let Some(last) = with_value.or(chances.last()).filter(|_| !holders.contains_key(&lane))
+        else {
+            return;
+        };
+        let [from, to] = [last.from, last.to].map(|lane| threads.name(lane));
+        let fate = match last.fate {
+            Fate::Lost(_, reason) => loss(std::slice::from_ref(&to), "", reason),
+            Fate::Arrived(_) | Fate::Flying => format!("reaches {to}"),
+        };
+        let sentence = format!("{} of {from} {fate}", threads.label(last));
+        self.add(weight::VALUE - 2, last.send, &sentence, last.source);
+        let remark = match with_value {
+            Some(_) if asks => format!("no later message brings {value} to another node"),
+            Some(_) if last.arrival().is_some() => {
+                format!("{to} does not keep {value}, and no later message contains it")
+            }
+            Some(_) => format!("no later message to {to} contains {value}"),
+            None => format!("{from} has {value}, but no message to {to} contains it"),
+        };
+        let parts = [self.changes.body(last.send, value), Some(remark)];
+        self.detail([parts.into_iter().flatten().collect::<Vec<_>>().join("; ")]);
+    }
+
+    /// The nodes that have the value in the end, and the fields in which it is. The fields of the
+    /// node that lacks it in its answer are named separately.
+    fn whereabouts(&self, value: &str, lane: u16, holders: &Holders<'_>) -> Option<String> {
+        let place = |is_own: bool| {
+            let holders = holders.iter().filter(|(holder, _)| (**holder == lane) == is_own);
+            let names: Vec<String> =
+                holders.clone().map(|(it, _)| self.threads.name(*it)).collect();
+            let fields: BTreeSet<String> =
+                holders.flat_map(|(_, fields)| fields.keys()).map(|it| field_name(it)).collect();
+            let fields = listed(&fields.into_iter().take(NAMED_MAX).collect::<Vec<_>>());
+            match names.len() {
+                0 => None,
+                1..=NAMED_MAX => Some(format!("at {} in {fields}", listed(&names))),
+                many => Some(format!("at {many} nodes in {fields}")),
+            }
+        };
+        let places: Vec<String> = [true, false].into_iter().filter_map(place).collect();
+        (!places.is_empty()).then(|| format!("{value} is still {}", places.join(", and ")))
+    }
+}
+
+fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Whether the text contains the value. A single digit does not count as the key of a map or of a
+/// field, where it is usually a position.
+fn has_value(text: &str, value: &str) -> bool {
+    match value.len() {
+        1 => contains(
+            &text.replace(&format!("{value}: "), "").replace(&format!("key: {value}"), ""),
+            value,
+        ),
+        _ => contains(text, value),
+    }
+}
+
+/// Whether the text is the record of a request, or of other work under way: it is removed when the
+/// work is done.
+fn is_task(text: &str) -> bool {
+    text.contains("RequestId")
+        || text.contains(": []") && text.contains(": {")
+        || text.matches(": ").count() > 8 && text.contains(" { ")
+}
