@@ -57,8 +57,7 @@ fn main() -> io::Result<()> {
     let text = format!(
         "const FILES: &[(&str, &str)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n"
     );
-    let out = std::env::var_os("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?;
-    fs::write(PathBuf::from(out).join("files.rs"), text)
+    fs::write(out_dir()?.join("files.rs"), text)
 }
 
 /// The list of files so far.
@@ -97,9 +96,27 @@ fn add(file: &Path, list: &mut Listed) -> io::Result<()> {
     let name = file.strip_prefix(ROOT).map_err(io::Error::other)?;
     let name = name.to_string_lossy().replace('\\', "/");
     let name = name.trim_end_matches(CARRIED);
-    let path = file.canonicalize()?;
-    for byte in name.bytes().chain(fs::read(&path)?) {
+    let mut path = file.canonicalize()?;
+    let text = fs::read_to_string(&path)?;
+    for byte in name.bytes().chain(text.bytes()) {
         list.hash = (list.hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3);
     }
+    if let Some(code) = without_tests(&text).filter(|_| name.starts_with("crates/")) {
+        path = out_dir()?.join(name.replace('/', "-"));
+        fs::write(&path, code)?;
+    }
     writeln!(list.files, "({name:?}, include_str!({path:?})),").map_err(io::Error::other)
+}
+
+/// A source file without the unit tests at its end, if it has any. They would make the program
+/// a quarter of a megabyte larger.
+fn without_tests(text: &str) -> Option<&str> {
+    let (code, tests) = text.split_once("\n#[cfg(test)]\nmod tests {\n")?;
+    let (_, after) = tests.split_once("\n}\n")?;
+    after.is_empty().then_some(code)
+}
+
+fn out_dir() -> io::Result<PathBuf> {
+    let out = std::env::var_os("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?;
+    Ok(out.into())
 }
