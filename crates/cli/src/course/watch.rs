@@ -245,8 +245,8 @@ impl Watch {
         self.doing = Some((name, step));
         let Some(size) = self.size.filter(|_| self.view.is_none()) else { return Ok(()) };
         let text = self.doing_text(name, step);
-        // On a narrow terminal, this text or the keys that it replaces may take several lines.
-        if size.columns < COLUMNS {
+        // This text, or the keys that it replaces, may take several lines.
+        if size.columns < COLUMNS || text.chars().count() >= size.columns {
             return self.draw();
         }
         Ok(write_out(&format!("\r\x1b[2K{text}"))?)
