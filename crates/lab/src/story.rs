@@ -27,7 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{
-    Described, End, EventId, EventKind, LIES, OperationId, Time, TurningPoint, short_hashes,
+    Described, End, Event, EventId, EventKind, LIES, OperationId, Time, TurningPoint, short_hashes,
 };
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
@@ -112,7 +112,7 @@ impl Story {
 
 /// The maximum length of the sentence about a turning point. A longer one would be cut, so the
 /// change of the answer becomes a detail.
-const SENTENCE: usize = 50;
+const SENTENCE: usize = 52;
 /// The number of notes of a node that count as its last ones.
 const LAST_NOTES: usize = 2;
 /// The number of kinds of messages whose last one before a panic is shown.
@@ -387,8 +387,8 @@ impl<'a> StoryBuilder<'a> {
             Some(sentence) => self.add(weight::TURNING_POINT, *event, &sentence, source),
             None => {
                 self.add(weight::TURNING_POINT, *event, &what, source);
-                let wrong = || format!("{} gets a wrong answer", shown(&asked.request, 24));
-                self.detail([format!("from now on: {}", changed.unwrap_or_else(wrong))]);
+                let wrong = || format!("{} would get a wrong answer", shown(&asked.request, 24));
+                self.detail([format!("from now on, {}", changed.unwrap_or_else(wrong))]);
             }
         }
         self.detail(self.changes.of_handler(*event));
@@ -405,6 +405,11 @@ impl<'a> StoryBuilder<'a> {
                 _ => false,
             };
             let notes = (0..self.end.0).rev().map(EventId).filter(is_note).take(LAST_NOTES);
+            // A change of role has a line of its own, which says the same.
+            let is_role = |event: &&Event| matches!(event.kind, EventKind::Role { .. });
+            let roles = threads.trace.events.iter().filter(is_role);
+            let notes =
+                notes.filter(|note| roles.clone().all(|it| it.cause != threads.cause(*note)));
             for (later, note) in (0..).zip(notes) {
                 let Some(sentence) = self.sentence(note) else { continue };
                 self.add(weight::LAST_NOTE - later * 4, note, &sentence, None);
@@ -615,8 +620,8 @@ impl<'a> StoryBuilder<'a> {
     }
 }
 
-/// How the answer to a request has changed: `read loses 7` or `read → 7, before: 3`. `None` if
-/// this needs too much room.
+/// How the answer to a request has changed: `read would lose 7` or `read would get 7, not 3`.
+/// `None` if this needs too much room.
 fn changed(request: &str, before: &str, after: &str) -> Option<String> {
     const SHORT: usize = 14;
     let elements = |answer: &str| -> Option<BTreeSet<String>> {
@@ -626,12 +631,12 @@ fn changed(request: &str, before: &str, after: &str) -> Option<String> {
     if let (Some(old), Some(new)) = (elements(before), elements(after)) {
         let (lost, found) = (old.difference(&new).next(), new.difference(&old).next());
         if let (Some(one), None) | (None, Some(one)) = (lost, found) {
-            let does = if lost.is_some() { "loses" } else { "gains" };
+            let does = if lost.is_some() { "would lose" } else { "would gain" };
             return Some(format!("{request} {does} {}", shown(one, SHORT)));
         }
     }
     let is_short = before.chars().chain(after.chars()).count() <= 2 * SHORT;
-    is_short.then(|| format!("{request} → {after}, before: {before}"))
+    is_short.then(|| format!("{request} would get {after}, not {before}"))
 }
 
 /// Whether a JSON message of an external program contains this value. Message ids do not count as

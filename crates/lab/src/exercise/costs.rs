@@ -124,7 +124,8 @@ impl Costs {
             let length = threads.trace.message(flight.message).1.len() as u64;
             part.amount += if measure == Measure::BytesPerMessage { length } else { 1 };
             if part.example.is_empty() {
-                part.example.extend(changes.body(flight.send, ""));
+                let body = changes.body(flight.send, "");
+                part.example.extend(body.map(|body| format!("content of the first one: {body}")));
             }
         }
     }

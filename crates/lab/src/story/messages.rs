@@ -20,12 +20,7 @@ impl StoryBuilder<'_> {
     /// Adds the messages between nodes that led to an answer, arrived too late for an answer, or
     /// arrived twice.
     pub(super) fn add_messages(&mut self) {
-        let past: BTreeMap<EventId, u32> = self
-            .operations
-            .iter()
-            .filter_map(|id| self.threads.completed(*id))
-            .flat_map(|completed| self.threads.past(completed).zip(0..))
-            .collect();
+        let past = self.past_of_answers();
         let mut heard = BTreeSet::new();
         let mut again = Repeats::new();
         for flight in &self.threads.flights {
@@ -79,6 +74,12 @@ impl StoryBuilder<'_> {
         }
         self.add_repeats(again);
         self.add_rare_copies();
+    }
+
+    /// The events that led to an answer, each with its distance from the answer.
+    fn past_of_answers(&self) -> BTreeMap<EventId, u32> {
+        let answers = self.operations.iter().filter_map(|id| self.threads.completed(*id));
+        answers.flat_map(|answer| self.threads.past(answer).zip(0..)).collect()
     }
 
     /// Adds the messages that the network has duplicated, if there are only a few.
@@ -142,16 +143,7 @@ impl StoryBuilder<'_> {
                 continue;
             }
             let receivers: BTreeSet<u16> = flights.iter().map(|flight| flight.to).collect();
-            let missed = self
-                .answers
-                .iter()
-                .any(|(answer, lane)| receivers.contains(lane) && first.send < *answer);
-            let weight = match (self.concerns(first.send), missed) {
-                (true, true) => weight::LOST + 25,
-                (true, false) => weight::LOST,
-                (false, true) => weight::LOST_BESIDE + 15,
-                (false, false) => weight::LOST_BESIDE,
-            };
+            let weight = self.weight_of_loss(first.send, &receivers);
             // The sender of a response has already processed the request, so its loss weighs less.
             let is_response = self.threads.is_response(first);
             let is_rare = match reason {
@@ -177,6 +169,18 @@ impl StoryBuilder<'_> {
             self.detail(
                 self.changes.body(first.send, "").filter(|_| label == self.threads.label(first)),
             );
+        }
+    }
+
+    /// A loss weighs more if the operations caused the message, and if a receiver answered later.
+    fn weight_of_loss(&self, send: EventId, receivers: &BTreeSet<u16>) -> u32 {
+        let mut answers = self.answers.iter();
+        let is_missed = answers.any(|(answer, lane)| receivers.contains(lane) && send < *answer);
+        match (self.concerns(send), is_missed) {
+            (true, true) => weight::LOST + 25,
+            (true, false) => weight::LOST,
+            (false, true) => weight::LOST_BESIDE + 15,
+            (false, false) => weight::LOST_BESIDE,
         }
     }
 }

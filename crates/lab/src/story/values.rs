@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::{EventId, EventKind, StateChange};
+use splitbrain_core::{EventId, StateChange};
 use splitbrain_judges::show::visible::listed;
 
 use super::excerpt::{contains, field_name};
@@ -139,8 +139,6 @@ impl<'a> StoryBuilder<'a> {
             events.filter(|it| turning_point.is_none_or(|last| *it <= last)).collect();
         if let Some(event) = turning_point {
             self.add_earlier_removal(event);
-        } else if events.is_empty() {
-            self.add_last_change(lane, answer);
         }
         if events.is_empty() {
             self.add_undone();
@@ -169,20 +167,6 @@ impl<'a> StoryBuilder<'a> {
         self.threads.lane(change.event) == self.threads.lane(added.event)
             && (change.field, change.after) == (added.field, "")
             && contains(change.before, added.after)
-    }
-
-    /// Adds the last message of another node that changed this node before it answered.
-    fn add_last_change(&mut self, lane: u16, answer: EventId) {
-        let threads = self.threads;
-        let is_news = |event: &EventId| match threads.kind(*event) {
-            EventKind::Deliver { from, .. } => from != lane && !threads.is_client(from),
-            _ => false,
-        };
-        let events = self.changes.all.iter().rev().map(|change| change.event);
-        let last = events.filter(|it| *it < answer && threads.lane(*it) == lane).find(is_news);
-        // The reply that completes the answer only ends the work on the request.
-        let last = last.filter(|last| threads.cause(answer) != Some(*last));
-        last.into_iter().for_each(|event| self.add_handler(weight::LAST_NOTE, event));
     }
 
     /// Adds the first handler that removed something which the request of an operation had added.
@@ -258,7 +242,7 @@ impl<'a> StoryBuilder<'a> {
         let remark = match with_value {
             Some(_) if asks => format!("no later message brings {value} to another node"),
             Some(_) if last.arrival().is_some() => {
-                format!("{to} does not keep {value}, and no later message contains it")
+                format!("this is the last message that brings {value} to {to}")
             }
             Some(_) => format!("no later message to {to} contains {value}"),
             None => format!("{from} has {value}, but no message to {to} contains it"),

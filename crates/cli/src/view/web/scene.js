@@ -137,6 +137,9 @@ function barOf({ run, layout: { rows, rowOf, faults } }, event) {
   return faults[fault] ?? rows[rowOf[run.trace.events.lane[event]]]?.y ?? 0;
 }
 
+/** How far from its event a number may stand, in pixels, the best place first. */
+const NUMBER_SHIFTS = [0, 24, 48, 72, 96, -24, -48, -72, -96, -120, -144, -168, -192];
+
 /**
  * The numbers of the story. Those of the same moment stand side by side. The chosen event keeps its
  * place, too.
@@ -147,7 +150,7 @@ function addNumbers(scene) {
   numbered.forEach((event, index) => {
     const y = barOf(scene, event), wanted = x(event);
     if (wanted < left || wanted > right || !y) return;
-    const at = [0, 24, 48, 72, 96, -24, -48, -72, -96].map(away => wanted + away)
+    const at = NUMBER_SHIFTS.map(away => wanted + away)
       .find(at => places.isFree([at - 8, y - 8, at + 8, y + 8])) ?? wanted;
     sheet.number(at, y, index + 1);
     places.take(at - 10, y - 10, 20, 20);
