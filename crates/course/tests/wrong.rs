@@ -84,7 +84,6 @@ fn missed(graded: &Graded) -> Option<(Medal, String)> {
     Some((medal, by))
 }
 
-#[expect(clippy::disallowed_methods, reason = "REPORTS names a folder for the screens")]
 #[test]
 fn every_wrong_program_misses_its_medal() {
     let reports = std::env::var_os("REPORTS");
