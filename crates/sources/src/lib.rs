@@ -27,7 +27,7 @@ pub enum Part {
 const LIBRARY: [&str; 6] = ["core", "explore", "judges", "lab", "sim", "splitbrain"];
 
 /// The packages that are never written, though the workspace has profiles for them.
-const MISSING: [&str; 2] = ["xtask", "splitbrain-check-units"];
+const MISSING: [&str; 3] = ["xtask", "splitbrain-benches", "splitbrain-check-units"];
 
 /// Writes a workspace with the packages of this part into a folder. Existing files are overwritten.
 ///
@@ -112,6 +112,13 @@ mod tests {
         let program = workspace(manifest, Part::Program);
         assert!(program.contains("\"crates/nodes\",\n"), "{program}");
         assert!(!program.contains("\"xtask\""), "{program}");
+        let profiles = program.lines().filter_map(|line| line.split_once(".package.splitbrain-"));
+        for name in profiles.map(|(_, name)| format!("splitbrain-{}", name.trim_end_matches(']'))) {
+            let is_it = |(file, text): &(&str, &str)| {
+                file.ends_with("/Cargo.toml") && text.contains(&format!("name = {name:?}"))
+            };
+            assert!(FILES.iter().any(is_it), "cargo would warn about the profile for {name}");
+        }
         assert!(!program.contains("package.xtask"), "{program}");
     }
 }
