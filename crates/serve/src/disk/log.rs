@@ -254,11 +254,13 @@ mod tests {
         Ok(())
     }
 
+    /// `SLOW=1` runs 100,000 seeds.
     #[test]
     fn what_was_synced_survives_power_cuts_and_kills() {
+        let seeds = if std::env::var_os("SLOW").is_some() { 100_000 } else { 3_000 };
         let (mut lost, mut kept) = (0, 0);
         // The last seed leaves a new file from an earlier life.
-        for seed in (0..3_000).chain([56_759]) {
+        for seed in (0..seeds).chain([56_759]) {
             let mut rng = Key::new(seed).rng();
             let (disk, mut promised) = (Forgetful::default(), 0);
             for _ in 0..6 {
