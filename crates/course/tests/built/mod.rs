@@ -61,6 +61,7 @@ pub(crate) fn graded(grader: &Grader<'_>) -> Graded {
 
 /// Runs a check for each of these nodes, on two threads. A node is its exercise, its name and the
 /// function that creates it. Returns a table of the results, and the list of errors.
+#[expect(clippy::print_stderr, reason = "the progress is for people")]
 pub(crate) fn for_each(
     nodes: &[(&str, &str, Make)],
     check: impl Fn(&'static Folder, &str, &Built) -> Result<String, String> + Sync,
@@ -73,6 +74,8 @@ pub(crate) fn for_each(
                     nodes.get(next.fetch_add(1, Ordering::Relaxed))
                 {
                     let said = check(folder(exercise), name, &make(exercise));
+                    let result = if said.is_ok() { "passes" } else { "FAILS" };
+                    eprintln!("{exercise}/{name} {result}"); // a run with salts takes an hour
                     let mut told = told.lock().expect("no check panics");
                     told.push((format!("{exercise}/{name}"), said));
                 }
