@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::{Plan, Session, runs, same_as_text, transcript, write_out};
+use splitbrain_lab::{Plan, Session, runs, same_as_text, transcript, whole_story, write_out};
 use splitbrain_sim::{Effort, Recipe, Subject};
 
 use crate::columns::COLUMNS;
@@ -85,6 +85,7 @@ fn retell(folder: &Path, events: usize, session: &Session) -> Result<u8> {
         let text = wrapped(&format!("{}: {}", finding.id, finding.sentence), COLUMNS, 9);
         write_out(&format!("\n{}\n", text.join("\n")))?;
     }
+    write_out(&whole_story(&kept.evidence(), session.style))?;
     Ok(u8::from(!kept.findings.is_empty()))
 }
 

@@ -1,5 +1,7 @@
 //! The input of a story: a trace, the operations in words, the findings and the faults.
 
+use std::cell::OnceCell;
+
 use splitbrain_core::{
     Described, DropReason, End, Event, EventId, EventKind, Finding, Injection, LaneKind,
     OperationId, Time, Trace, Verdict,
@@ -109,6 +111,8 @@ pub(crate) struct Threads<'a> {
     root: Vec<Option<OperationId>>,
     invoked: Vec<Option<EventId>>,
     completed: Vec<Option<EventId>>,
+    /// The pairs of a cause and its effect, sorted. Few stories need them.
+    effects: OnceCell<Vec<(EventId, EventId)>>,
     /// How often the code looked up the cause of an event.
     #[cfg(test)]
     pub(crate) asked: std::cell::Cell<u64>,
@@ -125,6 +129,7 @@ impl<'a> Threads<'a> {
             root: vec![None; count],
             invoked: vec![None; evidence.operations.len()],
             completed: vec![None; evidence.operations.len()],
+            effects: OnceCell::new(),
             #[cfg(test)]
             asked: std::cell::Cell::default(),
         };
@@ -229,6 +234,18 @@ impl<'a> Threads<'a> {
         #[cfg(test)]
         self.asked.update(|count| count + 1);
         self.trace.events.get(id.index())?.cause.filter(|cause| *cause < id)
+    }
+
+    /// The events that this event has caused directly, in order.
+    pub(crate) fn effects(&self, id: EventId) -> impl Iterator<Item = EventId> {
+        let pairs = self.effects.get_or_init(|| {
+            let ids = (0..).map(EventId).take(self.trace.events.len());
+            let mut pairs: Vec<_> = ids.filter_map(|id| Some((self.cause(id)?, id))).collect();
+            pairs.sort_unstable();
+            pairs
+        });
+        let later = &pairs[pairs.partition_point(|(cause, _)| *cause < id)..];
+        later.iter().take_while(move |(cause, _)| *cause == id).map(|(_, effect)| *effect)
     }
 
     /// The flight of the message that is sent, delivered or lost with this event.

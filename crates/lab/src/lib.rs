@@ -30,7 +30,7 @@ pub use diagram::{Frame, Frames, RunStep, frames, mermaid, same_as_text, signs, 
 pub use evidence::{Evidence, evidence};
 pub use runs::Keep;
 pub use scenario_text::telling;
-pub use screen::{CAUSES, Counts, Latency, Metrics, Screen, Step};
+pub use screen::{CAUSES, Counts, Latency, Metrics, Screen, Step, whole_story};
 pub use session::{Session, describe, write_err, write_out};
 pub use session_error::SessionError;
 pub use story::{Story, StoryLine, listing, told, transcript};

@@ -14,6 +14,7 @@ use splitbrain_sim::{Detail, Recipe, Run, Subject, run};
 
 use crate::diagram::svg;
 use crate::evidence::{Evidence, evidence};
+use crate::screen::whole_story;
 use crate::session_error::SessionError;
 use crate::story::transcript;
 use crate::style::Style;
@@ -168,7 +169,7 @@ pub fn write(folder: &Path, keep: &Keep<'_>) -> io::Result<()> {
     if let Some(evidence) = &keep.evidence {
         write_trace(folder, keep, evidence)?;
         let story = transcript(evidence, LISTING_LINES, Style::PLAIN);
-        fs::write(folder.join("story.txt"), story)?;
+        fs::write(folder.join("story.txt"), story + &whole_story(evidence, Style::PLAIN))?;
         fs::write(folder.join("diagram.svg"), svg(evidence))?;
     }
     Ok(())

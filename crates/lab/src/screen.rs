@@ -4,20 +4,24 @@
 //! RULES       Every part has a maximum number of lines, and says how much it left out. Values that
 //!             were not measured are not shown. Text from a node is escaped and cut. On a narrower
 //!             terminal, lines are broken between words.
-//! READ NEXT   the golden screens in tests/golden/
+//! READ NEXT   screen/causes.rs → the golden screens in tests/golden/
 
-use std::collections::BTreeMap;
+mod causes;
+
 use std::time::Duration;
 
 use splitbrain_core::{
-    Described, DiskLoss, DropReason, Edge, End, Event, EventId, EventKind, Fault, Injection,
-    OperationId, Proof, Time, Validity, Verdict,
+    Described, DiskLoss, DropReason, Edge, End, Event, EventKind, Fault, Injection, OperationId,
+    Proof, Time, Validity, Verdict,
 };
 
 use crate::evidence::{Evidence, in_brief};
-use crate::story::{Story, StoryLine};
+use crate::story::Story;
 use crate::style::{COLUMNS, Ink, Line, Style, page_width, write_within};
-use splitbrain_judges::show::visible::{clock, count, plural, shown, source, span, width, wrapped};
+use splitbrain_judges::show::visible::{clock, count, plural, shown, span, width, wrapped};
+use splitbrain_sim::GONE;
+
+pub use causes::whole_story;
 
 /// The input of the verdict screen.
 #[derive(Clone, Debug)]
@@ -110,9 +114,6 @@ pub const CAUSES: usize = 5;
 const CAUSES_MAX: usize = 7;
 /// The height of a screen. The prompt of the shell needs the last row of the terminal.
 const ROWS: usize = 23;
-/// The indentation of the details of an event, and the maximum number of rows of each.
-const DETAIL_INDENT: usize = 16;
-const DETAIL_LINES: usize = 2;
 const SENTENCE_LINES: usize = 3;
 /// A finding that quotes a malformed message needs more lines: the reader wants to see the message
 /// and the expected format.
@@ -121,7 +122,6 @@ const HISTORY_LINES: usize = 5;
 const CYCLE_LINES: usize = 4;
 const FAULT_LINES: usize = 2;
 const NEXT_LINES: usize = 3;
-const SOURCE_COLUMNS: usize = 24;
 const TIMELINE_COLUMNS: usize = 22;
 
 impl Screen<'_> {
@@ -132,11 +132,17 @@ impl Screen<'_> {
 
     /// The same for a terminal with this number of columns. A narrow one needs more lines.
     pub fn render_within(&self, style: Style, columns: usize) -> String {
-        self.render_in(style, columns, ROWS)
+        self.render_in(style, columns, Some(ROWS))
     }
 
-    /// The same, with only as many details as fit this number of rows.
-    pub(crate) fn render_in(&self, style: Style, columns: usize, rows: usize) -> String {
+    /// The screen with the whole story: more events, and their details in full. It may be longer
+    /// than a terminal.
+    pub fn render_whole(&self, style: Style) -> String {
+        self.render_in(style, COLUMNS, None)
+    }
+
+    /// The screen with only as many details as fit this number of rows, or with all of them.
+    pub(crate) fn render_in(&self, style: Style, columns: usize, rows: Option<usize>) -> String {
         let columns = page_width(columns);
         let lines = match self.verdict.validity() {
             Validity::Valid => self.passed(columns),
@@ -146,48 +152,29 @@ impl Screen<'_> {
         write_within(lines, style, columns)
     }
 
-    fn failed(&self, columns: usize, rows: usize) -> Vec<Line> {
+    fn failed(&self, columns: usize, rows: Option<usize>) -> Vec<Line> {
         let most = if self.causes == 0 { 0 } else { CAUSES_MAX };
-        let story = Story::ranked(&self.evidence, self.causes, most);
+        let story = match rows {
+            Some(_) => Story::ranked(&self.evidence, self.causes, most),
+            None => Story::whole(&self.evidence),
+        };
         let mut lines = self.head(columns, Ink::Bad, '✗');
         lines.extend(self.history(columns, &story.operations));
         lines.extend(self.smallest(columns));
         let mut below = self.faults(columns);
+        below.extend(self.gone());
         below.extend(self.metrics_in_brief());
         below.extend(self.refusals(columns));
         below.extend(self.next());
-        if !story.lines.is_empty() {
-            lines.push(Line::indented(2).then(Ink::Strong, "why it could happen"));
-            let room = rows.saturating_sub(lines.len() + below.len());
-            lines.extend(self.causes(&story.lines, columns, room));
-        }
+        lines.extend(match rows {
+            Some(rows) => {
+                let room = rows.saturating_sub(lines.len() + below.len());
+                causes::within(&story.lines, self.causes, columns, room)
+            }
+            None => causes::in_full(&story.lines),
+        });
         lines.extend(below);
         lines
-    }
-
-    /// The decisive events in the order of time. `ranked` has the most important one first. The
-    /// room goes to the events that are always shown, then to the first detail of each, then to
-    /// their other details, and then to further events.
-    fn causes(&self, ranked: &[StoryLine], columns: usize, room: usize) -> Vec<Line> {
-        let (always, further) = ranked.split_at(self.causes.min(ranked.len()));
-        let mut events: BTreeMap<EventId, Vec<Line>> =
-            always.iter().map(|told| (told.event, cause(told, columns))).collect();
-        let mut room = room.saturating_sub(events.values().map(Vec::len).sum());
-        for (skipped, taken) in [(0, 1), (1, usize::MAX)] {
-            for told in always {
-                let lines =
-                    details(told.says.lines().skip(skipped).take(taken), columns, &mut room);
-                events.entry(told.event).or_default().extend(lines);
-            }
-        }
-        for told in further {
-            let mut lines = cause(told, columns);
-            let Some(left) = room.checked_sub(lines.len()) else { break };
-            room = left;
-            lines.extend(details(told.says.lines(), columns, &mut room));
-            events.insert(told.event, lines);
-        }
-        events.into_values().flatten().collect()
     }
 
     fn passed(&self, columns: usize) -> Vec<Line> {
@@ -359,8 +346,11 @@ impl Screen<'_> {
     /// The faults of this run and the number of lost messages. Without faults, also the number of
     /// messages that arrived twice.
     fn faults(&self, columns: usize) -> Vec<Line> {
-        let events = &self.evidence.trace.events;
+        let (events, gone) = (&self.evidence.trace.events, self.last_crashes());
         let is_lost = |event: &&Event| match event.kind {
+            EventKind::Drop { reason: DropReason::Down, to, .. } => {
+                !gone.iter().any(|gone| gone.lane == to && gone.at <= event.at)
+            }
             EventKind::Drop { reason, .. } => reason != DropReason::NoSuchNode,
             _ => false,
         };
@@ -373,6 +363,9 @@ impl Screen<'_> {
                 self.messages(events.iter().filter(twice), "duplicated"),
             ];
             let parts: Vec<String> = parts.into_iter().flatten().collect();
+            if parts.is_empty() && !gone.is_empty() {
+                return Vec::new();
+            }
             let line = Line::indented(2);
             return vec![if parts.is_empty() {
                 line.then(Ink::Dim, "no fault was needed")
@@ -413,6 +406,29 @@ impl Screen<'_> {
             }
         }
         lines
+    }
+
+    /// The crashes of nodes that never restart. They are not among the faults of a recipe.
+    fn last_crashes(&self) -> Vec<&Event> {
+        let trace = self.evidence.trace;
+        let is_last = |event: &&Event| match event.kind {
+            EventKind::Crash { why, .. } => trace.text(why) == GONE,
+            _ => false,
+        };
+        trace.events.iter().filter(is_last).collect()
+    }
+
+    /// The nodes that never restart, in one line.
+    fn gone(&self) -> Option<Line> {
+        let crashes = self.last_crashes();
+        let since = format!("  {} –", clock(crashes.first()?.at));
+        let name = |crash: &&Event| shown(self.evidence.trace.lane(crash.lane), 12);
+        let names: Vec<String> = crashes.iter().map(name).collect();
+        let title = if self.evidence.faults.is_empty() { "faults  " } else { "        " };
+        let text = format!("crash {}, without a restart", names.join(" "));
+        Some(
+            Line::indented(2).then(Ink::Strong, title).then(Ink::Plain, text).then(Ink::Dim, since),
+        )
     }
 
     /// A single message by its name, `Stored of n2 to n1 lost`, or the number of messages.
@@ -538,43 +554,6 @@ fn indented(text: &str, columns: usize, lines: usize) -> Vec<Line> {
     let lines = (lines * COLUMNS).div_ceil(columns);
     let text = wrapped(text, columns - 2, lines);
     text.into_iter().map(|text| Line::indented(2).then(Ink::Plain, text)).collect()
-}
-
-/// A decisive event with its time and its line of code.
-fn cause(told: &StoryLine, columns: usize) -> Vec<Line> {
-    let time = Line::default().then(Ink::Dim, format!("    {:>8}  ", clock(told.at)));
-    let position = told.source.as_deref().unwrap_or("");
-    let begins = time.width();
-    if columns >= COLUMNS {
-        let room = COLUMNS.saturating_sub(begins + 2 + width(&told.sentence));
-        let position = source(position, room.clamp(12, SOURCE_COLUMNS));
-        return vec![time.then(Ink::Plain, told.sentence.clone()).flush_right(Ink::Dim, position)];
-    }
-    let mut lines: Vec<Line> = Vec::new();
-    for text in wrapped(&told.sentence, columns - begins, 9) {
-        let line = if lines.is_empty() { time.clone() } else { Line::indented(begins) };
-        lines.push(line.then(Ink::Plain, text));
-    }
-    let last = lines.pop().unwrap_or(time);
-    let position = source(position, (columns - begins).min(SOURCE_COLUMNS));
-    lines.extend(last.beside(columns, Ink::Dim, position));
-    lines
-}
-
-/// The details below a decisive event, as far as there is room. They use up this room.
-fn details<'a>(
-    texts: impl Iterator<Item = &'a str>,
-    columns: usize,
-    room: &mut usize,
-) -> Vec<Line> {
-    let indent = if columns < COLUMNS { 6 } else { DETAIL_INDENT };
-    let mut lines = Vec::new();
-    for text in texts {
-        let rows = wrapped(text, columns - indent, DETAIL_LINES.min(*room));
-        *room -= rows.len();
-        lines.extend(rows.into_iter().map(|row| Line::indented(indent).then(Ink::Dim, row)));
-    }
-    lines
 }
 
 /// A row with a name and its value. A long name is shown in full, and leaves less room for the

@@ -216,12 +216,26 @@ impl Session {
             }
         }
         write_out("\n")?;
-        write_out(&self.screen(&report, kept))?;
+        write_out(&self.whole_screen(&report, kept))?;
         Ok(report)
     }
 
     /// The verdict as one screen of text.
     pub fn screen(&self, report: &Report, folder: Option<&Path>) -> String {
+        self.render(report, folder, |screen| screen.render(self.style))
+    }
+
+    /// The verdict with the whole story, which may be longer than a screen.
+    pub fn whole_screen(&self, report: &Report, folder: Option<&Path>) -> String {
+        self.render(report, folder, |screen| screen.render_whole(self.style))
+    }
+
+    fn render(
+        &self,
+        report: &Report,
+        folder: Option<&Path>,
+        render: impl Fn(&Screen<'_>) -> String,
+    ) -> String {
         let nothing = Trace::default();
         let Report { worlds, wanted, .. } = *report;
         let stopped = (worlds < wanted)
@@ -256,7 +270,7 @@ impl Session {
                 (PASSED, Evidence { trace: &nothing, operations: &[], findings: &[], faults: &[] })
             }
         };
-        Screen {
+        render(&Screen {
             program: &report.program,
             verdict,
             evidence,
@@ -265,8 +279,7 @@ impl Session {
             elapsed: Some(report.elapsed),
             causes: CAUSES,
             next,
-        }
-        .render(self.style)
+        })
     }
 
     fn steps(&self, id: &str, folder: Option<&Path>) -> Vec<Step> {
@@ -275,7 +288,10 @@ impl Session {
         if let Some(folder) = folder {
             let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or(runs::LATEST);
             let number = name.split('-').next().unwrap_or(name).trim_start_matches('0');
-            steps.push(step(self.replay.replace("{}", number), "replay this run, event by event"));
+            steps.push(step(
+                self.replay.replace("{}", number),
+                "all events, and the causes in full",
+            ));
             let picture = runs::short(folder).join("diagram.svg").display().to_string();
             steps.push(step(picture, "a diagram of this run"));
         }

@@ -12,7 +12,8 @@
 //! CAVEATS     Weights are a judgement, not a proof. The listing and the diagram show the whole
 //!             run.
 //! READ NEXT   evidence.rs → story.rs → story/details.rs → story/messages.rs → story/values.rs →
-//!             story/conflict.rs → story/stuck.rs → story/silence.rs → story/listing.rs
+//!             story/conflict.rs → story/stuck.rs → story/timers.rs → story/silence.rs →
+//!             story/listing.rs
 
 mod conflict;
 mod details;
@@ -21,24 +22,30 @@ mod listing;
 mod messages;
 mod silence;
 mod stuck;
+mod timers;
 mod values;
+mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{
-    Described, End, Event, EventId, EventKind, LIES, OperationId, Time, TurningPoint, short_hashes,
+    Described, Event, EventId, EventKind, LIES, OperationId, Time, TurningPoint,
 };
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
 use splitbrain_judges::COUNTED_TWICE;
-use splitbrain_judges::show::visible::{clock, plural, shown};
+use splitbrain_judges::show::visible::shown;
 use splitbrain_sim::{LEADS, RUNAWAY};
 
 pub(crate) use details::Changes;
 use details::is_increment;
 pub(crate) use listing::{Item, ItemKind, Rank, items, lost};
 pub use listing::{listing, transcript};
+pub use words::told;
+use words::{answered, input};
+pub(crate) use words::{crashed, reason, sentence};
 
 /// The explanation of a failed run: the few events that a person needs to read.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -75,11 +82,28 @@ impl Story {
         story
     }
 
+    /// Selects the events for a reader who has more room than a screen, with longer details.
+    pub(crate) fn whole(evidence: &Evidence<'_>) -> Self {
+        let threads = Threads::new(evidence);
+        let mut story = Self::select(evidence, &threads, Changes::in_full(&threads), WHOLE);
+        story.lines.sort_by_key(|line| line.event);
+        story
+    }
+
     /// Selects the `least` most important events, and then others that are worth reading, up to
     /// `most` in all. The lines are in the order of their importance.
     pub(crate) fn ranked(evidence: &Evidence<'_>, least: usize, most: usize) -> Self {
-        let Some(first) = evidence.findings.first() else { return Self::default() };
         let threads = Threads::new(evidence);
+        Self::select(evidence, &threads, Changes::new(&threads), least..=most.max(least))
+    }
+
+    fn select<'a>(
+        evidence: &'a Evidence<'a>,
+        threads: &'a Threads<'a>,
+        changes: Changes<'a>,
+        lines: RangeInclusive<usize>,
+    ) -> Self {
+        let Some(first) = evidence.findings.first() else { return Self::default() };
         let mut operations: Vec<OperationId> = first
             .operations
             .iter()
@@ -88,7 +112,7 @@ impl Story {
             .collect();
         operations.sort_unstable();
         operations.dedup();
-        let mut builder = StoryBuilder::new(evidence, &threads, operations, &first.events);
+        let mut builder = StoryBuilder::new(evidence, threads, changes, operations, &first.events);
         builder.is_surplus = first.sentence.contains(COUNTED_TWICE);
         builder.collect(&first.events);
         if let Some(turning_point) = &first.turning_point {
@@ -96,7 +120,11 @@ impl Story {
         }
         match (&*first.id, &*first.events) {
             (RUNAWAY, _) => builder.add_floods(Time::ZERO, usize::MAX, weight::VIOLATED),
-            ("NODE-PANIC", [panic]) => builder.add_last_messages(*panic),
+            ("NODE-PANIC", [panic]) => {
+                builder.add_last_messages(*panic);
+                builder.add_sources_of_numbers(*panic, &first.sentence);
+            }
+            ("LIVE-NEEDLESS-ELECTION", _) => builder.add_impatient_timer(),
             ("LIVE-NO-PROGRESS" | "LIVE-UNAVAILABLE" | "LIVE-STANDSTILL", _) => {
                 builder.add_standstill();
             }
@@ -105,11 +133,17 @@ impl Story {
             (id, _) if id.ends_with("-LOST") => builder.add_lost_value(),
             _ => builder.add_source_of_answer(first.turning_point.as_ref().map(|it| it.event)),
         }
-        let lines = builder.heaviest(least, most);
+        if first.id.starts_with("LIVE-") || first.id.ends_with("-LOST") {
+            builder.add_stopped_timers();
+        }
+        let lines = builder.heaviest(lines);
         Self { operations: builder.operations, lines }
     }
 }
 
+/// The number of events in the whole story: more than the first number only if they are worth
+/// reading.
+const WHOLE: RangeInclusive<usize> = 9..=16;
 /// The maximum length of the sentence about a turning point. A longer one would be cut, so the
 /// change of the answer becomes a detail.
 const SENTENCE: usize = 52;
@@ -182,6 +216,7 @@ impl<'a> StoryBuilder<'a> {
     fn new(
         evidence: &'a Evidence<'a>,
         threads: &'a Threads<'a>,
+        changes: Changes<'a>,
         operations: Vec<OperationId>,
         named: &[EventId],
     ) -> Self {
@@ -207,7 +242,7 @@ impl<'a> StoryBuilder<'a> {
         let mut builder = Self {
             evidence,
             threads,
-            changes: Changes::new(threads),
+            changes,
             operations,
             values,
             answers,
@@ -281,7 +316,7 @@ impl<'a> StoryBuilder<'a> {
     }
 
     /// The heaviest lines, the heaviest first.
-    fn heaviest(&mut self, least: usize, most: usize) -> Vec<StoryLine> {
+    fn heaviest(&mut self, wanted: RangeInclusive<usize>) -> Vec<StoryLine> {
         let mut lines = std::mem::take(&mut self.lines);
         lines.sort_by_key(|(weight, line)| (std::cmp::Reverse(*weight), line.event));
         let mut seen = BTreeSet::new();
@@ -304,7 +339,7 @@ impl<'a> StoryBuilder<'a> {
             times.is_some()
         });
         let worth = lines.iter().filter(|(weight, _)| *weight >= weight::WORTH_READING).count();
-        lines.truncate(worth.clamp(least, most.max(least)));
+        lines.truncate(worth.clamp(*wanted.start(), *wanted.end()));
         let mut lines: Vec<StoryLine> = lines.into_iter().map(|(_, line)| line).collect();
         self.remove_repeated_details(&mut lines);
         lines
@@ -335,6 +370,8 @@ impl<'a> StoryBuilder<'a> {
         self.add_named(named);
         self.add_answers();
         self.add_messages();
+        self.add_outdated_messages();
+        self.add_former_leaders();
         self.add_losses();
         self.add_uninformed_nodes();
         self.add_silences();
@@ -416,6 +453,7 @@ impl<'a> StoryBuilder<'a> {
                 if later == 0 && self.is_long_ago(note) {
                     self.detail([format!("this is the last note of {}", threads.name(lane))]);
                 }
+                self.detail(self.changes_of_note(note));
             }
         }
     }
@@ -444,11 +482,18 @@ impl<'a> StoryBuilder<'a> {
                     let name = self.threads.name(lane);
                     let mut informed = reached.clone();
                     informed.retain(|_, learned| *learned <= answer_of);
-                    let sentence = match self.never_told(lane, &informed) {
+                    let why = self.never_told(lane, &informed);
+                    let sentence = match &why {
+                        // The other client has only seen a value. That value is the information.
+                        _ if !answer.is_empty() => {
+                            let from = self.threads.name(self.threads.lane(asked));
+                            format!("{name} hears nothing from {from} after {}", shown(&what, 24))
+                        }
                         Some(why) => format!("{name} cannot know of {}: {why}", shown(&what, 24)),
                         None => format!("{name} cannot know of {} yet", shown(&what, 40)),
                     };
                     self.add(weight::UNINFORMED, cause, &sentence, None);
+                    self.detail(why.and_then(|_| self.other_work(asked)));
                 }
             }
         }
@@ -540,12 +585,29 @@ impl<'a> StoryBuilder<'a> {
             EventKind::FaultBegin { injection, .. } if self.is_silent(injection) => weight::FAULT,
             _ => return,
         };
-        if let Some(sentence) = self.sentence(id) {
+        if let EventKind::Role { text } = threads.kind(id) {
+            self.add_role(weight, id, threads.trace.text(text));
+        } else if let Some(sentence) = self.sentence(id) {
             self.add(weight, id, &sentence, None);
-            let cause =
-                threads.cause(id).filter(|_| matches!(threads.kind(id), EventKind::Role { .. }));
-            self.detail(cause.and_then(|cause| self.changes.body(cause, "")));
+            self.detail(self.changes_of_note(id));
         }
+    }
+
+    /// Adds a change of role with its reason. An important one also gets the changes of the state.
+    fn add_role(&mut self, weight: u32, id: EventId, role: &str) {
+        let (name, handler) = (self.threads.name(self.threads.lane(id)), self.handler_of_role(id));
+        let why = handler.and_then(|handler| input(self.threads, handler));
+        let why = why.map_or_else(String::new, |why| format!(": {why}"));
+        self.add(weight, id, &format!("{name} becomes {}{why}", shown(role, 24)), None);
+        self.detail(handler.and_then(|handler| self.changes.body(handler, "")));
+        let handler = handler.filter(|_| weight >= weight::WORTH_READING);
+        self.detail(handler.and_then(|handler| self.changes.in_words(handler, "")));
+    }
+
+    /// The changes of the handler that has written a note.
+    fn changes_of_note(&self, id: EventId) -> Option<String> {
+        let is_note = matches!(self.threads.kind(id), EventKind::Note { .. });
+        self.changes.in_words(self.threads.cause(id).filter(|_| is_note)?, "")
     }
 
     /// Adds a crash, and the part of the state that the restart has not restored.
@@ -555,6 +617,9 @@ impl<'a> StoryBuilder<'a> {
         let only_counts = restart.is_some_and(|it| self.changes.of(it).iter().all(is_increment));
         let weight = match (lost, &forgotten) {
             (1.., _) => weight::CRASH_WITH_LOSS,
+            _ if self.changes.restart_after(crash).is_none() && self.answers.is_empty() => {
+                weight::CRASH_WITH_LOSS
+            }
             (0, Some(_)) if only_counts => weight::CRASH + bonus,
             (0, Some(_)) if self.erring.contains(&self.threads.lane(crash)) => weight::FORGETTING,
             (0, Some(_)) => weight::LAST_NOTE,
@@ -562,7 +627,7 @@ impl<'a> StoryBuilder<'a> {
         };
         if let Some(sentence) = self.sentence(crash) {
             self.add(weight, crash, &sentence, None);
-            self.detail(forgotten);
+            self.detail(forgotten.into_iter().chain(self.changes.lost_writes(crash, lost)));
         }
     }
 
@@ -654,98 +719,10 @@ fn carries(body: &str, value: &str) -> bool {
         })
 }
 
-/// The end of an operation in words, as its client saw it.
-fn answered(operation: &Described) -> String {
-    let Described { process, node, request, answer, .. } = operation;
-    let request = shown(request, 24);
-    match operation.end {
-        End::Ok if answer.is_empty() => format!("{node} tells {process} that {request} is done"),
-        End::Ok => format!("{node} answers {process}: {request} → {}", shown(answer, 30)),
-        End::Failed => format!("{node} answers {process}: {request} ✗ {}", shown(answer, 30)),
-        End::Unknown => format!("{process} gives up waiting for {request} at {node}"),
-    }
-}
-
-/// An event in words, with its time.
-pub fn told(evidence: &Evidence<'_>, id: EventId) -> Option<String> {
-    let event = evidence.trace.events.get(id.index())?;
-    let words = sentence(&Threads::new(evidence), id);
-    let lane = || format!("event {} at {}", id.0, evidence.trace.lane(event.lane));
-    Some(format!("{}: {}", clock(event.at), words.unwrap_or_else(lane)))
-}
-
-/// An event in words; `None` if the event is of no interest on its own.
-pub(crate) fn sentence(threads: &Threads<'_>, id: EventId) -> Option<String> {
-    let trace = threads.trace;
-    let name = threads.name(threads.lane(id));
-    let text = |index: u32| shown(trace.text(index), 60);
-    Some(match threads.kind(id) {
-        EventKind::Crash { why, lost } => crashed(&name, trace.text(why), lost),
-        EventKind::Role { text: role } => match reason(threads, id) {
-            Some(why) => format!("{name} becomes {}: {why}", shown(trace.text(role), 24)),
-            None => format!("{name} becomes {}", shown(trace.text(role), 24)),
-        },
-        EventKind::Violated { text: rule } => format!("{name} breaks a rule: {}", text(rule)),
-        EventKind::Reached { text: what } => format!("{name} reaches: {}", text(what)),
-        EventKind::Note { text: note } if trace.text(note).starts_with(LIES) => {
-            // A note about a lie often contains long hashes.
-            format!("{name} {}", shown(&short_hashes(&shown(trace.text(note), 240)), 60))
-        }
-        EventKind::Note { text: note } => format!("{name} notes: {}", text(note)),
-        EventKind::Start if threads.at(id) > Time::ZERO => format!("{name} restarts"),
-        EventKind::Start => format!("{name} starts"),
-        EventKind::Pause => format!("{name} pauses"),
-        EventKind::Resume => format!("{name} resumes"),
-        EventKind::FaultBegin { text: fault, .. } => format!("fault: {}", text(fault)),
-        EventKind::TimerFire { timer } => format!("timer {} of {name} expires", text(timer)),
-        EventKind::Send { .. } => {
-            let flight = threads.flight(id)?;
-            format!("{name} sends {} to {}", threads.label(flight), threads.name(flight.to))
-        }
-        EventKind::Deliver { .. } => {
-            let flight = threads.flight(id)?;
-            let from = threads.name(flight.from);
-            format!("{} of {from} reaches {name}", threads.label(flight))
-        }
-        EventKind::Drop { .. } => {
-            let flight = threads.flight(id)?;
-            format!("{} of {name} to {} is lost", threads.label(flight), threads.name(flight.to))
-        }
-        _ => return None,
-    })
-}
-
-pub(crate) fn crashed(name: &str, why: &str, lost: u32) -> String {
-    let why = if why.is_empty() || why == "killed" || why.starts_with("crash") {
-        String::new()
-    } else {
-        format!(" ({})", shown(why, 40))
-    };
-    match lost {
-        0 => format!("{name} crashes{why}"),
-        _ => format!("{name} crashes{why} and loses {}", plural(lost.into(), "unsynced write")),
-    }
-}
-
-/// The reason for an event: the message or the timer whose handler caused it.
-pub(crate) fn reason(threads: &Threads<'_>, id: EventId) -> Option<String> {
-    let cause = threads.cause(id)?;
-    Some(match threads.kind(cause) {
-        EventKind::TimerFire { timer } => {
-            format!("its timer {} expired", shown(threads.trace.text(timer), 24))
-        }
-        EventKind::Deliver { .. } => {
-            let flight = threads.flight(cause)?;
-            format!("{} from {}", threads.label(flight), threads.name(flight.from))
-        }
-        _ => return None,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use splitbrain_core::{
-        DropReason, Event, Finding, Lane, LaneKind, MessageId, MessageText, NodeId, ProcessId,
+        DropReason, End, Event, Finding, Lane, LaneKind, MessageId, MessageText, NodeId, ProcessId,
         Trace,
     };
 

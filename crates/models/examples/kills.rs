@@ -77,13 +77,15 @@ fn played(scenario: &str, case: &dyn Case) -> Result<Vec<String>, String> {
     Ok(findings.into_iter().map(|found| found.id.into_owned()).collect())
 }
 
-/// Saves the verdict of a failing world in a file that has the name of the bug.
+/// Saves the verdict of a failing world in two files that have the name of the bug: as `sim` shows
+/// it, and as `replay` shows it.
 fn save_report(subject: &dyn Subject, recipe: Recipe, folder: &Path) {
     let session = Session { style: Style::PLAIN, ..Session::here(false) };
     let report = session.replay(subject, recipe, SHRINK_WITHIN).expect("the world has run before");
-    let file = folder.join(format!("{}.txt", subject.name().replace('/', ".")));
+    let file = |ending| folder.join(format!("{}.{ending}", subject.name().replace('/', ".")));
     std::fs::create_dir_all(folder)
-        .and_then(|()| std::fs::write(file, session.screen(&report, None)))
+        .and_then(|()| std::fs::write(file("txt"), session.screen(&report, None)))
+        .and_then(|()| std::fs::write(file("whole.txt"), session.whole_screen(&report, None)))
         .expect("the folder of the reports can be written");
 }
 

@@ -46,6 +46,7 @@ use adversary::Adversary;
 pub use adversary::provoked;
 pub(crate) use adversary::{Attention, provoked_by};
 use clients::{Client, Invocation};
+pub use crashes::GONE;
 use effects::Fact;
 use event_heap::{Due, Entry, EventHeap};
 use faults::FaultState;

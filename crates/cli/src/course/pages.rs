@@ -108,7 +108,7 @@ pub(super) fn next(graded: &Graded, noted: &anyhow::Result<()>) -> String {
     if let Some(run) = &graded.run {
         let run = runs::short(Path::new(run));
         let run = run.file_name().and_then(|name| name.to_str()).unwrap_or(runs::LATEST);
-        steps.push((format!("splitbrain replay {run}"), "the failing run, event by event"));
+        steps.push((format!("splitbrain replay {run}"), "all events, and the causes in full"));
     }
     match problem(graded) {
         Some(id) => steps.extend([

@@ -480,7 +480,10 @@ impl Watch {
                 return Ok(String::new());
             }
             's' => {
-                let steps = Steps::new(self.folder.name, kept()?, self.style);
+                let mut steps = Steps::new(self.folder.name, kept()?, self.style);
+                if self.outcome.is_some() && self.judged != self.seen {
+                    steps.note("this is a run of the version before your last save".into());
+                }
                 self.view = Some(View::Steps(Box::new(steps)));
                 return Ok(String::new());
             }

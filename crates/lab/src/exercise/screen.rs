@@ -47,7 +47,7 @@ pub(super) fn failed(
         next: Vec::new(),
     };
     let columns = page_width(learner.columns);
-    screen.render_in(style, columns, ROWS - 1)
+    screen.render_in(style, columns, Some(ROWS - 1))
         + &write_within([in_brief(exercise, graded, columns)], style, columns)
 }
 
@@ -99,12 +99,21 @@ pub(super) fn passed(
         match (is_kept(Medal::Proven), waits) {
             (true, _) => "won earlier; not tried again now",
             (false, true) => "comes after efficient",
-            (false, false) => "not tried yet",
+            (false, false) if exercise.name_of(Medal::Proven) == "proven" => {
+                "not tried yet: every run of a small cluster"
+            }
+            (false, false) => "not tried yet: many more clusters",
         }
         .into()
     });
     lines.push(row(Medal::Proven).then(Ink::Plain, format!("  {first}")));
     lines.extend(proofs.map(|more| Line::indented(16).then(Ink::Plain, more)));
+    let is_won = graded.standing(Medal::Proven) == Standing::Won;
+    if is_won && graded.name_of(Medal::Proven, exercise) == "tested" {
+        lines.push(
+            Line::indented(16).then(Ink::Dim, "not proven: not every possible run was tried"),
+        );
+    }
     // The advice for the next step needs three rows below this screen.
     let room = (ROWS - 3).saturating_sub(lines.len());
     lines.extend(costs.into_iter().flat_map(|costs| costs.lines(columns, room)));

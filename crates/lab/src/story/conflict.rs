@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::{EventId, EventKind, LIES, difference};
-use splitbrain_judges::show::visible::listed;
+use splitbrain_judges::show::visible::{listed, shown};
+use splitbrain_sim::LEADS;
 
 use super::details::TEXT;
 use super::excerpt::{excerpt, field_name};
@@ -82,8 +83,48 @@ impl StoryBuilder<'_> {
         let parts = [self.changes.body(arrival, ""), self.quorum(last)];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
         self.detail((!parts.is_empty()).then(|| parts.join("; ")));
-        let sent = self.threads.cause(flight.send).and_then(|it| self.changes.in_words(it, ""));
-        self.detail(sent.map(|sent| sent.replacen(": ", " on sending: ", 1)));
+        self.detail(self.changes_of_sender(flight));
+    }
+
+    /// The changes of the handler that has sent a message.
+    pub(super) fn changes_of_sender(&self, flight: &Flight) -> Option<String> {
+        let changes = self.changes.in_words(self.threads.cause(flight.send)?, "")?;
+        Some(changes.replacen(": ", " on sending: ", 1))
+    }
+
+    /// Adds the first message that a former leader sends at a timer, from a line of code that
+    /// otherwise only leaders use.
+    pub(super) fn add_former_leaders(&mut self) {
+        let threads = self.threads;
+        // For each node: its role, and whether it has led since its start.
+        let mut roles: BTreeMap<u16, (&str, bool)> = BTreeMap::new();
+        let (mut of_leaders, mut of_others, mut late) = (BTreeSet::new(), BTreeSet::new(), vec![]);
+        for (id, event) in (0..self.end.0).map(EventId).zip(&threads.trace.events) {
+            let (role, has_led) = roles.entry(event.lane).or_default();
+            match (event.kind, threads.flight(id)) {
+                (EventKind::Start, _) => (*role, *has_led) = ("", false),
+                (EventKind::Role { text }, _) => {
+                    *role = threads.trace.text(text);
+                    *has_led |= LEADS.contains(role);
+                }
+                (EventKind::Send { .. }, Some(flight)) if self.is_sent_at_a_timeout(flight) => {
+                    let line = flight.source.map(|it| threads.trace.text(it));
+                    let kind = (line, threads.trace.message(flight.message).0);
+                    match (LEADS.contains(role), *has_led) {
+                        (true, _) => _ = of_leaders.insert(kind),
+                        (false, true) => late.push((kind, *role, flight)),
+                        (false, false) => _ = of_others.insert(kind),
+                    }
+                }
+                _ => (),
+            }
+        }
+        late.retain(|(kind, ..)| of_leaders.contains(kind) && !of_others.contains(kind));
+        let Some((_, role, flight)) = late.first() else { return };
+        let (name, label) = (threads.name(flight.from), threads.label(flight));
+        let sentence = format!("{name} still sends {label}, as {}", shown(role, 24));
+        self.add(weight::VALUE, flight.send, &sentence, flight.source);
+        self.detail(self.changes.body(flight.send, ""));
     }
 
     /// The rule that the handler of this event has broken.

@@ -1,6 +1,7 @@
 //! The details below a line of a story: the content of a message, and the changes of a state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use splitbrain_core::{EventId, EventKind, StateChange};
 use splitbrain_judges::show::visible::shown;
@@ -12,6 +13,10 @@ use crate::evidence::Threads;
 const DETAIL: usize = 190;
 pub(super) const TEXT: usize = 120;
 const VALUE: usize = 60;
+/// In the whole story, these lengths are multiplied by this number.
+const WHOLE: usize = 2;
+/// A timer of at most this duration only postpones work, so that a node can do it in one batch.
+pub(super) const POSTPONED: Duration = Duration::from_millis(2);
 
 /// The changes of the nodes' states in a run.
 pub(crate) struct Changes<'a> {
@@ -20,6 +25,10 @@ pub(crate) struct Changes<'a> {
     pub(crate) all: Vec<StateChange<'a>>,
     /// For each crash, the restart after it.
     restarts: BTreeMap<EventId, EventId>,
+    /// The fields that only collect the work of a batch: a timer soon takes their changes back.
+    buffers: BTreeSet<&'a str>,
+    /// The factor for the lengths of texts.
+    scale: usize,
 }
 
 impl<'a> Changes<'a> {
@@ -34,13 +43,28 @@ impl<'a> Changes<'a> {
                 _ => (),
             }
         }
-        Self { threads, all, restarts }
+        Self { threads, buffers: buffers(threads, &all), all, restarts, scale: 1 }
+    }
+
+    /// The same, with longer texts.
+    pub(super) fn in_full(threads: &'a Threads<'a>) -> Self {
+        Self { scale: WHOLE, ..Self::new(threads) }
+    }
+
+    /// The maximum length of a text that has this length on a screen.
+    pub(super) const fn room(&self, on_a_screen: usize) -> usize {
+        on_a_screen * self.scale
     }
 
     /// The changes that the handler of this event has made.
     pub(crate) fn of(&self, event: EventId) -> &[StateChange<'a>] {
         let begin = self.all.partition_point(|change| change.event < event);
         &self.all[begin..self.all.partition_point(|change| change.event <= event)]
+    }
+
+    /// Whether the field only collects the work of a batch.
+    pub(super) fn is_buffer(&self, field: &str) -> bool {
+        self.buffers.contains(field)
     }
 
     /// The restart after this event, if the event is a crash.
@@ -69,7 +93,7 @@ impl<'a> Changes<'a> {
         let content =
             content.strip_prefix('(').and_then(|it| it.strip_suffix(')')).unwrap_or(content);
         let content = content.strip_prefix(label).unwrap_or(content).trim_start();
-        (!content.is_empty()).then(|| excerpt(content, value, TEXT))
+        (!content.is_empty()).then(|| excerpt(content, value, self.room(TEXT)))
     }
 
     /// `n2: sum 4 → 0; seen gains 7`. The changes that contain this value come first, then the
@@ -86,6 +110,9 @@ impl<'a> Changes<'a> {
                 changes.push(change);
             }
         }
+        if !changes.iter().all(|change| self.is_buffer(change.field)) {
+            changes.retain(|change| !self.is_buffer(change.field));
+        }
         let is_restart = self.threads.kind(changes.first()?.event) == EventKind::Start;
         changes.sort_by_key(|change| {
             let is_other = !contains(change.before, value) && !contains(change.after, value);
@@ -93,9 +120,54 @@ impl<'a> Changes<'a> {
         });
         let name = self.threads.name(self.threads.lane(event));
         let after = if is_restart { " after the restart" } else { "" };
-        let parts: Vec<String> = changes.iter().map(|it| change_in_words(it, value)).collect();
-        Some(shown(&format!("{name}{after}: {}", parts.join("; ")), DETAIL))
+        Some(shown(&format!("{name}{after}: {}", self.listed(&changes, value)), self.room(DETAIL)))
     }
+
+    /// The last handlers that wrote to the disk before this crash: `lost` of their writes are gone.
+    pub(super) fn lost_writes(&self, crash: EventId, lost: u32) -> Option<String> {
+        let lane = self.threads.lane(crash);
+        let is_synced = |id: &EventId| {
+            self.threads.lane(*id) == lane
+                && matches!(self.threads.kind(*id), EventKind::Synced { .. } | EventKind::Start)
+        };
+        let since = (0..crash.0).map(EventId).rfind(is_synced)?;
+        let is_write = |change: &&StateChange<'_>| {
+            (since..crash).contains(&change.event)
+                && self.threads.lane(change.event) == lane
+                && change.field.starts_with("disk")
+        };
+        let mut writes: Vec<_> = self.all.iter().rev().filter(is_write).collect();
+        writes.truncate(usize::try_from(lost).ok()?);
+        writes.reverse();
+        let text = format!("not synced: {}", self.listed(&writes, ""));
+        (!writes.is_empty()).then(|| shown(&text, self.room(DETAIL)))
+    }
+
+    fn listed(&self, changes: &[&StateChange<'_>], value: &str) -> String {
+        let words = |change: &&StateChange<'_>| change_in_words(change, value, self.room(VALUE));
+        changes.iter().map(words).collect::<Vec<_>>().join("; ")
+    }
+}
+
+/// The fields in which at least a third of the changes come from a timer that takes back a change
+/// from just before.
+fn buffers<'a>(threads: &Threads<'_>, all: &[StateChange<'a>]) -> BTreeSet<&'a str> {
+    /// A field with fewer changes is no buffer.
+    const CHANGES_MIN: usize = 6;
+    let mut last: BTreeMap<(u16, &str), &StateChange<'_>> = BTreeMap::new();
+    let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
+    for change in all {
+        let earlier = last.insert((threads.lane(change.event), change.field), change);
+        let is_undone = earlier.is_some_and(|earlier| {
+            earlier.before == change.after
+                && threads.at(change.event) <= threads.at(earlier.event) + POSTPONED
+                && matches!(threads.kind(change.event), EventKind::TimerFire { .. })
+        });
+        let (undone, changes) = counts.entry(change.field).or_default();
+        (*undone, *changes) = (*undone + usize::from(is_undone), *changes + 1);
+    }
+    counts.retain(|_, (undone, changes)| *changes >= CHANGES_MIN && *undone * 3 >= *changes);
+    counts.into_keys().collect()
 }
 
 /// Whether one number has grown by one, as a counter of restarts does.
@@ -108,13 +180,13 @@ pub(super) fn is_increment(change: &StateChange<'_>) -> bool {
         && different.next().is_none()
 }
 
-fn change_in_words(change: &StateChange<'_>, value: &str) -> String {
+fn change_in_words(change: &StateChange<'_>, value: &str, room: usize) -> String {
     let field = field_name(change.field);
     // With the name of the field before it, `Term(2)` becomes 2.
     let key = format!("{}: ", change.field.rsplit('.').next().unwrap_or_default());
     let [old, new] = [change.before, change.after].map(|part| {
-        let short = excerpt(&format!("{key}{part}"), value, VALUE + key.len());
-        short.strip_prefix(&key).map_or_else(|| excerpt(part, value, VALUE), String::from)
+        let short = excerpt(&format!("{key}{part}"), value, room + key.len());
+        short.strip_prefix(&key).map_or_else(|| excerpt(part, value, room), String::from)
     });
     match (change.before, change.after) {
         ("", _) => format!("{field} gains {new}"),

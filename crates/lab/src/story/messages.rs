@@ -2,8 +2,9 @@
 //! repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use splitbrain_core::{DropReason, EventId, OperationId};
+use splitbrain_core::{DropReason, EventId, EventKind, OperationId, Time};
 use splitbrain_judges::show::visible::{clock, listed};
 
 use super::{StoryBuilder, weight};
@@ -15,6 +16,8 @@ type Repeats = BTreeMap<(u16, u16, String), Vec<EventId>>;
 /// Up to this number, lost or duplicated messages are rare. Shrinking has then kept each of them
 /// because the failure needs it.
 const RARE_MAX: usize = 3;
+/// A message is outdated if it has been on its way for this long: many timeouts are shorter.
+const OUTDATED: Duration = Duration::from_millis(300);
 
 impl StoryBuilder<'_> {
     /// Adds the messages between nodes that led to an answer, arrived too late for an answer, or
@@ -34,6 +37,7 @@ impl StoryBuilder<'_> {
                 let weight = weight::SENT.saturating_sub(*distance * 2);
                 let sentence = format!("{from} sends {label} to {to}");
                 self.add(weight, flight.send, &sentence, flight.source);
+                self.detail(self.changes.body(flight.send, ""));
             }
             if !self.concerns(flight.send) && !self.is_surplus {
                 continue;
@@ -63,10 +67,11 @@ impl StoryBuilder<'_> {
                 (_, Some(copy)) if *copy < self.end => {
                     let sentence = format!("{label} of {from} reaches {to} a second time");
                     self.add(weight::TWICE, *copy, &sentence, flight.source);
+                    self.detail(self.changes.of_handler(*copy));
                 }
                 // A repeated response changes nothing.
                 _ if self.is_surplus && self.threads.is_response(flight) => (),
-                (Fate::Arrived(arrival), _) if is_again && arrival < self.end => {
+                (Fate::Arrived(arrival), _) if is_again && arrival < self.end && from != to => {
                     again.entry((flight.from, flight.to, label)).or_default().push(arrival);
                 }
                 _ => (),
@@ -94,6 +99,57 @@ impl StoryBuilder<'_> {
                 if self.changes.of(*copy).is_empty() { weight::TWICE } else { weight::RARE };
             self.add(weight, *copy, &format!("{sentence} a second time"), source);
             self.detail(self.changes.of_handler(*copy));
+            let is_ignored = self.are_ignored(&BTreeSet::from([*copy]));
+            self.detail(is_ignored.then(|| "it has no effect, and gets no answer".into()));
+        }
+    }
+
+    /// Adds the messages that have changed a node although they were sent long ago, or before its
+    /// restart.
+    pub(super) fn add_outdated_messages(&mut self) {
+        let threads = self.threads;
+        let mut starts = BTreeMap::new();
+        let mut outdated = Vec::new();
+        for (id, event) in (0..self.end.0).map(EventId).zip(&threads.trace.events) {
+            let flight = match (event.kind, threads.flight(id)) {
+                (EventKind::Start, _) => {
+                    starts.insert(event.lane, id);
+                    continue;
+                }
+                (EventKind::Deliver { .. }, Some(flight)) if !self.between_clients(flight) => {
+                    flight
+                }
+                _ => continue,
+            };
+            // A response belongs to the message that it answers.
+            let asked = threads.cause(flight.send).and_then(|cause| threads.flight(cause));
+            let asked = asked.filter(|_| threads.is_response(flight)).map(|asked| asked.send);
+            let start = starts.get(&event.lane).filter(|start| threads.at(**start) > Time::ZERO);
+            let when = match (asked, start) {
+                (Some(asked), Some(start)) if asked < *start => {
+                    format!(
+                        "it answers a message from before the restart of {}",
+                        threads.name(event.lane)
+                    )
+                }
+                _ if flight.sent + OUTDATED <= event.at => {
+                    format!("sent at {}", clock(flight.sent))
+                }
+                _ => continue,
+            };
+            if !self.changes.of(id).is_empty() {
+                outdated.push((self.erring.contains(&event.lane), id, when));
+            }
+        }
+        // Where many messages are late, none of them stands out.
+        let weight = if outdated.len() <= 2 * RARE_MAX { weight::RARE - 2 } else { weight::LATE };
+        outdated.sort();
+        for (_, arrival, when) in outdated.into_iter().rev().take(RARE_MAX - 1) {
+            let Some(sentence) = self.sentence(arrival) else { continue };
+            self.add(weight, arrival, &sentence, threads.flight(arrival).and_then(|it| it.source));
+            let parts = [Some(when), self.changes.body(arrival, "")];
+            self.detail([parts.into_iter().flatten().collect::<Vec<_>>().join("; ")]);
+            self.detail(self.changes.in_words(arrival, ""));
         }
     }
 

@@ -9,11 +9,11 @@
 //! CAVEATS     A protocol without periodic messages may be silent because all work is done. The
 //!             lines are shown only with an error, and then this work was not done.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_core::EventId;
-use splitbrain_judges::show::visible::listed;
+use splitbrain_core::{EventId, EventKind};
+use splitbrain_judges::show::visible::{listed, plural, shown};
 
 use super::{StoryBuilder, weight};
 use crate::evidence::{Fate, Flight};
@@ -60,7 +60,36 @@ impl StoryBuilder<'_> {
             let is_wrong = wrong.is_none_or(|wrong| wrong == lane);
             let weight = if is_wrong { weight::SILENCE } else { weight::LATE };
             self.add(weight, last.send, &sentence, last.source);
+            let parts = [self.changes.body(last.send, ""), self.changes_of_sender(last)];
+            self.detail(parts.into_iter().flatten());
         }
+    }
+
+    /// What a node does after this event, if it sends nothing to the node that needs its message.
+    pub(super) fn other_work(&self, since: EventId) -> Option<String> {
+        let threads = self.threads;
+        let lane = threads.lane(since);
+        let is_its = |flight: &&Flight| {
+            flight.from == lane
+                && (since..self.end).contains(&flight.send)
+                && !self.between_clients(flight)
+        };
+        let receivers: BTreeSet<u16> =
+            threads.flights.iter().filter(is_its).map(|it| it.to).collect();
+        let receivers: Vec<String> = receivers.into_iter().map(|to| threads.name(to)).collect();
+        let mut timers: BTreeMap<&str, u64> = BTreeMap::new();
+        for id in (since.0..self.end.0).map(EventId).filter(|id| threads.lane(*id) == lane) {
+            if let EventKind::TimerFire { timer } = threads.kind(id) {
+                *timers.entry(threads.trace.text(timer)).or_default() += 1;
+            }
+        }
+        let (timer, times) = timers.into_iter().max_by_key(|(_, times)| *times)?;
+        let sends = match receivers.is_empty() {
+            true => "sends no message".into(),
+            false => format!("sends only to {}", listed(&receivers)),
+        };
+        let (timer, times) = (shown(timer, 24), plural(times, "time"));
+        Some(format!("{} {sends}, and its timer {timer} expires {times}", threads.name(lane)))
     }
 
     /// A sentence if no node that knows something has sent anything to this node, which lacks it.

@@ -30,7 +30,9 @@ impl StoryBuilder<'_> {
         let end = end.map_or(0, |event| event.at.as_nanos());
         let since = Time::from_nanos(end.saturating_sub(LAST_MOMENTS));
         self.add_floods(since, FLOODS_MAX, weight::RARE - 1);
+        self.add_futile_messages(since);
         self.add_lasting_changes();
+        self.add_last_roles();
         let request = self.operations.last().and_then(|id| self.arrival(*id));
         if let Some(request) = request.filter(|it| self.are_ignored(&BTreeSet::from([*it]))) {
             self.add_handler(weight::STUCK, request);
@@ -121,17 +123,105 @@ impl StoryBuilder<'_> {
         }
     }
 
-    /// Whether the handlers of these events have neither changed nor sent anything.
-    fn are_ignored(&self, events: &BTreeSet<EventId>) -> bool {
-        let is_effect = |event: &splitbrain_core::Event| {
-            let is_timer = matches!(event.kind, EventKind::TimerSet { .. });
-            !is_timer && event.cause.is_some_and(|cause| events.contains(&cause))
+    /// Adds the repeated messages after `since` that some receivers ignore or never get, however
+    /// few they are among the heartbeats. A response often has no effect, and does not count.
+    fn add_futile_messages(&mut self, since: Time) {
+        let threads = self.threads;
+        let mut groups: BTreeMap<_, BTreeMap<u16, Vec<&Flight>>> = BTreeMap::new();
+        for flight in threads.flights.iter().filter(|it| it.sent >= since && it.send <= self.end) {
+            if !self.between_clients(flight) && !threads.is_response(flight) {
+                let kind = (flight.from, threads.label(flight), flight.source);
+                groups.entry(kind).or_default().entry(flight.to).or_default().push(flight);
+            }
+        }
+        let mut futile = Vec::new();
+        for ((from, label, source), receivers) in groups {
+            let (mut deaf, mut unreached, mut first) = (Vec::new(), Vec::new(), None);
+            for (to, flights) in receivers.iter().filter(|(_, flights)| flights.len() > 1) {
+                let arrivals: BTreeSet<_> = flights.iter().filter_map(|it| it.arrival()).collect();
+                if arrivals.is_empty() {
+                    unreached.push(threads.name(*to));
+                } else if self.are_ignored(&arrivals) {
+                    deaf.push(threads.name(*to));
+                } else {
+                    continue;
+                }
+                first = first.or(Some(flights[0].send));
+            }
+            // Messages to a crashed node are normal, unless they go nowhere else.
+            let Some(first) =
+                first.filter(|_| !deaf.is_empty() || unreached.len() == receivers.len())
+            else {
+                continue;
+            };
+            let sentence = format!("{} keeps sending {label}", threads.name(from));
+            let remark = match deaf.is_empty() {
+                true => format!("always to {}, and none arrives", listed(&unreached)),
+                false => format!("no effect on {}", listed(&deaf)),
+            };
+            futile.push((!self.erring.contains(&from), first, sentence, source, remark));
+        }
+        futile.sort();
+        let mut told = BTreeSet::new();
+        futile.retain(|(.., source, _)| told.insert(*source));
+        for (_, first, sentence, source, remark) in futile.into_iter().take(FLOODS_MAX) {
+            self.lines.retain(|(_, line)| {
+                let is_flood = line.at >= since && threads.flight(line.event).is_some();
+                !is_flood || threads.flight(line.event).map(|it| it.source) != Some(source)
+            });
+            self.add(weight::STUCK + 1, first, &sentence, source);
+            let parts: Vec<String> =
+                [remark].into_iter().chain(self.changes.body(first, "")).collect();
+            self.detail([parts.join("; ")]);
+        }
+    }
+
+    /// Adds the roles in which the nodes stay, in place of the single changes of their roles.
+    fn add_last_roles(&mut self) {
+        let threads = self.threads;
+        let mut roles = BTreeMap::new();
+        for (id, event) in (0..self.end.0).map(EventId).zip(&threads.trace.events) {
+            match event.kind {
+                EventKind::Role { text } => {
+                    _ = roles.insert(event.lane, (id, threads.trace.text(text)))
+                }
+                EventKind::Crash { .. } => _ = roles.remove(&event.lane),
+                _ => (),
+            }
+        }
+        let Some(last) = roles.values().map(|(id, _)| *id).max().filter(|it| self.is_long_ago(*it))
+        else {
+            return;
         };
+        let mut nodes: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for (lane, (_, role)) in &roles {
+            nodes.entry(role).or_default().push(threads.name(*lane));
+        }
+        let part = |(role, names): (&&str, &Vec<String>)| {
+            format!("{} {}", names.join(" "), shown(role, 24))
+        };
+        let parts: Vec<String> = nodes.iter().map(part).collect();
+        for (weight, line) in &mut self.lines {
+            if matches!(threads.kind(line.event), EventKind::Role { .. }) {
+                *weight = (*weight).min(weight::NOTE);
+            }
+        }
+        self.add(
+            weight::STUCK - 1,
+            last,
+            &format!("roles from now on: {}", parts.join(", ")),
+            None,
+        );
+    }
+
+    /// Whether the handlers of these events have neither changed nor sent anything.
+    pub(super) fn are_ignored(&self, events: &BTreeSet<EventId>) -> bool {
+        let is_timer = |id| matches!(self.threads.kind(id), EventKind::TimerSet { .. });
         // The changes of a long run may end early.
         let is_known = self.changes.all.last().is_some() && !events.is_empty();
         is_known
             && events.iter().all(|event| self.changes.of(*event).is_empty())
-            && !self.threads.trace.events.iter().any(is_effect)
+            && events.iter().all(|event| self.threads.effects(*event).all(is_timer))
     }
 
     /// Adds the values that the fields of some nodes have taken for good. Numbers and fields inside
@@ -164,6 +254,7 @@ impl StoryBuilder<'_> {
                 && !is_attempt
                 && self.is_long_ago(change.event)
                 && !field.starts_with("disk")
+                && !self.changes.is_buffer(field)
             {
                 lasting.entry(lane).or_default().push(change);
             }
@@ -180,7 +271,7 @@ impl StoryBuilder<'_> {
         let lines: Vec<_> = nodes
             .iter()
             .take(NODES_MAX)
-            .map(|(lane, all)| (all[0].event, *lane, values(all)))
+            .map(|(lane, all)| (all[0].event, *lane, values(all, self.changes.room(1))))
             .collect();
         for (later, (event, lane, values)) in (0..).zip(lines) {
             let Some(sentence) = self.sentence(event) else { continue };
@@ -191,15 +282,27 @@ impl StoryBuilder<'_> {
     }
 }
 
-/// The values that these changes have left.
-fn values(changes: &[&StateChange<'_>]) -> String {
+/// The values that these changes have left. `scale` multiplies the lengths that fit a screen.
+fn values(changes: &[&StateChange<'_>], scale: usize) -> String {
     let value = |change: &&StateChange<'_>| {
-        let (field, value) = (field_name(change.field), excerpt(change.after, "", 48));
+        // If a part of the value has changed since, only the name of the value still holds.
+        let is_part = |later: &&StateChange<'_>| {
+            let part = later.field.strip_prefix(change.field);
+            later.event > change.event && part.is_some_and(|part| part.starts_with(['.', '[']))
+        };
+        let value = match change.after.split_once(['{', '(']) {
+            Some((name, _)) if changes.iter().any(is_part) => format!("{} …", name.trim_end()),
+            _ => excerpt(change.after, "", 48 * scale),
+        };
+        let field = field_name(change.field);
         if change.before.is_empty() {
             format!("{value} in {field}")
         } else {
             format!("{field}: {value}")
         }
     };
-    shown(&changes.iter().take(6).map(value).collect::<Vec<_>>().join("; "), 160)
+    // Several fields often count the same thing.
+    let mut seen = BTreeSet::new();
+    let changes = changes.iter().filter(|it| !it.after.ends_with(')') || seen.insert(it.after));
+    shown(&changes.take(6 * scale).map(value).collect::<Vec<_>>().join("; "), 160 * scale)
 }

@@ -12,7 +12,7 @@ use splitbrain_judges::show::visible::listed;
 
 use super::excerpt::{contains, field_name};
 use super::messages::loss;
-use super::{StoryBuilder, weight};
+use super::{StoryBuilder, StoryLine, weight};
 use crate::evidence::{Fate, Flight};
 
 /// The number of nodes that a detail names, and of handlers that get a line of their own.
@@ -57,6 +57,11 @@ impl<'a> StoryBuilder<'a> {
             self.detail(self.changes.about(event, value));
         }
         self.add_last_chance(value, lane, &holders);
+        // The lines above say why the node cannot know the value.
+        let is_vague = |(weight, line): &(u32, StoryLine)| {
+            *weight == weight::UNINFORMED && line.says.is_empty() && !holders.is_empty()
+        };
+        self.lines.retain(|line| !is_vague(line));
         let parts = [self.whereabouts(value, lane, &holders), self.asked_for(answer)];
         let says = parts.into_iter().flatten().collect::<Vec<_>>().join("\n");
         for (weight, line) in self.lines.iter_mut().filter(|(_, line)| line.event == answer) {
@@ -67,13 +72,9 @@ impl<'a> StoryBuilder<'a> {
     /// Adds the handlers that wrote a value to a log, if an answer shows this value twice.
     pub(super) fn add_doubled_value(&mut self) {
         let Some(&(answer, lane)) = self.answers.iter().max() else { return };
-        let shown =
-            self.operations.last().map_or("", |id| &self.evidence.operations[id.index()].answer);
-        let elements = shown.split([' ', '{', '}']).filter_map(|it| it.split('→').next());
-        let numbers: Vec<&str> = elements.filter(|it| is_number(it)).collect();
-        let twice =
-            numbers.iter().find(|it| numbers.iter().filter(|other| other == it).count() > 1);
-        let Some(value) = twice else { return };
+        let answers =
+            self.operations.iter().map(|id| &*self.evidence.operations[id.index()].answer);
+        let Some(value) = answers.rev().find_map(doubled_number) else { return };
         let gains = self.changes.all.iter().filter(|change| {
             change.event < answer
                 && has_value(change.after, value)
@@ -101,6 +102,27 @@ impl<'a> StoryBuilder<'a> {
             let source = self.threads.flight(event).and_then(|flight| flight.source);
             self.add(weight::VALUE, event, &sentence, source);
             self.detail(self.changes.in_words(event, value));
+        }
+    }
+
+    /// Adds the last handlers that stored the large numbers in the message of a panic, such as an
+    /// index beyond the end of a list.
+    pub(super) fn add_sources_of_numbers(&mut self, panic: EventId, sentence: &str) {
+        let lane = self.threads.lane(panic);
+        let message = sentence.split_once(": ").map_or("", |(_, message)| message);
+        let numbers = message.split(' ').filter(|word| word.len() > 1 && is_number(word));
+        for number in numbers.take(HANDLERS_MAX) {
+            let last = self.changes.all.iter().rfind(|change| {
+                change.event < panic
+                    && self.threads.lane(change.event) == lane
+                    && contains(change.after, number)
+                    && !contains(change.before, number)
+            });
+            let Some(event) = last.map(|change| change.event) else { continue };
+            let Some(sentence) = self.sentence(event) else { continue };
+            let source = self.threads.flight(event).and_then(|flight| flight.source);
+            self.add(weight::VALUE, event, &sentence, source);
+            self.detail(self.changes.about(event, number).into_iter().rev());
         }
     }
 
@@ -241,6 +263,9 @@ impl<'a> StoryBuilder<'a> {
         self.add(weight::VALUE - 2, last.send, &sentence, last.source);
         let remark = match with_value {
             Some(_) if asks => format!("no later message brings {value} to another node"),
+            Some(_) if self.are_ignored(&last.arrival().into_iter().collect()) => {
+                format!("no effect on {to}, which does not answer")
+            }
             Some(_) if last.arrival().is_some() => {
                 format!("this is the last message that brings {value} to {to}")
             }
@@ -270,6 +295,14 @@ impl<'a> StoryBuilder<'a> {
         let places: Vec<String> = [true, false].into_iter().filter_map(place).collect();
         (!places.is_empty()).then(|| format!("{value} is still {}", places.join(", and ")))
     }
+}
+
+/// A number that an answer shows twice.
+fn doubled_number(answer: &str) -> Option<&str> {
+    let elements = answer.split([' ', '{', '}', '[', ']', ',']);
+    let mut numbers = elements.filter_map(|it| it.split('→').next()).filter(|it| is_number(it));
+    let mut seen = BTreeSet::new();
+    numbers.find(|number| !seen.insert(*number))
 }
 
 fn is_number(text: &str) -> bool {

@@ -98,6 +98,7 @@ fn assert_all(world: &World) {
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
     let evidence = world.evidence();
     assert_fits(&screen(world, &verdict).render(Style::PLAIN), 24);
+    assert_fits(&screen(world, &verdict).render_whole(Style::PLAIN), 400);
     assert_fits(&listing(&evidence, 40, Style::PLAIN), 42);
     assert_fits(&transcript(&evidence, 40, Style::PLAIN), 40 * 4 + 2);
     assert_fits(&text(&evidence, 40, Style::PLAIN), 42);

@@ -2,6 +2,8 @@
 //! person has read (`UPDATE=1` rewrites the files), and those of hostile runs must be safe.
 
 #[cfg(test)]
+mod causes;
+#[cfg(test)]
 mod golden;
 #[cfg(test)]
 mod hostile;

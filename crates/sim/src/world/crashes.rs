@@ -54,6 +54,9 @@ impl PlannedCrash {
     }
 }
 
+/// The reason that a trace gives for the crash of a node that never restarts.
+pub const GONE: &str = "gone forever";
+
 impl World<'_> {
     /// If the moment of the planned crash is among these effects of a handler, drops the effects
     /// after it.
@@ -100,7 +103,7 @@ impl World<'_> {
         const ENDLESS: u32 = u32::MAX;
         self.hosts[node.index()].down_by.insert(ENDLESS);
         if self.hosts[node.index()].up {
-            self.crash(node, "gone forever", DiskLoss::LoseAll, NO_EVENT);
+            self.crash(node, GONE, DiskLoss::LoseAll, NO_EVENT);
         }
     }
 
