@@ -50,7 +50,13 @@ pub fn write(part: Part, folder: &Path) -> io::Result<()> {
 
 /// The text of `Cargo.lock`, with the versions from which this program was built.
 pub fn lock() -> &'static str {
-    FILES.iter().find(|(name, _)| *name == "Cargo.lock").map_or("", |(_, text)| text)
+    text("Cargo.lock").unwrap_or_default()
+}
+
+/// The text of the file with this path in the workspace. The program takes the guide and the
+/// scripts of its pages from here, so that it contains them only once.
+pub fn text(path: &str) -> Option<&'static str> {
+    FILES.iter().find(|(name, _)| *name == path).map(|(_, text)| *text)
 }
 
 /// The name of this state of the sources. Two programs with the same name build the same.

@@ -6,40 +6,62 @@ use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, TagEnd, html};
 
 use crate::nearest::nearest;
 
-macro_rules! files {
-    ($folder:literal $end:literal: $($name:literal)*) => {
-        &[$(($name, include_str!(concat!("../../../../guide/src/", $folder, $name, $end)))),*]
-    };
+/// The chapters, in reading order.
+const CHAPTERS: &[&str] = &[
+    "preface",
+    "how-to-use",
+    "distributed",
+    "network",
+    "availability",
+    "time",
+    "failure",
+    "retries",
+    "broadcast",
+    "counters",
+    "consistency",
+    "quorums",
+    "consensus",
+    "raft",
+    "servers",
+    "transactions",
+    "byzantine",
+    "pbft",
+    "kademlia",
+    "proof-of-work",
+    "proof-of-stake",
+    "contracts",
+    "laboratory",
+    "bugs",
+    "findings",
+    "findings-objects",
+    "findings-sessions",
+    "findings-replicas",
+    "findings-logs",
+    "findings-transactions",
+    "findings-nodes",
+    "concordance",
+    "glossary",
+];
+
+/// The text of a file in the folder of the guide.
+fn file(path: &str) -> Option<&'static str> {
+    splitbrain_sources::text(&format!("guide/src/{path}"))
 }
 
-const SUMMARY: &str = include_str!("../../../../guide/src/SUMMARY.md");
-
-/// Each chapter's name and text, in reading order.
-const CHAPTERS: &[(&str, &str)] = files! { "" ".md":
-    "preface" "how-to-use"
-    "distributed" "network" "availability" "time" "failure"
-    "retries" "broadcast" "counters" "consistency" "quorums"
-    "consensus" "raft" "servers" "transactions" "byzantine" "pbft" "kademlia" "proof-of-work"
-    "proof-of-stake" "contracts"
-    "laboratory" "bugs" "findings" "findings-objects" "findings-sessions" "findings-replicas"
-    "findings-logs" "findings-transactions" "findings-nodes" "concordance" "glossary"
-};
-
-const FIGURES: &[(&str, &str)] = files! { "figures/" ".svg":
-    "believes-any-value" "counts-heads" "lease-no-fencing" "no-retry" "no-write-back" "own-value"
-    "pays-first" "short-random" "split-brain" "tells-before-sync" "two-f-is-enough"
-};
+/// The Markdown of a chapter, or of `SUMMARY`.
+fn markdown(name: &str) -> &'static str {
+    file(&format!("{name}.md")).expect("the sources contain the whole guide")
+}
 
 /// The figure with this file name.
 pub(super) fn figure(name: &str) -> Option<&'static str> {
-    let name = name.strip_suffix(".svg")?;
-    FIGURES.iter().find(|(known, _)| *known == name).map(|(_, svg)| *svg)
+    file(&format!("figures/{}.svg", name.strip_suffix(".svg")?))
 }
 
 /// The table of contents of the whole guide.
 pub(super) fn contents() -> &'static str {
     static CONTENTS: LazyLock<String> = LazyLock::new(|| {
-        let list = SUMMARY.trim_start_matches("# Summary").replace("](", "](/guide/");
+        let list = markdown("SUMMARY").trim_start_matches("# Summary").replace("](", "](/guide/");
         // Each entry needs a line of its own: otherwise they would form one paragraph.
         rendered(&list.replace(")\n[", ")\n\n["))
     });
@@ -48,23 +70,23 @@ pub(super) fn contents() -> &'static str {
 
 /// Whether the guide has a chapter with this file name.
 pub(super) fn is_chapter(name: &str) -> bool {
-    CHAPTERS.iter().any(|(known, _)| *known == name)
+    CHAPTERS.contains(&name)
 }
 
 /// The chapter whose file name is most similar to this one.
 pub(super) fn nearest_chapter(typed: &str) -> Option<&'static str> {
-    nearest(typed, CHAPTERS.iter().map(|(name, _)| *name))
+    nearest(typed, CHAPTERS.iter().copied())
 }
 
 /// The page of a chapter.
 pub(super) fn chapter(name: &str) -> Option<String> {
-    let at = CHAPTERS.iter().position(|(known, _)| *known == name)?;
-    let text = CHAPTERS[at].1;
+    let at = CHAPTERS.iter().position(|known| *known == name)?;
+    let text = markdown(name);
     let link = |at: Option<usize>, before: &str, after: &str| {
         let chapter = at.and_then(|at| CHAPTERS.get(at));
         chapter.map_or_else(
             || "<span></span>".into(),
-            |(name, text)| format!("<a href=\"{name}\">{before}{}{after}</a>", title(text)),
+            |name| format!("<a href=\"{name}\">{before}{}{after}</a>", title(markdown(name))),
         )
     };
     let body = format!(
@@ -124,5 +146,5 @@ fn anchor(title: &str) -> String {
 
 #[cfg(test)]
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    CHAPTERS.iter().map(|(name, _)| *name)
+    CHAPTERS.iter().copied()
 }

@@ -9,21 +9,49 @@ use std::path::{Path, PathBuf};
 use super::server::Answer;
 use super::site::Site;
 
-/// Each file's name and text.
-type Files = [(&'static str, &'static str)];
-
-macro_rules! files {
-    ($($name:literal)*) => { &[$(($name, include_str!(concat!("web/", $name)))),*] };
-}
-
 /// The files of `view/web/`. `runs.html` is the list of runs, `run.html` the page of a run.
-const FILES: &Files = files! {
-    "api.js" "axis.js" "bands.js" "canvas.js" "causality.js" "changes.js" "compare.js" "dom.js"
-    "grid.js" "inspector.js" "keys.js" "lanes.js" "layout.js" "links.js" "messages.js" "overview.js"
-    "places.js" "poster.js" "run.html" "run.js" "runs.html" "runs.js" "save.js" "scene.js"
-    "search.js" "sheet.js" "state.js" "stepper.js" "story.js" "style.css" "svg.js" "text.js"
-    "theme.css" "theme.js" "timeline.js" "tones.js" "trace.js" "verdict.js" "whatif.js" "words.js"
-};
+const FILES: &[&str] = &[
+    "api.js",
+    "axis.js",
+    "bands.js",
+    "canvas.js",
+    "causality.js",
+    "changes.js",
+    "compare.js",
+    "dom.js",
+    "grid.js",
+    "inspector.js",
+    "keys.js",
+    "lanes.js",
+    "layout.js",
+    "links.js",
+    "messages.js",
+    "overview.js",
+    "places.js",
+    "poster.js",
+    "run.html",
+    "run.js",
+    "runs.html",
+    "runs.js",
+    "save.js",
+    "scene.js",
+    "search.js",
+    "sheet.js",
+    "state.js",
+    "stepper.js",
+    "story.js",
+    "style.css",
+    "svg.js",
+    "text.js",
+    "theme.css",
+    "theme.js",
+    "timeline.js",
+    "tones.js",
+    "trace.js",
+    "verdict.js",
+    "whatif.js",
+    "words.js",
+];
 
 /// The folder from which a debug build reads the files at each request.
 pub(super) fn folder() -> Option<PathBuf> {
@@ -33,7 +61,7 @@ pub(super) fn folder() -> Option<PathBuf> {
 
 /// The page with this name, with the key of the site.
 pub(super) fn page(name: &str, site: &Site) -> Option<Answer> {
-    let text = text(FILES, name, site.scripts.as_deref())?;
+    let text = text(name, site.scripts.as_deref())?;
     Some(Answer::scripted("text/html; charset=utf-8", text.replace("KEY", &site.key)))
 }
 
@@ -47,11 +75,12 @@ pub(super) fn file(name: &str, folder: Option<&Path>) -> Option<Answer> {
         "svg" => "image/svg+xml",
         _ => "text/plain; charset=utf-8",
     };
-    Some(Answer::scripted(kind, text(FILES, name, folder)?.as_bytes()))
+    Some(Answer::scripted(kind, text(name, folder)?.as_bytes()))
 }
 
-fn text(files: &Files, name: &str, folder: Option<&Path>) -> Option<Cow<'static, str>> {
-    let (name, text) = files.iter().find(|(known, _)| *known == name)?;
+fn text(name: &str, folder: Option<&Path>) -> Option<Cow<'static, str>> {
+    let name = FILES.iter().find(|known| **known == name)?;
+    let text = splitbrain_sources::text(&format!("crates/cli/src/view/web/{name}"))?;
     let newer = folder.and_then(|folder| std::fs::read_to_string(folder.join(name)).ok());
     Some(newer.map_or_else(|| without_comments(text), Cow::Owned))
 }
@@ -84,15 +113,15 @@ mod tests {
     fn only_known_names_are_read() {
         let folder = std::env::temp_dir().join(format!("splitbrain-web-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
-        std::fs::write(folder.join("page.js"), "new").unwrap();
+        std::fs::write(folder.join("api.js"), "new").unwrap();
         std::fs::write(folder.join("secret"), "no").unwrap();
-        let files = [("page.js", "old\n"), ("page.css", "built in\n")];
-        let read = |name, folder| text(&files, name, folder);
-        assert_eq!(read("page.js", None).as_deref(), Some("old\n"));
-        assert_eq!(read("page.js", Some(&folder)).as_deref(), Some("new"));
-        assert_eq!(read("page.css", Some(&folder)).as_deref(), Some("built in\n"));
-        for name in ["secret", "../secret", "./page.js", ""] {
-            assert_eq!(read(name, Some(&folder)), None, "{name}");
+        for name in FILES {
+            assert!(text(name, None).is_some_and(|text| text.len() > 100), "{name}");
+        }
+        assert_eq!(text("api.js", Some(&folder)).as_deref(), Some("new"));
+        assert_eq!(text("style.css", Some(&folder)), text("style.css", None));
+        for name in ["secret", "../secret", "./api.js", ""] {
+            assert_eq!(text(name, Some(&folder)), None, "{name}");
         }
         std::fs::remove_dir_all(&folder).unwrap();
     }
