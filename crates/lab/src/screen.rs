@@ -4,22 +4,19 @@
 //! RULES       Every part has a maximum number of lines, and says how much it left out. Values that
 //!             were not measured are not shown. Text from a node is escaped and cut. On a narrower
 //!             terminal, lines are broken between words.
-//! READ NEXT   screen/causes.rs → the golden screens in tests/golden/
+//! READ NEXT   screen/causes.rs → screen/faults.rs → the golden screens in tests/golden/
 
 mod causes;
+mod faults;
 
 use std::time::Duration;
 
-use splitbrain_core::{
-    Described, DiskLoss, DropReason, Edge, End, Event, EventKind, Fault, Injection, OperationId,
-    Proof, Time, Validity, Verdict,
-};
+use splitbrain_core::{Described, Edge, End, OperationId, Proof, Time, Validity, Verdict};
 
 use crate::evidence::{Evidence, in_brief};
 use crate::story::Story;
 use crate::style::{COLUMNS, Ink, Line, Style, page_width, write_within};
 use splitbrain_judges::show::visible::{clock, count, plural, shown, span, width, wrapped};
-use splitbrain_sim::GONE;
 
 pub use causes::whole_story;
 
@@ -120,7 +117,6 @@ const SENTENCE_LINES: usize = 3;
 const QUOTING_LINES: usize = 4;
 const HISTORY_LINES: usize = 5;
 const CYCLE_LINES: usize = 4;
-const FAULT_LINES: usize = 2;
 const NEXT_LINES: usize = 3;
 const TIMELINE_COLUMNS: usize = 22;
 
@@ -343,131 +339,6 @@ impl Screen<'_> {
         lines
     }
 
-    /// The faults of this run and the number of lost messages. Without faults, also the number of
-    /// messages that arrived twice.
-    fn faults(&self, columns: usize) -> Vec<Line> {
-        let (events, gone) = (&self.evidence.trace.events, self.last_crashes());
-        let is_lost = |event: &&Event| match event.kind {
-            EventKind::Drop { reason: DropReason::Down, to, .. } => {
-                !gone.iter().any(|gone| gone.lane == to && gone.at <= event.at)
-            }
-            EventKind::Drop { reason, .. } => reason != DropReason::NoSuchNode,
-            _ => false,
-        };
-        let lost = events.iter().filter(is_lost).count() as u64;
-        let faults = self.evidence.faults;
-        if faults.is_empty() {
-            let twice = |event: &&Event| matches!(event.kind, EventKind::Duplicate { .. });
-            let parts = [
-                self.messages(events.iter().filter(is_lost), "lost"),
-                self.messages(events.iter().filter(twice), "duplicated"),
-            ];
-            let parts: Vec<String> = parts.into_iter().flatten().collect();
-            if parts.is_empty() && !gone.is_empty() {
-                return Vec::new();
-            }
-            let line = Line::indented(2);
-            return vec![if parts.is_empty() {
-                line.then(Ink::Dim, "no fault was needed")
-            } else {
-                line.then(Ink::Strong, "network  ")
-                    .then(Ink::Plain, shown(&parts.join(", "), columns - 12))
-            }];
-        }
-        let mut lines = Vec::new();
-        let last = faults.len().min(FAULT_LINES);
-        for (at, injection) in (1..).zip(&faults[..last]) {
-            let until = times(injection);
-            let right = match (at == last, faults.len() - last) {
-                (false, _) => String::new(),
-                (true, 0) if lost == 0 => String::new(),
-                (true, 0) => format!("{} lost", plural(lost, "message")),
-                (true, more) => format!("and {} more", count(more as u64)),
-            };
-            let name = if at == 1 { "faults  " } else { "        " };
-            let room = columns.saturating_sub(16 + width(&until) + width(&right));
-            // A narrow page gives the fault the whole line, and as many lines as it needs.
-            let (room, most) = match columns < COLUMNS {
-                true => (columns - 10, FAULT_LINES * 2),
-                false => (room, FAULT_LINES / last),
-            };
-            let texts = wrapped(&self.fault(injection).to_string(), room, most);
-            let is_last = |number: usize| number + 1 == texts.len();
-            for (number, text) in texts.iter().enumerate() {
-                let name = if number == 0 { name } else { "        " };
-                let line =
-                    Line::indented(2).then(Ink::Strong, name).then(Ink::Plain, text.as_str());
-                if is_last(number) {
-                    let line = line.then(Ink::Dim, format!("  {until}"));
-                    lines.extend(line.beside(columns, Ink::Dim, right.clone()));
-                } else {
-                    lines.push(line);
-                }
-            }
-        }
-        lines
-    }
-
-    /// The crashes of nodes that never restart. They are not among the faults of a recipe.
-    fn last_crashes(&self) -> Vec<&Event> {
-        let trace = self.evidence.trace;
-        let is_last = |event: &&Event| match event.kind {
-            EventKind::Crash { why, .. } => trace.text(why) == GONE,
-            _ => false,
-        };
-        trace.events.iter().filter(is_last).collect()
-    }
-
-    /// The nodes that never restart, in one line.
-    fn gone(&self) -> Option<Line> {
-        let crashes = self.last_crashes();
-        let since = format!("  {} –", clock(crashes.first()?.at));
-        let name = |crash: &&Event| shown(self.evidence.trace.lane(crash.lane), 12);
-        let names: Vec<String> = crashes.iter().map(name).collect();
-        let title = if self.evidence.faults.is_empty() { "faults  " } else { "        " };
-        let text = format!("crash {}, without a restart", names.join(" "));
-        Some(
-            Line::indented(2).then(Ink::Strong, title).then(Ink::Plain, text).then(Ink::Dim, since),
-        )
-    }
-
-    /// A single message by its name, `Stored of n2 to n1 lost`, or the number of messages.
-    fn messages<'b>(&self, events: impl Iterator<Item = &'b Event>, what: &str) -> Option<String> {
-        let events: Vec<&Event> = events.collect();
-        let trace = self.evidence.trace;
-        match events[..] {
-            [] => None,
-            [one] => match one.kind {
-                EventKind::Drop { to, message, .. } | EventKind::Duplicate { to, message } => {
-                    let label = trace.message(message).0;
-                    Some(format!(
-                        "{label} of {} to {} {what}",
-                        trace.lane(one.lane),
-                        trace.lane(to)
-                    ))
-                }
-                _ => None,
-            },
-            _ => Some(format!("{} messages {what}", count(events.len() as u64))),
-        }
-    }
-
-    /// The fault as it was in this run: a crash that could lose writes may have lost none.
-    fn fault(&self, injection: &Injection) -> Fault {
-        let is_loss = |event: &Event| {
-            matches!(event.kind, EventKind::Crash { lost: 1.., .. })
-                && (injection.at..=injection.ends()).contains(&event.at)
-        };
-        match &injection.fault {
-            Fault::Crash { target, moment, disk: DiskLoss::LoseAll }
-                if !self.evidence.trace.events.iter().any(is_loss) =>
-            {
-                Fault::Crash { target: target.clone(), moment: *moment, disk: DiskLoss::KeepAll }
-            }
-            fault => fault.clone(),
-        }
-    }
-
     /// The cost of the operations in all runs before shrinking, in one line.
     fn metrics_in_brief(&self) -> Option<Line> {
         let metrics = self.metrics.as_ref()?;
@@ -536,15 +407,6 @@ impl Screen<'_> {
         };
         let blank = (!steps.is_empty()).then(Line::default);
         blank.into_iter().chain(steps.iter().map(line)).collect()
-    }
-}
-
-/// The beginning and the end of a fault.
-fn times(injection: &Injection) -> String {
-    if injection.lasts.is_zero() {
-        clock(injection.at)
-    } else {
-        format!("{} – {}", clock(injection.at), clock(injection.ends()))
     }
 }
 

@@ -307,8 +307,7 @@ fn told(worlds: &Worlds) -> String {
             worlds.sizes()
         ),
         Variety::None | Variety::Temper | Variety::Adversary | Variety::Mixed => format!(
-            "{count} clusters of {}, {} clients and {} operations, and some last requests when \
-             all faults have ended ({troubles}){costs}",
+            "{count} clusters of {}, {} clients and {} operations plus last requests ({troubles}){costs}",
             worlds.sizes(),
             config.clients,
             config.operations

@@ -93,31 +93,29 @@ pub(super) fn passed(
                 .then(Ink::Plain, format!("  {measured}")),
         );
     }
-    let mut proofs = graded.proofs.iter().flat_map(|proof| wrapped(proof, columns - 16, 4));
-    let first = proofs.next().unwrap_or_else(|| {
-        let waits = graded.standing(Medal::Efficient) == Standing::Missed;
-        match (is_kept(Medal::Proven), waits) {
-            (true, _) => "won earlier; not tried again now",
-            (false, true) => "comes after efficient",
-            (false, false) if exercise.name_of(Medal::Proven) == "proven" => {
-                "not tried yet: every run of a small cluster"
-            }
-            (false, false) => "not tried yet: many more clusters",
-        }
-        .into()
-    });
+    let mut proofs = proofs(exercise, graded, learner, columns - 16).into_iter();
+    let first = proofs.next().unwrap_or_default();
     lines.push(row(Medal::Proven).then(Ink::Plain, format!("  {first}")));
     lines.extend(proofs.map(|more| Line::indented(16).then(Ink::Plain, more)));
-    let is_won = graded.standing(Medal::Proven) == Standing::Won;
-    if is_won && graded.name_of(Medal::Proven, exercise) == "tested" {
-        lines.push(
-            Line::indented(16).then(Ink::Dim, "not proven: not every possible run was tried"),
-        );
-    }
     // The advice for the next step needs three rows below this screen.
     let room = (ROWS - 3).saturating_sub(lines.len());
     lines.extend(costs.into_iter().flat_map(|costs| costs.lines(columns, room)));
     write_within(lines, style, columns)
+}
+
+/// What was tried for the last medal, or why nothing was, in rows of this width.
+fn proofs(exercise: &Exercise, graded: &Graded, learner: &Learner, columns: usize) -> Vec<String> {
+    let mut texts: Vec<&str> = graded.proofs.iter().map(String::as_str).collect();
+    let is_proof = graded.name_of(Medal::Proven, exercise) == "proven";
+    texts.extend(match graded.standing(Medal::Proven) {
+        Standing::Won if !is_proof => Some("not proven: not every possible run was tried"),
+        _ if !texts.is_empty() => None,
+        _ if learner.medals.contains(&Medal::Proven) => Some("won earlier; not tried again now"),
+        _ if graded.standing(Medal::Efficient) == Standing::Missed => Some("comes after efficient"),
+        _ if is_proof => Some("not tried yet: every run of a small cluster"),
+        _ => Some("not tried yet: many more clusters"),
+    });
+    texts.into_iter().flat_map(|text| wrapped(text, columns, 4)).collect()
 }
 
 /// The name of the exercise, and the first medal that the node lacks.

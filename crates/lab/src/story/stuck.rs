@@ -183,7 +183,7 @@ impl StoryBuilder<'_> {
         for (id, event) in (0..self.end.0).map(EventId).zip(&threads.trace.events) {
             match event.kind {
                 EventKind::Role { text } => {
-                    _ = roles.insert(event.lane, (id, threads.trace.text(text)))
+                    roles.insert(event.lane, (id, threads.trace.text(text)));
                 }
                 EventKind::Crash { .. } => _ = roles.remove(&event.lane),
                 _ => (),

@@ -1,4 +1,4 @@
-//! Causes that leave no event of their own, or only an ordinary one: the whole story must name them.
+//! Causes that leave no event of their own, or only an ordinary one: the story must name them.
 
 use splitbrain_core::{DropReason, EventId, EventKind, Finding, Verdict};
 use splitbrain_lab::{Style, whole_story};
