@@ -601,13 +601,13 @@ impl<'a> StoryBuilder<'a> {
         self.add(weight, id, &format!("{name} becomes {}{why}", shown(role, 24)), None);
         self.detail(handler.and_then(|handler| self.changes.body(handler, "")));
         let handler = handler.filter(|_| weight >= weight::WORTH_READING);
-        self.detail(handler.and_then(|handler| self.changes.in_words(handler, "")));
+        self.detail(handler.and_then(|handler| self.changes.if_there_is_room(handler)));
     }
 
     /// The changes of the handler that has written a note.
     fn changes_of_note(&self, id: EventId) -> Option<String> {
         let is_note = matches!(self.threads.kind(id), EventKind::Note { .. });
-        self.changes.in_words(self.threads.cause(id).filter(|_| is_note)?, "")
+        self.changes.if_there_is_room(self.threads.cause(id).filter(|_| is_note)?)
     }
 
     /// Adds a crash, and the part of the state that the restart has not restored.

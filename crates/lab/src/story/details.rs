@@ -51,6 +51,12 @@ impl<'a> Changes<'a> {
         Self { scale: WHOLE, ..Self::new(threads) }
     }
 
+    /// The changes of a handler for the whole story. On a screen, they would take the room of more
+    /// important details.
+    pub(super) fn if_there_is_room(&self, handler: EventId) -> Option<String> {
+        self.in_words(handler, "").filter(|_| self.scale == WHOLE)
+    }
+
     /// The maximum length of a text that has this length on a screen.
     pub(super) const fn room(&self, on_a_screen: usize) -> usize {
         on_a_screen * self.scale
