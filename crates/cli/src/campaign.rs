@@ -26,7 +26,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use splitbrain_core::Validity;
+use splitbrain_core::{SharedSort, Validity};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::show::visible::count;
 use splitbrain_lab::{Session, write_err, write_out};
@@ -221,7 +221,7 @@ fn words(worlds: &Worlds) -> String {
     add("latency", worlds.latency.map(|millis| millis.to_string()));
     let faults = worlds.faults.as_ref().map(|kinds| {
         let mut names: Vec<&str> = kinds.iter().flatten().map(|kind| kind.name()).collect();
-        names.sort_unstable();
+        names.shared_sort();
         names.dedup();
         if names.is_empty() { "none".into() } else { names.join(",") }
     });

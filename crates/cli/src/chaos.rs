@@ -8,7 +8,7 @@ use anyhow::{Result, anyhow};
 use clap::Args;
 use splitbrain_core::workload::Workload as _;
 use splitbrain_core::workload::lin_kv::LinKv;
-use splitbrain_core::{Injection, Outcome, Time, Validity, Verdict};
+use splitbrain_core::{Injection, Outcome, SharedSort, Time, Validity, Verdict};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::Judge as _;
 use splitbrain_judges::show::visible::{count, plural};
@@ -267,7 +267,7 @@ fn latency(run: &Run) -> Option<Latency> {
     let spans = ended.filter_map(|it| Some(it.completed?.at.since(it.invoked.at)));
     let mut spans: Vec<u64> =
         spans.map(|span| u64::try_from(span.as_nanos()).unwrap_or(u64::MAX)).collect();
-    spans.sort_unstable();
+    spans.shared_sort();
     let at = |percent: usize| spans.get((spans.len() * percent).div_ceil(100).max(1) - 1).copied();
     Some(Latency { p50: at(50)?, p95: at(95)?, p99: at(99)?, max: at(100)? })
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use splitbrain_core::workload::{Sizes, Topology, Workload};
-use splitbrain_core::{FaultKind, Ratio, Time, Validity};
+use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity};
 use splitbrain_judges::Judge;
 use splitbrain_judges::consistency::Model;
 use splitbrain_judges::show::visible::{plural, shown};
@@ -306,7 +306,7 @@ fn screen<W: Judge>(
 /// The time until all nodes have seen a write, as quantiles.
 fn spread(spans: &[u64]) -> Option<Latency> {
     let mut spans = spans.to_vec();
-    spans.sort_unstable();
+    spans.shared_sort();
     let at = |percent: usize| spans.get((spans.len() * percent).div_ceil(100).max(1) - 1).copied();
     Some(Latency { p50: at(50)?, p95: at(95)?, p99: at(99)?, max: at(100)? })
 }

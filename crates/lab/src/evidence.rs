@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 
 use splitbrain_core::{
     Described, DropReason, End, Event, EventId, EventKind, Finding, Injection, LaneKind,
-    OperationId, Time, Trace, Verdict,
+    OperationId, SharedSort, Time, Trace, Verdict,
 };
 use splitbrain_judges::show::visible::shown;
 use splitbrain_sim::Recipe;
@@ -241,7 +241,7 @@ impl<'a> Threads<'a> {
         let pairs = self.effects.get_or_init(|| {
             let ids = (0..).map(EventId).take(self.trace.events.len());
             let mut pairs: Vec<_> = ids.filter_map(|id| Some((self.cause(id)?, id))).collect();
-            pairs.sort_unstable();
+            pairs.shared_sort();
             pairs
         });
         let later = &pairs[pairs.partition_point(|(cause, _)| *cause < id)..];

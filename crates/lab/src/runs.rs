@@ -10,6 +10,7 @@ use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
+use splitbrain_core::SharedSort;
 use splitbrain_sim::{Detail, Recipe, Run, Subject, run};
 
 use crate::diagram::svg;
@@ -123,7 +124,7 @@ pub fn find(runs: &Path, wanted: &str) -> io::Result<PathBuf> {
         Err(_) => Vec::new(),
     };
     folders.retain(|folder| folder.file_name().is_some_and(|name| name != LATEST));
-    folders.sort();
+    folders.shared_sort();
     let name =
         |folder: &PathBuf| folder.file_name().and_then(|name| name.to_str()).map(String::from);
     let number = format!("{wanted:0>4}-");

@@ -31,7 +31,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{
-    Described, Event, EventId, EventKind, LIES, OperationId, Time, TurningPoint,
+    Described, Event, EventId, EventKind, LIES, OperationId, SharedSort, Time, TurningPoint,
 };
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
@@ -78,7 +78,7 @@ impl Story {
     /// Selects at most `lines` decisive events. Without a finding, the story is empty.
     pub fn tell(evidence: &Evidence<'_>, lines: usize) -> Self {
         let mut story = Self::ranked(evidence, lines, lines);
-        story.lines.sort_by_key(|line| line.event);
+        story.lines.shared_sort_by_key(|line| line.event);
         story
     }
 
@@ -86,7 +86,7 @@ impl Story {
     pub(crate) fn whole(evidence: &Evidence<'_>) -> Self {
         let threads = Threads::new(evidence);
         let mut story = Self::select(evidence, &threads, Changes::in_full(&threads), WHOLE);
-        story.lines.sort_by_key(|line| line.event);
+        story.lines.shared_sort_by_key(|line| line.event);
         story
     }
 
@@ -110,7 +110,7 @@ impl Story {
             .copied()
             .filter(|id| id.index() < evidence.operations.len())
             .collect();
-        operations.sort_unstable();
+        operations.shared_sort();
         operations.dedup();
         let mut builder = StoryBuilder::new(evidence, threads, changes, operations, &first.events);
         builder.is_surplus = first.sentence.contains(COUNTED_TWICE);
@@ -318,7 +318,7 @@ impl<'a> StoryBuilder<'a> {
     /// The heaviest lines, the heaviest first.
     fn heaviest(&mut self, wanted: RangeInclusive<usize>) -> Vec<StoryLine> {
         let mut lines = std::mem::take(&mut self.lines);
-        lines.sort_by_key(|(weight, line)| (std::cmp::Reverse(*weight), line.event));
+        lines.shared_sort_by_key(|(weight, line)| (std::cmp::Reverse(*weight), line.event));
         let mut seen = BTreeSet::new();
         lines.retain(|(weight, line)| *weight >= weight::NOISE && seen.insert(line.event));
         // Equal notes share one line.

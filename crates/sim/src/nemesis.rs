@@ -24,7 +24,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{
     ClockFault, Cut, CutMode, DiskFault, DiskLoss, Fault, FaultKind, Injection, Key, Lie,
-    LinkFault, Moment, NodeId, Ratio, Rng, Target, Time, ms,
+    LinkFault, Moment, NodeId, Ratio, Rng, SharedSort, Target, Time, ms,
 };
 
 use crate::{Config, Planned};
@@ -250,7 +250,7 @@ fn leaves_majority(
     let overlapping = before.iter().filter(|other| overlap(other, at, lasts));
     let mut down: Vec<NodeId> =
         overlapping.filter_map(|other| stops(&other.fault)).chain([stopped]).collect();
-    down.sort_unstable();
+    down.shared_sort();
     down.dedup();
     let part = if config.faults.contains(&FaultKind::Lie) { 3 } else { 2 };
     down.len() * part < usize::from(config.nodes) || config.nodes == 1
@@ -303,8 +303,8 @@ pub(crate) fn cut(nodes: u16, any: NodeId, rng: &mut Rng) -> Cut {
     let (half, minority) = (order.len() / 2, (order.len() - 1) / 2);
     let split = |order: &[NodeId], at: usize| {
         let (mut left, mut right) = (order[..at].to_vec(), order[at..].to_vec());
-        left.sort_unstable();
-        right.sort_unstable();
+        left.shared_sort();
+        right.shared_sort();
         (left, right)
     };
     match rng.below(7) {

@@ -12,7 +12,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::{Cut, CutMode, DropReason, Fault, Key, LinkFault, NodeId, Ratio, Target};
+use splitbrain_core::{
+    Cut, CutMode, DropReason, Fault, Key, LinkFault, NodeId, Ratio, SharedSort, Target,
+};
 
 use crate::Latency;
 
@@ -171,8 +173,8 @@ impl Network {
     /// Creates the network of `nodes` nodes. All random values come from `key`.
     pub fn new(nodes: u16, mut settings: Links, key: Key) -> Self {
         // A recipe that was written by hand may list the messages in any order.
-        settings.lost.sort_unstable();
-        settings.doubled.sort_unstable();
+        settings.lost.shared_sort();
+        settings.doubled.shared_sort();
         let count = usize::from(nodes) * usize::from(nodes);
         let link = |at: usize| Link {
             key: key.derive(at as u64),
@@ -211,7 +213,7 @@ impl Network {
     #[must_use]
     pub fn with_timed(mut self, messages: &[Timed]) -> Self {
         self.timed.extend_from_slice(messages);
-        self.timed.sort_unstable();
+        self.timed.shared_sort();
         self.reassess();
         self
     }

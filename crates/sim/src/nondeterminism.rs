@@ -7,6 +7,8 @@
 //! CAVEATS     Two different numbers may consist of the same digits. So in rare cases, the advice
 //!             blames a `HashMap` although there is none.
 
+use splitbrain_core::SharedSort;
+
 /// Returns advice if the descriptions of two attempts differ only in their order, and `None` if
 /// they differ in another way. `place` is the line of code, or the handler. The advice can follow
 /// the name of the node and a colon.
@@ -20,7 +22,7 @@
 pub fn advice_on_order(attempts: [&str; 2], place: &str) -> Option<String> {
     let [one, other] = attempts.map(|text| {
         let mut letters: Vec<char> = text.chars().collect();
-        letters.sort_unstable();
+        letters.shared_sort();
         letters
     });
     (one == other).then(|| {

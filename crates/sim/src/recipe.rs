@@ -15,7 +15,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::Topology;
-use splitbrain_core::{FaultKind, Injection, Key, NodeId, ProcessId, Ratio, Stamp, Time, ms};
+use splitbrain_core::{
+    FaultKind, Injection, Key, NodeId, ProcessId, Ratio, SharedSort, Stamp, Time, ms,
+};
 
 use crate::{Ask, FaultPlan, Latency, Links, Sent, Timed, nemesis};
 
@@ -745,7 +747,7 @@ fn plan(config: &Config, key: Key) -> Vec<Planned> {
             }
         })
         .collect();
-    planned.sort_by_key(|planned| (planned.at, planned.index));
+    planned.shared_sort_by_key(|planned| (planned.at, planned.index));
     let last_at = Time::ZERO + config.duration + config.settle;
     // One request at each node in the last phase, even if there are fewer clients than nodes.
     planned.extend((0..clients.max(config.nodes)).map(|client| Planned {

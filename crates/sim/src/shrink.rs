@@ -28,8 +28,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use splitbrain_core::{
-    DiskLoss, Fault, Finding, Fingerprint, Injection, Key, LinkFault, Moment, NodeId, Ratio, Time,
-    ms, side_by_side,
+    DiskLoss, Fault, Finding, Fingerprint, Injection, Key, LinkFault, Moment, NodeId, Ratio,
+    SharedSort, Time, ms, side_by_side,
 };
 
 use crate::recipe::stream;
@@ -596,7 +596,7 @@ fn gaps(recipe: &Recipe) -> Vec<(Time, Duration)> {
     let times: Vec<Time> = times.into_iter().collect();
     let mut gaps: Vec<(Time, Duration)> =
         times.windows(2).map(|pair| (pair[0], pair[1].since(pair[0]))).collect();
-    gaps.sort_by_key(|(at, gap)| (std::cmp::Reverse(*gap), *at));
+    gaps.shared_sort_by_key(|(at, gap)| (std::cmp::Reverse(*gap), *at));
     gaps.truncate(12);
     gaps
 }

@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use splitbrain_core::{
     Cut, CutMode, DiskFault, DiskLoss, Fault, FaultKind, Injection, Key, Moment, NodeId, Rng,
-    Target, Time, ms,
+    SharedSort, Target, Time, ms,
 };
 
 use crate::recipe::stream;
@@ -184,7 +184,7 @@ fn some_nodes(config: &Config, count: u16, rng: &mut Rng) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = NodeId::all(config.nodes).collect();
     rng.shuffle(&mut nodes);
     nodes.truncate(usize::from(count));
-    nodes.sort_unstable();
+    nodes.shared_sort();
     nodes
 }
 
@@ -205,11 +205,11 @@ fn fall_silent_in_a_partition(recipe: &mut Recipe, rng: &mut Rng) {
     }
     let half = left.len() / 2;
     let mut right = left.split_off(if rng.below(2) == 0 { half } else { left.len() - half });
-    left.sort_unstable();
-    right.sort_unstable();
+    left.shared_sort();
+    right.shared_sort();
     let fault = Fault::Partition { cut: Cut::Groups(vec![left, right]), mode: CutMode::Drop };
     recipe.faults.push(Injection { at: Time::ZERO + duration / 2, lasts: duration / 2, fault });
-    recipe.faults.sort_by_key(|injection| injection.at);
+    recipe.faults.shared_sort_by_key(|injection| injection.at);
 }
 
 /// Damages the disks of a minority. Soon afterwards, each of these nodes crashes, because a node
@@ -227,7 +227,7 @@ fn damage_disks(recipe: &mut Recipe, minority: u16, rng: &mut Rng) {
         recipe.faults.push(Injection { at, lasts: Duration::ZERO, fault: rot });
         recipe.faults.push(Injection { at: at + ms(1), lasts: restarts, fault: crash });
     }
-    recipe.faults.sort_by_key(|injection| injection.at);
+    recipe.faults.shared_sort_by_key(|injection| injection.at);
 }
 
 /// Lets most crashed nodes restart within a few round trips, and some of them crash again.
@@ -246,5 +246,5 @@ fn restart_soon(recipe: &mut Recipe, rng: &mut Rng) {
         }
     }
     recipe.faults.extend(again);
-    recipe.faults.sort_by_key(|injection| injection.at);
+    recipe.faults.shared_sort_by_key(|injection| injection.at);
 }

@@ -16,7 +16,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
-use splitbrain_core::Fingerprint;
+use splitbrain_core::{Fingerprint, SharedSort};
 
 use super::tally::Tally;
 use super::units::is_unit;
@@ -209,6 +209,6 @@ pub(super) fn list(folder: &Path) -> Result<Vec<Named>> {
             None => bail!("{} is no result of 'splitbrain campaign'", path.display()),
         }
     }
-    files.sort();
+    files.shared_sort();
     Ok(files)
 }

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
-use splitbrain_core::Validity;
+use splitbrain_core::{SharedSort, Validity};
 
 use super::result_file::{Campaign, Named};
 use super::tally::Tally;
@@ -61,7 +61,7 @@ impl Union {
     /// Reads the files, and combines their results. `wanted` are the seeds that must have a result;
     /// `None` stands for all seeds of the campaign.
     pub(super) fn of(mut files: Vec<Named>, wanted: Option<Vec<Range<u64>>>) -> Result<Self> {
-        files.sort();
+        files.shared_sort();
         let mut campaign: Option<Campaign> = None;
         let mut all = BTreeSet::new();
         let (mut tally, mut different) = (Tally::default(), Vec::new());

@@ -8,6 +8,8 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
+use splitbrain_core::SharedSort;
+
 /// The maximum number of seeds in a campaign. Even an echo server needs weeks for so many.
 pub(super) const SEEDS_MAX: u64 = 10_000_000_000;
 
@@ -80,7 +82,7 @@ impl fmt::Display for Share {
 /// The same seeds, in order and in as few ranges as possible.
 pub(super) fn joined(ranges: impl IntoIterator<Item = Range<u64>>) -> Vec<Range<u64>> {
     let mut sorted: Vec<Range<u64>> = ranges.into_iter().collect();
-    sorted.sort_by_key(|range| range.start);
+    sorted.shared_sort_by_key(|range| range.start);
     let mut joined: Vec<Range<u64>> = Vec::new();
     for range in sorted {
         match joined.last_mut() {

@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use splitbrain_check::show::visible::{plural, shown as shown_in, wrapped};
 use splitbrain_check::show::{Page, drawing, lines, page, title};
-use splitbrain_core::{Finding, OperationId};
+use splitbrain_core::{Finding, OperationId, SharedSort};
 
 use super::Judged;
 use crate::columns::COLUMNS;
@@ -89,7 +89,7 @@ impl Judged {
         for operation in &finding.operations {
             lines.extend(self.held.lines(*operation));
         }
-        lines.sort_unstable();
+        lines.shared_sort();
         lines.dedup();
         let shown: Vec<String> = lines.iter().take(12).map(u64::to_string).collect();
         match lines.len() {

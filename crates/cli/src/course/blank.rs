@@ -4,6 +4,7 @@
 //!             is the same for all exercises. So a new exercise has a blank page at once.
 //! RULES       The page compiles without a warning. Its node answers nobody, so it fails.
 
+use splitbrain_core::SharedSort;
 use splitbrain_course::Folder;
 
 /// The blank page of an exercise; `None` if the skeleton has no node.
@@ -18,7 +19,7 @@ pub(super) fn page(folder: &Folder) -> Option<String> {
         .split_once("::")?;
     // `echo::Echo` needs the module itself, because the node is called `Echo`, too.
     let mut used = [if api.contains("::") { "self" } else { api }, "Request"];
-    used.sort_by_key(|name| (*name != "self", *name));
+    used.shared_sort_by_key(|name| (*name != "self", *name));
     Some(
         PAGE.replace("TITLE", title)
             .replace("WORKLOAD", workload)

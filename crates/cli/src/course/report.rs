@@ -16,6 +16,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
+use splitbrain_core::SharedSort;
 use splitbrain_course::{Folder, exercises};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::show::place::escaped;
@@ -91,7 +92,7 @@ struct Beaten {
 fn hardest(lab: &Lab) -> Option<Beaten> {
     let entries = fs::read_dir(lab.root.join(runs::RUNS)).ok()?;
     let mut folders: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
-    folders.sort();
+    folders.shared_sort();
     let beaten = folders.iter().filter_map(|path| {
         let (_, name) = path.file_name()?.to_str()?.split_once('-')?;
         let folder = exercises().iter().find(|folder| folder.name == name)?;

@@ -19,7 +19,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use splitbrain_core::{EventId, NodeId, Time};
+use splitbrain_core::{EventId, NodeId, SharedSort, Time};
 use splitbrain_lab::{runs, told};
 use splitbrain_sim::{Choice, Config, Recipe};
 
@@ -211,7 +211,7 @@ fn names(site: &Site) -> Vec<String> {
         .filter(|name| name != runs::LATEST && super::site::is_plain(name))
         .map(|name| format!("{BRANCH}{name}"))
         .collect();
-    names.sort_unstable();
+    names.shared_sort();
     names
 }
 

@@ -22,6 +22,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::{Draw, Progress, Workload, key_name};
 use crate::Api;
+use crate::shared_sort::map_of;
 
 /// Clients append to logs, read them, and store on the server how far they have read.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -230,15 +231,14 @@ impl Workload for Kafka {
             Kind::Poll => {
                 let whole = rng.below(4) == 0;
                 let mut from = |sent: u64| sent.saturating_sub(rng.between(0, BEHIND_MAX));
-                let offsets = Self::logs(draw)
-                    .map(|(log, sent)| (log, if whole { 0 } else { from(sent) }))
-                    .collect();
-                Request::Poll { offsets }
+                let starts =
+                    Self::logs(draw).map(|(log, sent)| (log, if whole { 0 } else { from(sent) }));
+                Request::Poll { offsets: map_of(starts) }
             }
             Kind::Commit(place) => {
                 let (log, sent) = log(place);
                 let read = sent.saturating_sub(rng.between(1, BEHIND_MAX));
-                Request::CommitOffsets { offsets: BTreeMap::from([(log, read)]) }
+                Request::CommitOffsets { offsets: map_of([(log, read)]) }
             }
             Kind::List => {
                 Request::ListCommittedOffsets { keys: Self::logs(draw).map(|it| it.0).collect() }
@@ -315,9 +315,9 @@ impl Workload for Kafka {
             }
             Request::CommitOffsets { offsets } => {
                 let shown = |log: &LogName| Some((*log, *progress.shown.get(&log.0)?));
-                let read: BTreeMap<_, _> = offsets.keys().filter_map(shown).collect();
+                let read = map_of(offsets.keys().filter_map(shown));
                 if read.is_empty() {
-                    Request::Poll { offsets: offsets.into_keys().map(|log| (log, 0)).collect() }
+                    Request::Poll { offsets: map_of(offsets.into_keys().map(|log| (log, 0))) }
                 } else {
                     Request::CommitOffsets { offsets: read }
                 }

@@ -7,6 +7,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
+use crate::shared_sort::map_of;
 
 /// The shape of a neighbour graph, with the names of Maelstrom's option `--topology`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -90,7 +91,7 @@ impl Topology {
 
     /// The neighbours of every node.
     pub fn map(self, count: u16) -> BTreeMap<NodeId, Vec<NodeId>> {
-        NodeId::all(count).map(|node| (node, self.neighbors(node, count))).collect()
+        map_of(NodeId::all(count).map(|node| (node, self.neighbors(node, count))))
     }
 }
 

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use splitbrain_core::Time;
+use splitbrain_core::{SharedSort, Time};
 
 /// The width of the mark for omitted time.
 const BREAK: i64 = 34;
@@ -33,7 +33,7 @@ impl Scale {
     /// A scale that shows these instants between two positions.
     pub(crate) fn new(instants: &[Time], left: i64, right: i64) -> Self {
         let mut times: Vec<u64> = instants.iter().map(|at| at.as_nanos()).collect();
-        times.sort_unstable();
+        times.shared_sort();
         times.dedup();
         let Some(first) = times.first() else {
             return Self { knots: vec![(0, left)], breaks: Vec::new() };
@@ -113,7 +113,7 @@ impl Scale {
 /// spans together, and every longer one.
 fn cut(spans: &[u64]) -> Vec<bool> {
     let mut order: Vec<usize> = (0..spans.len()).collect();
-    order.sort_by_key(|at| (spans[*at], *at));
+    order.shared_sort_by_key(|at| (spans[*at], *at));
     let mut shorter = 0_u64;
     let first = order.iter().enumerate().position(|(rank, at)| {
         let dwarfs = rank > 1 && spans[*at] > shorter.saturating_mul(8);

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::{
-    Cut, Described, EventId, EventKind, Fault, LaneKind, NodeId, OperationId, Target, Time,
+    Cut, Described, EventId, EventKind, Fault, LaneKind, NodeId, OperationId, SharedSort, Target,
+    Time,
 };
 
 use crate::evidence::{Evidence, Fate, Threads};
@@ -217,7 +218,7 @@ fn lanes(threads: &Threads<'_>, bars: &[Bar<'_>], drawn: &[usize]) -> (Vec<u16>,
         .filter(|(at, lane)| lane.kind == LaneKind::Node || busy.contains(at))
         .filter_map(|(at, lane)| Some((kinds.iter().position(|kind| *kind == lane.kind)?, at)))
         .collect();
-    lanes.sort_unstable();
+    lanes.shared_sort();
     let all = lanes.len();
     let wrong: BTreeSet<u16> = bars.iter().filter(|bar| bar.is_wrong).map(|bar| bar.lane).collect();
     while lanes.len() > LANES_MAX {

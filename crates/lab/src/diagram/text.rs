@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::{EventId, NodeId, Time};
+use splitbrain_core::{EventId, NodeId, SharedSort, Time};
 
 use super::scene::Scene;
 use crate::evidence::{Evidence, Fate, Flight, Threads};
@@ -252,7 +252,7 @@ impl Picture<'_> {
 
     fn in_order(&self) -> Vec<(u16, usize)> {
         let mut lanes: Vec<(u16, usize)> = self.columns.iter().map(|(a, b)| (*a, *b)).collect();
-        lanes.sort_by_key(|(_, column)| *column);
+        lanes.shared_sort_by_key(|(_, column)| *column);
         lanes
     }
 
@@ -266,7 +266,7 @@ impl Picture<'_> {
                 rows.push((event, Row::Arrival(event, flight)));
             }
         }
-        rows.sort_by_key(|(event, _)| *event);
+        rows.shared_sort_by_key(|(event, _)| *event);
         rows.into_iter().map(|(_, row)| row).collect()
     }
 

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use splitbrain_core::{End, EventId, EventKind, OperationId, Time};
+use splitbrain_core::{End, EventId, EventKind, OperationId, SharedSort, Time};
 use splitbrain_judges::show::visible::{clock, plural, shown, source, span, wrapped};
 use splitbrain_sim::{Detail, Recipe, Subject, add_state_changes, run};
 
@@ -79,7 +79,7 @@ impl Costs {
     pub(super) fn lines(&self, columns: usize, rows: usize) -> Vec<Line> {
         let all: u64 = self.parts.values().map(|part| part.amount).sum();
         let mut parts: Vec<_> = self.parts.iter().collect();
-        parts.sort_by_key(|(_, part)| std::cmp::Reverse(part.amount));
+        parts.shared_sort_by_key(|(_, part)| std::cmp::Reverse(part.amount));
         let title = format!("where the cost comes from, in {}", plural(self.worlds, "cluster"));
         let mut lines = vec![Line::indented(2).then(Ink::Strong, title)];
         for (at, ((origin, position), part)) in parts.into_iter().take(ORIGINS_MAX).enumerate() {

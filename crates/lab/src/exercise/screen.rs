@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use splitbrain_core::{Validity, Verdict};
+use splitbrain_core::{SharedSort, Validity, Verdict};
 use splitbrain_judges::show::visible::{plural, span, width, wrapped};
 
 use super::costs::Costs;
@@ -148,7 +148,7 @@ fn in_brief(exercise: &Exercise, graded: &Graded, columns: usize) -> Line {
         }
     };
     let mut costs: Vec<&Measured> = graded.limits.iter().collect();
-    costs.sort_by_key(|measured| (measured.holds(), Reverse(measured.share())));
+    costs.shared_sort_by_key(|measured| (measured.holds(), Reverse(measured.share())));
     let mut before = " · so far "; // this run has ended early
     for measured in costs {
         let sign = if measured.holds() { '✓' } else { '✗' };

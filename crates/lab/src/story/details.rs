@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_core::{EventId, EventKind, StateChange};
+use splitbrain_core::{EventId, EventKind, SharedSort, StateChange};
 use splitbrain_judges::show::visible::shown;
 
 use super::excerpt::{contains, excerpt, field_name};
@@ -34,7 +34,7 @@ pub(crate) struct Changes<'a> {
 impl<'a> Changes<'a> {
     pub(crate) fn new(threads: &'a Threads<'a>) -> Self {
         let mut all: Vec<StateChange<'a>> = threads.trace.state_changes().collect();
-        all.sort_by_key(|change| change.event);
+        all.shared_sort_by_key(|change| change.event);
         let (mut restarts, mut crashes) = (BTreeMap::new(), BTreeMap::new());
         for (id, event) in (0..).map(EventId).zip(&threads.trace.events) {
             match event.kind {
@@ -120,7 +120,7 @@ impl<'a> Changes<'a> {
             changes.retain(|change| !self.is_buffer(change.field));
         }
         let is_restart = self.threads.kind(changes.first()?.event) == EventKind::Start;
-        changes.sort_by_key(|change| {
+        changes.shared_sort_by_key(|change| {
             let is_other = !contains(change.before, value) && !contains(change.after, value);
             (is_other, is_restart && is_increment(change), length(change) / VALUE)
         });

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_core::{DropReason, EventId, EventKind, OperationId, Time};
+use splitbrain_core::{DropReason, EventId, EventKind, OperationId, SharedSort, Time};
 use splitbrain_judges::show::visible::{clock, listed};
 
 use super::{StoryBuilder, weight};
@@ -143,7 +143,7 @@ impl StoryBuilder<'_> {
         }
         // Where many messages are late, none of them stands out.
         let weight = if outdated.len() <= 2 * RARE_MAX { weight::RARE - 2 } else { weight::LATE };
-        outdated.sort();
+        outdated.shared_sort();
         for (_, arrival, when) in outdated.into_iter().rev().take(RARE_MAX - 1) {
             let Some(sentence) = self.sentence(arrival) else { continue };
             self.add(weight, arrival, &sentence, threads.flight(arrival).and_then(|it| it.source));

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_core::{End, EventId, EventKind, StateChange, Time};
+use splitbrain_core::{End, EventId, EventKind, SharedSort, StateChange, Time};
 use splitbrain_judges::show::visible::{listed, plural, shown};
 
 use super::excerpt::{excerpt, field_name};
@@ -86,7 +86,7 @@ impl StoryBuilder<'_> {
         let all: usize = groups.values().map(Vec::len).sum();
         let is_many = |(_, group): &(_, Vec<EventId>)| group.len() > 1 && group.len() * 10 >= all;
         let mut groups: Vec<_> = groups.into_iter().filter(is_many).collect();
-        groups.sort_by_key(|((is_sent, ..), group)| Reverse((*is_sent, group.len())));
+        groups.shared_sort_by_key(|((is_sent, ..), group)| Reverse((*is_sent, group.len())));
         for ((is_sent, _, name), group) in groups.into_iter().take(most) {
             let lanes: BTreeSet<u16> = group.iter().map(|id| threads.lane(*id)).collect();
             let names: Vec<String> = lanes.into_iter().map(|lane| threads.name(lane)).collect();
@@ -161,7 +161,7 @@ impl StoryBuilder<'_> {
             };
             futile.push((!self.erring.contains(&from), first, sentence, source, remark));
         }
-        futile.sort();
+        futile.shared_sort();
         let mut told = BTreeSet::new();
         futile.retain(|(.., source, _)| told.insert(*source));
         for (_, first, sentence, source, remark) in futile.into_iter().take(FLOODS_MAX) {
@@ -260,12 +260,14 @@ impl StoryBuilder<'_> {
             }
         }
         let mut nodes: Vec<(u16, Vec<&StateChange<'_>>)> = lasting.into_iter().collect();
-        nodes.iter_mut().for_each(|(_, changes)| changes.sort_by_key(|it| Reverse(it.event)));
+        nodes
+            .iter_mut()
+            .for_each(|(_, changes)| changes.shared_sort_by_key(|it| Reverse(it.event)));
         let leader = self.last_leader.map(|id| threads.lane(id));
         let is_asked = |lane: u16| {
             self.operations.iter().any(|id| self.evidence.operations[id.index()].node.0 == lane)
         };
-        nodes.sort_by_key(|(lane, all)| {
+        nodes.shared_sort_by_key(|(lane, all)| {
             Reverse((leader == Some(*lane), is_asked(*lane), all[0].event))
         });
         let lines: Vec<_> = nodes

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::{EventId, StateChange};
+use splitbrain_core::{EventId, SharedSort, StateChange};
 use splitbrain_judges::show::visible::listed;
 
 use super::excerpt::{contains, field_name};
@@ -45,7 +45,7 @@ impl<'a> StoryBuilder<'a> {
         removals.dedup();
         // A removal that concerns the node with the wrong answer explains most.
         let name = self.threads.name(lane);
-        removals.sort_by_key(|event| {
+        removals.shared_sort_by_key(|event| {
             let is_it =
                 |it: &StateChange<'_>| contains(it.field, &name) || contains(it.before, &name);
             self.threads.lane(*event) == lane || self.changes.of(*event).iter().any(is_it)

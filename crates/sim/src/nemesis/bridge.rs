@@ -13,7 +13,7 @@
 use std::time::Duration;
 
 use splitbrain_core::{
-    Cut, CutMode, DiskLoss, Fault, Injection, Key, Moment, NodeId, Target, Time, ms,
+    Cut, CutMode, DiskLoss, Fault, Injection, Key, Moment, NodeId, SharedSort, Target, Time, ms,
 };
 
 use crate::Config;
@@ -29,8 +29,8 @@ pub(super) fn schedule(config: &Config, key: Key) -> Vec<Injection> {
         rng.shuffle(&mut left);
         let bridge = left.remove(0);
         let mut right = left.split_off(left.len() / 2);
-        left.sort_unstable();
-        right.sort_unstable();
+        left.shared_sort();
+        right.shared_sort();
         let ends = (at + ms(rng.between(700, 1_400))).min(end);
         let cut = Cut::Bridge { left, bridge, right };
         let lasts = Duration::from_nanos(ends.as_nanos() - at.as_nanos());

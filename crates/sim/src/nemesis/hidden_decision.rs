@@ -19,7 +19,9 @@
 
 use std::time::Duration;
 
-use splitbrain_core::{Cut, CutMode, Fault, Injection, Key, Lie, NodeId, Target, Time, ms};
+use splitbrain_core::{
+    Cut, CutMode, Fault, Injection, Key, Lie, NodeId, SharedSort, Target, Time, ms,
+};
 
 use super::LASTS_MIN;
 use crate::{Config, Planned};
@@ -33,7 +35,7 @@ pub(super) fn schedule(config: &Config, operations: &[Planned], key: Key) -> Vec
     rng.shuffle(&mut honest);
     let liars = honest.split_off(honest.len() - few);
     let mut asked: Vec<Time> = operations.iter().filter(|op| !op.last).map(|op| op.at).collect();
-    asked.sort_unstable();
+    asked.shared_sort();
     let latency = config.links.latency.floor().midpoint(config.links.latency.bound());
     let (mut faults, mut at, end) = (Vec::new(), Time::ZERO, Time::ZERO + config.duration);
     if few == 0 {

@@ -11,7 +11,7 @@
 //!             2. All other faults are drawn one by one, as usual. So while a node lies, no other
 //!                one crashes if too few honest nodes would be left.
 
-use splitbrain_core::{Fault, FaultKind, Injection, Key, Lie, NodeId, Target, Time};
+use splitbrain_core::{Fault, FaultKind, Injection, Key, Lie, NodeId, SharedSort, Target, Time};
 
 use super::{nanos, one_by_one};
 use crate::Config;
@@ -27,7 +27,7 @@ pub(super) fn schedule(config: &Config, key: Key) -> Vec<Injection> {
         let mut order: Vec<NodeId> = NodeId::all(config.nodes).collect();
         rng.shuffle(&mut order);
         if let Some(aim) = config.aim.filter(|_| rng.below(4) > 0) {
-            order.sort_by_key(|node| *node != aim);
+            order.shared_sort_by_key(|node| *node != aim);
         }
         let lasts = config.duration / 2;
         for node in order.into_iter().take(usize::from(config.nodes.saturating_sub(1) / 3)) {
@@ -37,7 +37,7 @@ pub(super) fn schedule(config: &Config, key: Key) -> Vec<Injection> {
         }
     }
     let mut faults = one_by_one(&Config { aim: None, ..config.clone() }, key, lies);
-    faults.sort_by_key(|injection| injection.at);
+    faults.shared_sort_by_key(|injection| injection.at);
     faults
 }
 

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_core::{Injection, Rng, Time, ms};
+use splitbrain_core::{Injection, Rng, SharedSort, Time, ms};
 
 use super::set_duration;
 use crate::Recipe;
@@ -28,10 +28,10 @@ pub(super) fn resampled(
         places.rotate_left(from);
     }
     if !named.is_empty() && rng.below(2) == 0 {
-        places.sort_by_key(|place| !named.contains(place));
+        places.shared_sort_by_key(|place| !named.contains(place));
     }
     places.truncate(size);
-    places.sort_unstable();
+    places.shared_sort();
     sample.operations = places.iter().map(|at| recipe.operations[*at].clone()).collect();
     if rng.below(2) == 0 {
         // Faults that start at the same time belong together, such as the crashes of a power

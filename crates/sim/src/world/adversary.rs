@@ -30,8 +30,8 @@
 use std::time::Duration;
 
 use splitbrain_core::{
-    ClockFault, Cut, CutMode, DiskLoss, Fault, FaultKind, Injection, Moment, NodeId, Rng, Target,
-    Time, ms,
+    ClockFault, Cut, CutMode, DiskLoss, Fault, FaultKind, Injection, Moment, NodeId, Rng,
+    SharedSort, Target, Time, ms,
 };
 
 use super::event_heap::Due;
@@ -95,7 +95,7 @@ pub(crate) fn provoked_by(
     world.go_until_faults_end();
     let provoked = world.adversary.map_or_else(Vec::new, |adversary| adversary.provoked);
     recipe.faults.extend(provoked.into_iter().map(|provoked| provoked.injection));
-    recipe.faults.sort_by_key(|injection| injection.at);
+    recipe.faults.shared_sort_by_key(|injection| injection.at);
     Ok(recipe)
 }
 
@@ -269,8 +269,8 @@ impl Adversary {
         let others = self.rng.below(u64::from((self.nodes - 1) / 2).max(1));
         let mut rest = group.split_off(usize::try_from(others).unwrap_or(0).min(group.len()));
         group.push(node);
-        group.sort_unstable();
-        rest.sort_unstable();
+        group.shared_sort();
+        rest.shared_sort();
         match self.rng.below(16) {
             0 => Cut::OneWay { from: group, to: rest },
             1 => Cut::OneWay { from: rest, to: group },

@@ -17,7 +17,8 @@
 use std::time::Duration;
 
 use splitbrain_core::{
-    Cut, CutMode, Fault, FaultKind, Injection, Key, NodeId, Ratio, Rng, Target, Time, us,
+    Cut, CutMode, Fault, FaultKind, Injection, Key, NodeId, Ratio, Rng, SharedSort, Target, Time,
+    us,
 };
 
 use super::some_nodes;
@@ -115,7 +116,7 @@ fn ask_at_once(recipe: &mut Recipe, rng: &mut Rng) {
     for planned in &mut *burst {
         planned.at = begins + Duration::from_nanos(rng.below(length));
     }
-    burst.sort_by_key(|planned| (planned.at, planned.index));
+    burst.shared_sort_by_key(|planned| (planned.at, planned.index));
 }
 
 /// Removes the operations that follow the last flurry, except for a few. So they do not repair the
@@ -179,7 +180,7 @@ fn flurries(recipe: &Recipe, rng: &mut Rng) -> Vec<Injection> {
             at += brief(rng);
         }
     }
-    faults.sort_by_key(|injection| injection.at);
+    faults.shared_sort_by_key(|injection| injection.at);
     faults
 }
 

@@ -22,7 +22,7 @@
 use std::time::Duration;
 
 use splitbrain_core::{
-    Cut, CutMode, EventKind, Fault, Injection, Key, Lie, NodeId, Rng, Target, Time, ms,
+    Cut, CutMode, EventKind, Fault, Injection, Key, Lie, NodeId, Rng, SharedSort, Target, Time, ms,
 };
 
 use crate::recipe::stream;
@@ -130,7 +130,7 @@ pub(super) fn draw(subject: &dyn Subject, mut recipe: Recipe) -> Result<Recipe, 
     if rng.below(2) == 0 {
         recipe.faults.extend(parts.lie(Lie::EveryForgery).map(|it| during(returns, ends, it)));
     }
-    recipe.faults.sort_by_key(|fault| fault.at);
+    recipe.faults.shared_sort_by_key(|fault| fault.at);
     Ok(recipe)
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_core::{DropReason, OperationId};
+use splitbrain_core::{DropReason, OperationId, SharedSort};
 
 use super::super::scene::Scene;
 use super::{BAR, Drawing, RIGHT};
@@ -17,7 +17,7 @@ impl Drawing<'_> {
         let drawn = |place: usize| &scene.threads.flights[scene.drawn[place]];
         let mut order: Vec<usize> = (0..scene.drawn.len()).collect();
         // Losses get a label first, then the messages that operations caused, then the others.
-        order.sort_by_key(|at| {
+        order.shared_sort_by_key(|at| {
             let flight = drawn(*at);
             (!matches!(flight.fate, Fate::Lost(..)), scene.is_chatter(flight.send), *at)
         });
@@ -225,6 +225,6 @@ pub(super) fn typical_flight(scene: &Scene<'_>) -> u64 {
             Fate::Lost(..) | Fate::Flying => None,
         })
         .collect();
-    spans.sort_unstable();
+    spans.shared_sort();
     spans.get(spans.len() / 2).copied().unwrap_or(1_000_000)
 }
