@@ -17,6 +17,9 @@ use std::sync::Arc;
 
 use super::{Command, Entry, Index, LogId, Payload, Term};
 
+/// The maximum length of a run from a disk. Some functions go through a run from its beginning.
+const RECOVERED_RUN_MAX: usize = 256;
+
 /// The entries after the snapshot.
 #[derive(Clone, Debug)]
 pub struct Log<C> {
@@ -45,11 +48,14 @@ impl<C: Command> Log<C> {
         let mut log = Self { base, runs: Vec::new() };
         let mut entries = Vec::new();
         for (index, entry) in found {
+            if entries.len() == RECOVERED_RUN_MAX {
+                log.append(entries.drain(..).collect());
+            }
             if index == base.index && entry.term != base.term {
                 break; // [raft §7] the rest of this log contradicts the snapshot
             }
             if index > base.index {
-                let next = base.index.0 + 1 + entries.len() as u64;
+                let next = log.last_index().0 + 1 + entries.len() as u64;
                 assert_eq!(index.0, next, "the log on disk has a gap");
                 entries.push(entry);
             }
@@ -268,5 +274,29 @@ impl<C: Hash> Hash for Log<C> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.base.hash(state);
         self.tail(Index(0)).for_each(|entry| entry.hash(state));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+    struct Byte;
+
+    impl Command for Byte {
+        fn bytes(&self) -> u64 {
+            1
+        }
+    }
+
+    #[test]
+    fn a_long_log_is_recovered_in_short_runs() {
+        let entry = Entry { term: Term(1), payload: Payload::Command(Byte) };
+        let base = LogId { term: Term(1), index: Index(10) };
+        let log = Log::recover(base, (1..=1_000).map(|index| (Index(index), entry.clone())));
+        assert!(log.runs.iter().all(|run| run.entries.len() <= RECOVERED_RUN_MAX));
+        assert!(log.tail(Index(0)).map(|(index, _)| index.0).eq(11..=1_000));
+        assert_eq!(log.bytes_between(Index(100), Index(900)), 800 * size(&entry));
     }
 }

@@ -117,7 +117,11 @@ impl<R: Clone> Sessions<R> {
         let Some(session) = self.open.get_mut(&session) else { return Once::Expired };
         session.last_used = index;
         session.first_open = session.first_open.max(first_open);
-        session.answers = session.answers.split_off(&session.first_open); // rule 2
+        while let Some(oldest) = session.answers.first_entry()
+            && *oldest.key() < session.first_open
+        {
+            oldest.remove(); // rule 2
+        }
         if sequence < session.first_open {
             return Once::Forgotten;
         }

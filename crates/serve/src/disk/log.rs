@@ -184,7 +184,8 @@ fn head(segment: u64, frames: &[&[u8]]) -> io::Result<(u64, u64)> {
 pub(super) fn lost(segment: u64, why: &dyn std::fmt::Display) -> io::Error {
     io::Error::other(format!(
         "{}: {why}. The disk has lost data that this server had promised to keep, so the server must \
-         not take part any more",
+         not take part with this folder. If all other servers are running, delete the folder and \
+         start the server again: it then gets the data from them",
         name(segment)
     ))
 }
