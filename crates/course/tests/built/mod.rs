@@ -74,8 +74,8 @@ pub(crate) fn for_each(
                     nodes.get(next.fetch_add(1, Ordering::Relaxed))
                 {
                     let said = check(folder(exercise), name, &make(exercise));
-                    let result = if said.is_ok() { "passes" } else { "FAILS" };
-                    eprintln!("{exercise}/{name} {result}"); // a run with salts takes an hour
+                    let result = if said.is_ok() { "as expected" } else { "NOT as expected" };
+                    eprintln!("{exercise}/{name}: {result}"); // salts take an hour
                     let mut told = told.lock().expect("no check panics");
                     told.push((format!("{exercise}/{name}"), said));
                 }

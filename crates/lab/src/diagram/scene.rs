@@ -221,12 +221,18 @@ fn lanes(threads: &Threads<'_>, bars: &[Bar<'_>], drawn: &[usize]) -> (Vec<u16>,
     lanes.shared_sort();
     let all = lanes.len();
     let wrong: BTreeSet<u16> = bars.iter().filter(|bar| bar.is_wrong).map(|bar| bar.lane).collect();
-    while lanes.len() > LANES_MAX {
-        let idle = lanes.iter().rposition(|(_, lane)| !busy.contains(lane));
-        let beside =
-            || lanes.iter().position(|(_, lane)| threads.is_client(*lane) && !wrong.contains(lane));
-        lanes.remove(idle.or_else(beside).unwrap_or(lanes.len() - 1));
-    }
+    // The last idle lanes go first, then the first clients without an error, then the last lanes.
+    let mut surplus = all.saturating_sub(LANES_MAX);
+    let mut keeps = |may_go: bool| {
+        let goes = may_go && surplus > 0;
+        surplus -= usize::from(goes);
+        !goes
+    };
+    lanes.reverse();
+    lanes.retain(|(_, lane)| keeps(!busy.contains(lane)));
+    lanes.reverse();
+    lanes.retain(|(_, lane)| keeps(threads.is_client(*lane) && !wrong.contains(lane)));
+    lanes.truncate(LANES_MAX);
     let left_out = all - lanes.len();
     (lanes.into_iter().map(|(_, lane)| lane).collect(), left_out)
 }
