@@ -51,10 +51,14 @@ impl<'a> Changes<'a> {
         Self { scale: WHOLE, ..Self::new(threads) }
     }
 
-    /// The changes of a handler for the whole story. On a screen, they would take the room of more
-    /// important details.
+    /// Whether minor details are shown. On a screen, they would take the room of important ones.
+    pub(super) const fn has_room(&self) -> bool {
+        self.scale == WHOLE
+    }
+
+    /// The changes of a handler, as a minor detail.
     pub(super) fn if_there_is_room(&self, handler: EventId) -> Option<String> {
-        self.in_words(handler, "").filter(|_| self.scale == WHOLE)
+        self.in_words(handler, "").filter(|_| self.has_room())
     }
 
     /// The maximum length of a text that has this length on a screen.

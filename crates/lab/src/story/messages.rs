@@ -37,7 +37,7 @@ impl StoryBuilder<'_> {
                 let weight = weight::SENT.saturating_sub(*distance * 2);
                 let sentence = format!("{from} sends {label} to {to}");
                 self.add(weight, flight.send, &sentence, flight.source);
-                self.detail(self.changes.body(flight.send, ""));
+                self.detail(self.changes.body(flight.send, "").filter(|_| self.changes.has_room()));
             }
             if !self.concerns(flight.send) && !self.is_surplus {
                 continue;
