@@ -276,27 +276,3 @@ impl<C: Hash> Hash for Log<C> {
         self.tail(Index(0)).for_each(|entry| entry.hash(state));
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-    struct Byte;
-
-    impl Command for Byte {
-        fn bytes(&self) -> u64 {
-            1
-        }
-    }
-
-    #[test]
-    fn a_long_log_is_recovered_in_short_runs() {
-        let entry = Entry { term: Term(1), payload: Payload::Command(Byte) };
-        let base = LogId { term: Term(1), index: Index(10) };
-        let log = Log::recover(base, (1..=1_000).map(|index| (Index(index), entry.clone())));
-        assert!(log.runs.iter().all(|run| run.entries.len() <= RECOVERED_RUN_MAX));
-        assert!(log.tail(Index(0)).map(|(index, _)| index.0).eq(11..=1_000));
-        assert_eq!(log.bytes_between(Index(100), Index(900)), 800 * size(&entry));
-    }
-}

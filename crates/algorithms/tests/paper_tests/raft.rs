@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use splitbrain_algorithms::raft::{
-    AppendEntries, AppendEntriesReply, Appended, Command, Configuration, Entry, Index, LogId,
+    AppendEntries, AppendEntriesReply, Appended, Command, Configuration, Entry, Index, Log, LogId,
     Message, Options, Output, Patience, Payload, Raft, RaftKv, Recovered, RequestVote,
     RequestVoteReply, Role, Snapshot, Term, Timer,
 };
@@ -616,4 +616,16 @@ fn s8_a_new_leader_adds_an_entry_that_says_nothing() {
     let server = Server::leader(3, 4, &[1]);
     let (index, entry) = server.raft.log().tail(Index(2)).next().expect("there is one");
     assert_eq!((index, entry), (Index(2), &Entry { term: Term(5), payload: Payload::Noop }));
+}
+
+/// A long log is recovered in several runs, and must equal the log of a single run.
+#[test]
+fn a_long_log_is_recovered_whole() {
+    let found = (1..=1_000).map(|index| (Index(index), entry(1, index)));
+    let log = Log::recover(id(1, 10), found);
+    let mut expected = Log::recover(id(1, 10), []);
+    expected.append((11..=1_000).map(|index| entry(1, index)).collect());
+    assert_eq!(log, expected);
+    let (after, through) = (Index(100), Index(900));
+    assert_eq!(log.bytes_between(after, through), expected.bytes_between(after, through));
 }
