@@ -48,6 +48,7 @@ impl StoryBuilder<'_> {
             threads.root(flight.send) == request && !self.between_clients(flight)
         };
         let first = threads.flights.iter().find(is_its).map(|flight| flight.message);
+        let last = threads.flights.iter().filter(is_its).filter_map(Flight::arrival).max();
         let is_same = |flight: &&Flight| {
             first.is_some_and(|first| {
                 threads.trace.message(first) == threads.trace.message(flight.message)
@@ -58,6 +59,14 @@ impl StoryBuilder<'_> {
         if let Some(event) = again.first().filter(|_| self.are_ignored(&again)) {
             self.add_handler(weight::STUCK, *event);
             self.detail(["this repetition has no effect, and gets no answer".into()]);
+            return;
+        }
+        // Otherwise: how the node has stored the request, and where its messages end.
+        let Some(arrival) = request.and_then(|request| self.arrival(request)) else { return };
+        self.add_handler(weight::WORTH_READING, arrival);
+        if let Some(last) = last {
+            self.add_handler(weight::LAST_NOTE, last);
+            self.detail(["this is the last message that follows from the request".into()]);
         }
     }
 

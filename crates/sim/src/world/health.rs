@@ -256,6 +256,7 @@ impl World<'_> {
         let node = if is_gone { invocation.node } else { planned };
         let request = self.cluster.operations().describe(failed).request;
         if self.is_needless_refusal(failed) {
+            let node = invocation.node;
             let sentence = format!(
                 "all faults have ended and clients ask one at a time, yet {node} refuses {request} \
                  because of a conflict"
