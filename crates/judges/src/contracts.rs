@@ -353,7 +353,12 @@ impl<'a> Book<'a> {
     fn complaint(&self, state: &Promised, read: &Read<'_>) -> Option<Complaint> {
         let (id, why) = state.difference(read.holdings)?;
         let (who, length) = (self.who(read.operation), read.receipts.len());
-        Some((id, format!("{who} after {length} transactions: {why}"), vec![read.operation]))
+        let s = if length == 1 { "" } else { "s" };
+        let last = read.receipts.last().filter(|_| id == "CONTRACT-WRONG");
+        let rule = last.and_then(|last| course(self.sent.get(&last.id)?.transaction, last.outcome));
+        let rule = rule.map_or_else(String::new, |rule| format!("; in the last one, {rule}"));
+        let sentence = format!("{who} after {length} transaction{s}: {why}{rule}");
+        Some((id, sentence, vec![read.operation]))
     }
 
     /// A read with the digest of another state.
@@ -391,6 +396,21 @@ fn report((id, sentence, operations): Complaint, verdict: &mut Verdict) {
     let mut cases = Cases::new(id);
     cases.add(|| sentence, operations);
     cases.into_verdict(verdict);
+}
+
+/// What must happen inside a transaction with this outcome, if its request does not show it.
+fn course(transaction: &Transaction, outcome: Outcome) -> Option<&'static str> {
+    let target = Some(word(transaction, 0)).filter(|_| transaction.to == Contracts::THIEF);
+    Some(match (outcome, target) {
+        (Outcome::OutOfGas | Outcome::Reverted, _) => "the changes of all calls must be undone",
+        (Outcome::Done, Some(Contracts::TOKEN)) => {
+            "the thief's inner call of the token must revert and cost gas; then the thief pays back"
+        }
+        (Outcome::Done, Some(Contracts::ESCROW)) => {
+            "the thief deposits and releases coins in inner calls, and the escrow must pay it once"
+        }
+        _ => return None,
+    })
 }
 
 /// The coins and the tokens of each account.
@@ -527,7 +547,14 @@ impl Promised {
                 let (has, should) = (of(shown, *account), of(right, *account));
                 let by = has.abs_diff(should);
                 let many = if has < should { "few" } else { "many" };
-                let why = format!("{} has {has} {what}, {by} too {many}", name(*account));
+                let mut why = format!("{} has {has} {what}, {by} too {many}", name(*account));
+                let has_them = |it: &&u64| {
+                    let (other_has, other_should) = (of(shown, **it), of(right, **it));
+                    has < should && other_has.checked_sub(other_should) == Some(by)
+                };
+                if let Some(other) = shown.keys().find(has_them) {
+                    why += &format!(" ({} has them)", name(*other));
+                }
                 return Some(("CONTRACT-WRONG", why));
             }
         }
