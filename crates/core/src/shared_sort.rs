@@ -1,10 +1,10 @@
 //! A stable sort that is compiled only once.
 //!
-//! PROBLEM     The sorts of the standard library are compiled anew for each type and each closure,
-//!             which takes about a quarter of a second every time. A new user waits for this.
+//! PROBLEM     The sorts of the standard library are compiled anew for each type and each closure.
+//!             A new user waits for this.
 //! IDEA        One compiled function sorts positions, and asks a closure about their order. Then
 //!             the items move to their places.
-//! CAVEATS     It takes two to three times as long, so hot paths use the standard library.
+//! CAVEATS     Each comparison is an indirect call, so hot paths use the standard library.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
