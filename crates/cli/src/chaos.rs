@@ -17,7 +17,8 @@ use splitbrain_lab::{
     write_out,
 };
 use splitbrain_serve::chaos::{
-    Options, Progress, Run, Trouble, chaos as run, draw_faults, draw_power_cuts, rolling_restart,
+    Options, Progress, Run, Trouble, chaos_until_error, draw_faults, draw_power_cuts,
+    rolling_restart,
 };
 
 #[derive(Args, Debug)]
@@ -103,7 +104,9 @@ pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
     };
     let result = match options.rolling_restart {
         Some(rounds) => rolling_restart(&settings, rounds, &interrupt, &mut progress),
-        None => run(&settings, &interrupt, &mut progress),
+        None => chaos_until_error(&settings, &interrupt, &mut progress, |history| {
+            LinKv::judge(history).validity() == Validity::Invalid
+        }),
     };
     let run = result.map_err(|error| {
         runs::discard(&session.runs, &folder);

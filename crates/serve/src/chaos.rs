@@ -4,12 +4,13 @@
 //!             writes to the disk what it should, or that it answers after a night of restarts.
 //! IDEA        The servers are started as everybody starts them. This process plays their clients,
 //!             passes on the messages between them, and injects the faults.
-//! RULES       1. One thread does everything, so there is one order of events.
+//! RULES       1. One thread does all this, so there is one order of events.
 //!             2. After the last fault, every server must answer again, and all keys are read once
 //!                more.
 //! CAVEATS     The seed gives the same faults and requests, but not the same run: the servers run
 //!             in real time.
 //! READ NEXT   plan.rs → servers.rs → cables.rs → clients.rs → requests.rs → record.rs → rolling.rs
+//!             → watch.rs
 
 mod cables;
 mod clients;
@@ -18,6 +19,7 @@ mod record;
 mod requests;
 mod rolling;
 mod servers;
+mod watch;
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
@@ -35,11 +37,13 @@ use splitbrain_interrupt::Interrupt;
 
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use rolling::rolling_restart;
+pub use watch::HasError;
 
 use cables::Cables;
 use clients::Clients;
 use record::Record;
 use servers::Server;
+use watch::Watch;
 
 /// The settings of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -104,8 +108,30 @@ pub fn chaos(
     interrupt: &Interrupt,
     tell: &mut dyn FnMut(Progress),
 ) -> io::Result<Run> {
+    run(options, interrupt, tell, None)
+}
+
+/// Does the same as [`chaos`], but ends the faults early if the history so far has an error.
+///
+/// # Errors
+/// When the servers cannot be started.
+pub fn chaos_until_error(
+    options: &Options,
+    interrupt: &Interrupt,
+    tell: &mut dyn FnMut(Progress),
+    has_error: HasError,
+) -> io::Result<Run> {
+    run(options, interrupt, tell, Some(Watch::new(has_error)))
+}
+
+fn run(
+    options: &Options,
+    interrupt: &Interrupt,
+    tell: &mut dyn FnMut(Progress),
+    watch: Option<Watch>,
+) -> io::Result<Run> {
     let mut chaos = Chaos::started(options, interrupt)?;
-    chaos.suffer(tell)?;
+    chaos.suffer(tell, watch)?;
     chaos.read_all()?;
     Ok(chaos.finish())
 }
@@ -270,11 +296,18 @@ impl<'a> Chaos<'a> {
     }
 
     /// Lets the planned faults begin and end.
-    fn suffer(&mut self, tell: &mut dyn FnMut(Progress)) -> io::Result<()> {
+    fn suffer(
+        &mut self,
+        tell: &mut dyn FnMut(Progress),
+        mut watch: Option<Watch>,
+    ) -> io::Result<()> {
         let began = self.record.now();
         let (mut plan, mut open) = (self.options.faults.iter().peekable(), Vec::new());
         while !self.is_over() && self.record.now() < began + self.options.time_limit {
             let at = self.record.now();
+            if watch.as_mut().is_some_and(|it| it.has_found_error(self.record.history(), at)) {
+                break;
+            }
             let progress = Progress {
                 at: Time::ZERO + at.since(began),
                 operations: self.record.operations().len(),

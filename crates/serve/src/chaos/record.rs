@@ -42,6 +42,11 @@ impl Record {
         Time::ZERO + self.started.elapsed()
     }
 
+    /// The history so far.
+    pub(super) const fn history(&self) -> &History<LinKv> {
+        &self.history
+    }
+
     /// The operations so far.
     pub(super) fn operations(&self) -> &[Operation<LinKv>] {
         &self.history.operations

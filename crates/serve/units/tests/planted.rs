@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{
-    Cut, CutMode, DiskLoss, Fault, Finding, Injection, Moment, NodeId, Target, Time, ms,
+    Cut, CutMode, DiskLoss, Fault, Finding, History, Injection, Moment, NodeId, Target, Time, ms,
 };
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::Judge as _;
-use splitbrain_serve_units::chaos::{Options, chaos, draw_power_cuts};
+use splitbrain_serve_units::chaos::{Options, chaos, chaos_until_error, draw_power_cuts};
 use splitbrain_serve_units::{planted, simulated};
 
 /// Cargo builds this program together with the tests.
@@ -55,14 +55,14 @@ fn lost_folder(millis: u64) -> Vec<Injection> {
     ]
 }
 
-/// What chaos finds in a server with this bug.
-fn found(bug: &str, seed: u64, faults: Vec<Injection>) -> Vec<Finding> {
+/// A run of servers with this bug, which ends a second after the last fault.
+fn options(bug: &str, seed: u64, faults: Vec<Injection>) -> Options {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("chaos-{bug}-{seed}"));
     if folder.exists() {
         std::fs::remove_dir_all(&folder).expect("it is our folder");
     }
     let end = faults.iter().map(Injection::ends).max().unwrap_or(Time::ZERO) - Time::ZERO;
-    let options = Options {
+    Options {
         program: server(),
         arguments: vec![bug.into()],
         servers: 3,
@@ -70,7 +70,12 @@ fn found(bug: &str, seed: u64, faults: Vec<Injection>) -> Vec<Finding> {
         faults,
         seed,
         folder,
-    };
+    }
+}
+
+/// What chaos finds in a server with this bug.
+fn found(bug: &str, seed: u64, faults: Vec<Injection>) -> Vec<Finding> {
+    let options = options(bug, seed, faults);
     let mut run = chaos(&options, &Interrupt::default(), &mut |_| {}).expect("the servers start");
     run.findings.extend(LinKv::judge(&run.history).findings);
     run.findings
@@ -114,6 +119,16 @@ fn a_lost_last_record_is_found() {
 #[test]
 fn a_read_of_an_old_state_is_found() {
     is_found("stale-read", &[]);
+}
+
+#[test]
+fn a_run_ends_before_its_last_fault_if_an_answer_is_wrong() {
+    let has_error = |history: &History<LinKv>| !LinKv::judge(history).findings.is_empty();
+    let options = options("stale-read", 10, vec![at(300_000, 10, cut_off(0))]);
+    let run = chaos_until_error(&options, &Interrupt::default(), &mut |_| {}, has_error);
+    let run = run.expect("the servers start");
+    assert!(has_error(&run.history) && !run.interrupted);
+    assert_eq!(run.faults, []);
 }
 
 #[test]
