@@ -22,6 +22,7 @@ mod lint;
 mod order;
 mod promises;
 mod reason;
+mod retries;
 mod schedule;
 mod within;
 
@@ -39,6 +40,7 @@ use crate::transaction::{Packed, Transactions};
 
 pub(crate) use by_key::ByKey;
 pub(crate) use reason::{Explain, Why, key_text};
+pub(crate) use retries::without_failed_attempts;
 pub(crate) use within::{Repeats, Update, lost_updates};
 
 use order::time_edges;

@@ -22,6 +22,7 @@
 //!             The cycles of anomaly.rs are reported, too.
 //! CAVEATS     An element must be appended to a list only once. Otherwise, it is unknown which
 //!             append a read shows. The list is then left out, and the history is not called valid.
+//!             A failed transaction may be sent again: see isolation/retries.rs.
 //! READ NEXT   list_append/index.rs → isolation.rs
 
 mod explain;

@@ -19,6 +19,7 @@
 //!             A write with an unknown outcome counts as soon as a transaction has read its value.
 //! CAVEATS     Only one transaction may write a value to a key. Otherwise, it is unknown whose
 //!             write a read shows. The key is then left out, and the history is not called valid.
+//!             A failed transaction may be sent again: see isolation/retries.rs.
 //! READ NEXT   rw_register/index.rs → rw_register/versions.rs → rw_register/serial.rs →
 //!             isolation.rs
 

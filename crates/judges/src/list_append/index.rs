@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use splitbrain_core::{End, OperationId};
 
-use crate::isolation::ByKey;
+use crate::isolation::{ByKey, without_failed_attempts};
 use crate::transaction::{Packed, Transactions};
 
 /// Stands for "no transaction", "no place" and "no list".
@@ -295,6 +295,7 @@ fn collect(history: &Transactions) -> (ByKey<Append>, ByKey<Read>) {
     for key in 0..appends.keys() {
         appends.of_mut(key).sort_unstable_by_key(|append| (append.value, append.transaction));
     }
+    let appends = without_failed_attempts(history, appends, |it| (it.value, it.transaction));
     let read = Read { transaction: NONE, list: NONE, length: 0 };
     (appends, ByKey::new(keys, read, &reads))
 }

@@ -3,7 +3,7 @@
 use splitbrain_core::{End, OperationId};
 
 use crate::graph::{Builder, Graph};
-use crate::isolation::ByKey;
+use crate::isolation::{ByKey, without_failed_attempts};
 use crate::transaction::{Packed, Transactions};
 
 /// The value of a register before its first write.
@@ -170,7 +170,7 @@ fn writes(history: &Transactions) -> ByKey<Write> {
         let writes = writes.of_mut(key);
         writes.sort_unstable_by_key(|write| (write.value, write.transaction, !write.is_final));
     }
-    writes
+    without_failed_attempts(history, writes, |write| (write.value, write.transaction))
 }
 
 /// Whether each transaction happened: it was acknowledged, or an acknowledged one read its write.

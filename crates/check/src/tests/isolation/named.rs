@@ -126,6 +126,11 @@ pub(super) const LISTS: &[Case] = &[
     // duplicates
     Case::lists("appended twice, another list is wrong", "ax1 / ax1 / ay1 rz / az1 ry", "G2-item"),
     Case::lists("appended twice at once", "ax1 ax1 / rx1", "unknown"),
+    Case::lists("a retry", "ax1! ; ax1 ; rx1", "valid"),
+    Case::lists("a retry, and both have an effect", "ax1! ; ax1 ; rx1,1", "duplicate-elements"),
+    Case::lists("a retry fails, too", "ax1! ; ax1! ; rx1", "G1a"),
+    Case::lists("a retry, and a later error", "ax1! ; ax1 ; ax2 ; rx1", "G-single-realtime"),
+    Case::lists("a retry after an unknown outcome", "ax1 ? ; ax1 ; rx1", "unknown"),
     Case::lists("a register among lists", "ax1 / rx1 / wy1", "unknown")
         .says("1 micro-ops are no reads or appends of lists, and are left out; the first is in T2"),
     // Edges that involve unread appends.
@@ -209,6 +214,8 @@ pub(super) const REGISTERS: &[Case] = &[
         .says("1 was written to x by T0 and by T1"),
     Case::registers("a list among registers", "wx1 / rx1 / ay1", "unknown")
         .says("no reads or writes of registers"),
+    Case::registers("a retry of a write", "wx1! ; wx1 ; rx1", "valid"),
+    Case::registers("a retry of a write fails, too", "wx1! ; wx1! ; rx1", "G1a"),
     Case::registers("written twice by one", "wx1 wx2 wx1 / rx1", "valid"),
     Case::registers("a write of unknown outcome was seen", "wx1 wy1 ? / rx1 ry", "G-single"),
     Case::registers("a write of unknown outcome was not", "wx1 wy1 ? / rx ry", "unknown"),
