@@ -13,8 +13,11 @@
 //! RULES       `BANK-TOTAL`, `BANK-OVERDRAWN`  as in bank.rs. The total is that of the reads at the
 //!                                             end.
 //!             `BANK-BALANCE`                  no subset of the transfers explains the balances.
-//! CAVEATS     Two transfers of the same amount cannot be told apart. Beyond [`LEFT_MAX`] subsets,
+//! CAVEATS     Two transfers of the same amount cannot be told apart. If there are too many subsets,
 //!             the judge does not decide.
+//! READ NEXT   transfers/subsets.rs
+
+mod subsets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,9 +28,6 @@ use splitbrain_core::{History, Operation, Outcome, ProcessId, Verdict};
 use super::{Balances, Bank};
 use crate::Judge;
 use crate::cases::Cases;
-
-/// The maximum number of subsets of transfers that are kept for one [`Sight`].
-const LEFT_MAX: usize = 1 << 14;
 
 const ACCOUNTS: usize = 6;
 const _: () = assert!(ACCOUNTS as u64 == bank::Bank::ACCOUNTS, "a change has all accounts");
@@ -278,36 +278,13 @@ impl<'a> Ledger<'a> {
 
     /// Whether some subset of the transfers explains this change of the accounts in the sight.
     /// Returns `None` if there are too many subsets.
-    ///
-    /// For each subset, the search keeps the part of the change that is still unexplained. After
-    /// all transfers of an account were tried, the unexplained change of this account must be zero.
-    /// That removes most subsets.
     fn explains(&self, sight: &Sight, change: Change) -> Option<bool> {
         let certain = self.transfers.iter().filter(|it| it.must_be_in(sight));
         let certain = certain.fold(NOTHING, |sum, it| plus(sum, it.change()));
-        let mut left = vec![minus(change, sight.only(certain))];
         let possible = self.transfers.iter().filter(|it| it.may_be_in(sight));
-        let mut possible: Vec<[Option<Change>; 2]> = possible
-            .map(|it| [Some(sight.only(it.change())), it.change_between_reads(sight)])
-            .collect();
-        for _ in 0..ACCOUNTS {
-            // The account with the fewest transfers comes first. This keeps the number of subsets
-            // small.
-            let changes = |it: &[Option<Change>; 2], account: usize| {
-                it[0].is_some_and(|change| change[account] != 0)
-            };
-            let of = |account: &usize| possible.iter().filter(|it| changes(it, *account)).count();
-            let account = (0..ACCOUNTS).filter(|account| of(account) > 0).min_by_key(of);
-            let Some(account) = account else { break };
-            for either in possible.extract_if(.., |it| changes(it, account)) {
-                left = with_and_without(&left, either);
-                if left.len() > LEFT_MAX {
-                    return None;
-                }
-            }
-            left.retain(|left| left[account] == 0);
-        }
-        Some(left.contains(&NOTHING))
+        let possible =
+            possible.map(|it| [Some(sight.only(it.change())), it.change_between_reads(sight)]);
+        subsets::sum_to(possible.collect(), minus(change, sight.only(certain)))
     }
 
     /// Whether transfers between the reads of their accounts may explain the total.
@@ -376,16 +353,4 @@ fn balances(sight: &Sight) -> Balances {
     let number = |account: usize| u32::try_from(account).unwrap_or(u32::MAX);
     let of = sight.of.iter().map(|(account, (_, balance))| (number(*account), Some(*balance)));
     Balances { operation: sight.operations[0], of: of.collect() }
-}
-
-/// Returns each sum without a transfer, and minus each of the changes that it may have made.
-fn with_and_without(sums: &[Change], changes: [Option<Change>; 2]) -> Vec<Change> {
-    let mut all = sums.to_vec();
-    for change in changes.into_iter().flatten() {
-        all.extend(sums.iter().map(|sum| minus(*sum, change)));
-    }
-    // The sums of each change are in order already, so sorting merges them.
-    all.sort();
-    all.dedup();
-    all
 }
