@@ -15,7 +15,8 @@
 //!             give the same answer.
 //! RULES       Each part of the object (a key) is judged separately, if the operations allow it.
 //!             Histories that can be decided without a search are not searched: see
-//!             [`Spec::decide`].
+//!             [`Spec::decide`]. Calls that cannot be told apart count as equal: see
+//!             [`Spec::merged`].
 //!             Four reductions keep the searches small.
 //!             D  An unused open operation can still be used later. So if two configurations have
 //!                the same state and the same pending operations, the one that used fewer open
@@ -125,6 +126,8 @@ fn search_part<S: Spec>(spec: &S, entries: &[Entry<S::Call>], budget: Budget) ->
     if let Some(answer) = spec.decide(entries) {
         return Search { answer, configurations: 0 };
     }
+    let merged = spec.merged(entries);
+    let entries = merged.as_deref().unwrap_or(entries);
     let Explored { answer, configurations, .. } = explore(spec, entries, budget, Recorded::No);
     Search { answer, configurations }
 }

@@ -142,6 +142,12 @@ pub trait Spec: Sync {
         None
     }
 
+    /// Returns the entries with more equal calls, if this changes no answer of the search. Of equal
+    /// calls, the search tries only one order.
+    fn merged(&self, _entries: &[Entry<Self::Call>]) -> Option<Vec<Entry<Self::Call>>> {
+        None
+    }
+
     /// Returns an order that explains a linearizable history, if this needs no search.
     fn order(&self, _entries: &[Entry<Self::Call>]) -> Option<Vec<Placed>> {
         None

@@ -94,14 +94,7 @@ impl<'a, S: Spec> Depth<'a, S> {
             }
             if self.is_new(node) {
                 self.looked_at += 1;
-                self.candidates.expand(&self.row, node, &mut self.successors);
-                // The search continues from the last configuration on the stack, so they are pushed
-                // in reverse.
-                for index in (0..self.successors.len()).rev() {
-                    self.stack.push(self.successors.row(index), self.successors.node(index));
-                    self.fronts.push(self.taken);
-                }
-                self.successors.clear();
+                self.push_successors(node, events[self.taken].slot);
             }
             if self.looked_at > limit {
                 return Progress::Paused;
@@ -111,6 +104,23 @@ impl<'a, S: Spec> Depth<'a, S> {
             }
         }
         Progress::Done(Answer::NotLinearizable { at: events[self.furthest].entry })
+    }
+
+    /// Plans the next steps. The operation in `slot` returns now. The steps that linearize it come
+    /// first, because all other operations can still take effect later.
+    fn push_successors(&mut self, node: u32, slot: usize) {
+        self.candidates.expand(&self.row, node, &mut self.successors);
+        // The search continues from the last configuration on the stack.
+        for is_done in [false, true] {
+            for index in (0..self.successors.len()).rev() {
+                let row = self.successors.row(index);
+                if Shape::has_done(row, slot) == is_done {
+                    self.stack.push(row, self.successors.node(index));
+                    self.fronts.push(self.taken);
+                }
+            }
+        }
+        self.successors.clear();
     }
 
     /// Whether the configuration is new: at this event, the search has seen neither this

@@ -47,6 +47,16 @@ impl<S: Spec> Spec for Keyed<S> {
         self.0.decide(&without_keys(entries))
     }
 
+    fn merged(&self, entries: &[Entry<Self::Call>]) -> Option<Vec<Entry<Self::Call>>> {
+        let key = entries.first()?.call.key;
+        let with_key = |Entry { call, invoked, returned }| Entry {
+            call: KeyedCall { key, call },
+            invoked,
+            returned,
+        };
+        Some(self.0.merged(&without_keys(entries))?.into_iter().map(with_key).collect())
+    }
+
     fn order(&self, entries: &[Entry<Self::Call>]) -> Option<Vec<Placed>> {
         self.0.order(&without_keys(entries))
     }

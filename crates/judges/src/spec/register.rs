@@ -46,6 +46,15 @@ impl RegisterCall {
         }
     }
 
+    /// The value with which the call compares the register's value, if there is one.
+    const fn compared(self) -> Option<u64> {
+        match self {
+            Self::Read(value) => value,
+            Self::Cas { from, .. } | Self::Differs(from) | Self::Refused(from) => Some(from),
+            Self::Write(_) => None,
+        }
+    }
+
     /// The state before the call, if the call shows it exactly: a value or `None`. Returns nothing
     /// if the call does not show it.
     pub const fn observed(self) -> Option<Option<u64>> {
@@ -109,6 +118,20 @@ impl Spec for Register {
         by_beginnings(entries, |cut| Some(holds(entries, &acts, cut)))
     }
 
+    /// Values that no call reads or compares cannot be told apart, so one of them stands for all.
+    fn merged(&self, entries: &[Entry<RegisterCall>]) -> Option<Vec<Entry<RegisterCall>>> {
+        let mut compared = Numbers::default();
+        entries.iter().filter_map(|it| it.call.compared()).for_each(|it| _ = compared.number(&it));
+        let is_unseen = |value: &u64| compared.find(value).is_none();
+        let one = entries.iter().filter_map(|entry| entry.call.written()).find(is_unseen)?;
+        let merge = |call| match call {
+            RegisterCall::Write(value) if is_unseen(&value) => RegisterCall::Write(one),
+            RegisterCall::Cas { from, to } if is_unseen(&to) => RegisterCall::Cas { from, to: one },
+            call => call,
+        };
+        Some(entries.iter().map(|entry| Entry { call: merge(entry.call), ..*entry }).collect())
+    }
+
     fn order(&self, entries: &[Entry<RegisterCall>]) -> Option<Vec<Placed>> {
         explained(entries, &self.acts(entries)?)
     }
@@ -122,5 +145,28 @@ impl Spec for Register {
 
     fn name(&self, failure: &Failure<'_, Self>) -> Option<Named> {
         super::register_names::name(failure, self.initial)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Budget;
+    use crate::linearizability::search;
+
+    /// Each refusal needs one of the open writes, and any of them will do.
+    #[test]
+    fn open_writes_of_values_that_nobody_has_seen_need_no_long_search() {
+        let open = |value| Entry { call: RegisterCall::Write(value), invoked: 0, returned: None };
+        let history = |refusals: u32| {
+            let calls = [RegisterCall::Write(1), RegisterCall::Differs(1)].into_iter().cycle();
+            let ended =
+                |(at, call)| Entry { call, invoked: 2 * at + 1, returned: Some(2 * at + 2) };
+            (10..40).map(open).chain((0..2 * refusals).zip(calls).map(ended)).collect::<Vec<_>>()
+        };
+        let budget = Budget { states: 1_000, ..Budget::default() };
+        let answer = |refusals| search(&Register::default(), &history(refusals), budget).answer;
+        assert_eq!(answer(30), Answer::Linearizable);
+        assert_eq!(answer(31), Answer::NotLinearizable { at: 91 });
     }
 }
