@@ -244,6 +244,8 @@ impl Session {
             undecided: stopped.into_iter().chain(report.undecided.1.clone()).collect(),
             ..Verdict::default()
         };
+        let passed =
+            Verdict { remarks: weakness(report).into_iter().collect(), ..Verdict::NOTHING };
         let mut next = Vec::new();
         let (verdict, evidence) = match &report.failure {
             Some(failure) => {
@@ -266,8 +268,7 @@ impl Session {
                     next.push(harder("--swarm", "also vary the network and the number of nodes"));
                     next.push(harder("--adversary", "cut off, crash or pause each new leader"));
                 }
-                const PASSED: &Verdict = &Verdict::NOTHING;
-                (PASSED, Evidence { trace: &nothing, operations: &[], findings: &[], faults: &[] })
+                (&passed, Evidence { trace: &nothing, operations: &[], findings: &[], faults: &[] })
             }
         };
         render(&Screen {
@@ -307,6 +308,14 @@ impl Failure {
             .as_ref()
             .map_or((&self.recipe, &self.run), |shrunk| (&shrunk.recipe, &shrunk.run))
     }
+}
+
+/// A remark on the worlds in which the judge has not decided, if there are any.
+fn weakness(report: &Report) -> Option<(String, String)> {
+    let (undecided @ 1.., Some(why)) = &report.undecided else { return None };
+    let verb = if *undecided == 1 { "is" } else { "are" };
+    let text = format!("{} {verb} not decided ({why})", plural(*undecided, "cluster"));
+    Some(("this check is weaker because".into(), text))
 }
 
 /// How much a campaign tried, and how far its failure was shrunk.

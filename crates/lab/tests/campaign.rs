@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
 use splitbrain_core::{Context, History, Node, NodeId, RequestId, Validity, Wal};
 use splitbrain_judges::Judge;
-use splitbrain_lab::{Control, Plan, Progress, Report, campaign};
+use splitbrain_lab::{Control, Plan, Progress, Report, Session, Style, campaign};
 use splitbrain_sim::{Cluster, Hosted, Judging, Recipe, RecipeError, Subject, Variety};
 
 /// A set that each node keeps on its disk, and sends to all others again and again. A node syncs
@@ -97,6 +97,16 @@ fn a_node_that_syncs_first_survives() {
     let report = run(&subject::<true>(), &plan);
     assert_eq!((report.validity(), report.worlds), (Validity::Valid, 300), "{report:?}");
     assert_eq!(report, run(&subject::<true>(), &Plan { threads: 1, ..plan }));
+}
+
+#[test]
+fn a_pass_says_how_many_worlds_are_not_decided() {
+    let session = Session { style: Style::PLAIN, ..Session::here(false) };
+    let passed = run(&subject::<true>(), &Plan { seeds: 0..5, ..Plan::standard(1) });
+    assert!(!session.screen(&passed, None).contains("not decided"));
+    let report = Report { undecided: (2, Some("no read".into())), ..passed };
+    let screen = session.screen(&report, None);
+    assert!(screen.starts_with('✓') && screen.contains("2 clusters are not decided"), "{screen}");
 }
 
 #[test]
