@@ -179,6 +179,20 @@ fn one_fourth_of_the_later_worlds_is_dense() {
 }
 
 #[test]
+fn a_slow_disk_has_time_for_all_requests_that_do_not_wait() {
+    let is_open =
+        |it: &Recipe| it.operations.iter().any(|op| op.client >= it.config.clients.max(7));
+    let is_slow = |it: &Recipe| it.config.sync.bound() > 50_000_000;
+    let mut slow = worlds(ALL, &any_size());
+    slow.retain(|it| it.seed % 4 == 0 && is_open(it) && is_slow(it));
+    assert!(!slow.is_empty());
+    for Recipe { seed, config, operations, .. } in slow {
+        let requests = operations.iter().filter(|op| !op.last).count() as u128;
+        assert!(config.settle.as_nanos() >= requests * u128::from(config.sync.bound()), "{seed}");
+    }
+}
+
+#[test]
 fn in_one_fourth_of_the_later_worlds_the_nodes_restart_in_turn() {
     let rolling: Vec<Recipe> = worlds(Tolerance::default(), &any_size())
         .into_iter()

@@ -13,6 +13,8 @@
 //!                and keep what they have synced.
 //!             2. A fault that the settings exclude stays excluded.
 //!             3. Random values come from a stream of their own.
+//!             4. Requests that do not wait pile up at a node with a slow disk. So the last reads
+//!                begin only when a node has had the time for one sync per request.
 
 use std::time::Duration;
 
@@ -55,6 +57,8 @@ pub(super) fn draw(subject: &dyn Subject, mut config: Config, asked: &Config, se
         config.duration /= *rng.pick(&[1, 2, 4]);
     }
     if never_waits {
+        let syncs = config.sync.bound().saturating_mul(config.operations.into());
+        config.settle = config.settle.max(Duration::from_nanos(syncs)); // rule 4
         config.operations *= ONE_KEPT_OF;
     }
     let mut recipe = Recipe::draw(subject.name(), subject.workload(), config, seed);
