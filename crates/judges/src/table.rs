@@ -38,7 +38,6 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.entries.insert(key, value)
     }
 
-    #[cfg(feature = "transactions")]
     pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }

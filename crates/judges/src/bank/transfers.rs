@@ -13,8 +13,8 @@
 //! RULES       `BANK-TOTAL`, `BANK-OVERDRAWN`  as in bank.rs. The total is that of the reads at the
 //!                                             end.
 //!             `BANK-BALANCE`                  no subset of the transfers explains the balances.
-//! CAVEATS     Two transfers of the same amount cannot be told apart. If there are too many subsets,
-//!             the judge does not decide.
+//! CAVEATS     Two transfers of the same amount cannot be told apart. If there are too many
+//!             subsets, the judge does not decide.
 //! READ NEXT   transfers/subsets.rs
 
 mod subsets;

@@ -13,8 +13,8 @@ use super::ByKey;
 use crate::transaction::Transactions;
 
 /// Leaves out the writes of failed transactions that another transaction has repeated. If all of
-/// these transactions have failed, the last one stays. `parts` returns the value and the transaction
-/// of a write; the writes of each key must be sorted by them.
+/// these transactions have failed, the last one stays. `parts` returns the value and the
+/// transaction of a write; the writes of each key must be sorted by them.
 pub(crate) fn without_failed_attempts<T: Copy>(
     history: &Transactions,
     writes: ByKey<T>,
