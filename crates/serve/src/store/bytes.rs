@@ -25,9 +25,8 @@ impl Bytes {
     /// The integer that these bytes spell, in the only form in which the store writes it: `-7`, but
     /// not `+7`, `007` or `-0`.
     pub(crate) fn integer(&self) -> Option<i64> {
-        let text = std::str::from_utf8(&self.0).ok()?;
-        let number: i64 = text.parse().ok()?;
-        (number.to_string() == text).then_some(number)
+        let is_usual = matches!(*self.0, [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..]);
+        std::str::from_utf8(&self.0).ok().filter(|_| is_usual)?.parse().ok()
     }
 }
 

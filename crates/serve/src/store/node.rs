@@ -281,12 +281,10 @@ impl Store {
         me: NodeId,
         address: SocketAddr,
     ) -> Result<(), &'static str> {
-        let markers = disk.log().iter().rev();
-        let mut markers = markers.filter(|it| matches!(it, Record::Newcomer | Record::Member));
-        if !Self::knows_members(disk) || markers.next() == Some(&Record::Newcomer) {
+        let Found { snapshot, log, is_newcomer, .. } = recover(disk.log());
+        if !Self::knows_members(disk) || is_newcomer {
             return Err("this folder does not have all data: use that of another server");
         }
-        let Found { snapshot, log, .. } = recover(disk.log());
         let last = log.last().map_or(snapshot.last_included.index, |(index, _)| *index);
         let term = disk.get().current_term;
         let alone = Payload::Configuration(Box::new(Configuration::of([me])));
@@ -316,15 +314,15 @@ impl Store {
         cx.disk.set(durable.clone());
         cx.sync();
         let mut out = Output::default();
-        let (raft, machine) = Self::recovered(cx, &durable, &mut out);
+        let Durable { current_term, voted_for, boot } = durable;
+        let Found { snapshot, machine, log, addresses, is_newcomer, .. } = recover(cx.disk.log());
+        let found = Recovered { current_term, voted_for, snapshot, log };
+        let raft = Raft::start(cx.id(), H::LIMITS.raft, found, &mut out);
         let at = raft.log().base();
         // A short timeout is enough: if there is a leader, its heartbeat comes sooner.
         out.election = None;
         cx.set_timer(Timer::Election, FIRST_ELECTION_TIMEOUT);
-        let owner = Owner { node: cx.id(), boot: durable.boot };
-        let mut markers = cx.disk.log().iter().rev();
-        let marker = markers.find(|it| matches!(it, Record::Newcomer | Record::Member));
-        let is_newcomer = marker == Some(&Record::Newcomer);
+        let owner = Owner { node: cx.id(), boot };
         let mut store = Self {
             raft,
             saved: Frozen { at, machine: machine.clone() },
@@ -342,7 +340,7 @@ impl Store {
             proposals: Vec::new(),
             reads: BTreeMap::new(),
             read_token: 0,
-            addresses: Self::addresses_on(&cx.disk),
+            addresses,
             told_addresses: Term::default(),
             removed: None,
             said: Said::default(),
@@ -360,18 +358,6 @@ impl Store {
         let everyone = Snapshot::initial(Configuration::of(nodes.map(NodeId)));
         let Found { log, .. } = recover(cx.disk.log());
         cx.disk.append(Record::Base(everyone, log));
-    }
-
-    /// The server and the state machine, as they are on the disk.
-    fn recovered<H: Host>(
-        cx: &Context<H>,
-        durable: &Durable,
-        out: &mut Output<Command>,
-    ) -> (Raft<Command>, Machine) {
-        let Durable { current_term, voted_for, .. } = *durable;
-        let Found { snapshot, machine, log, .. } = recover(cx.disk.log());
-        let found = Recovered { current_term, voted_for, snapshot, log };
-        (Raft::start(cx.id(), H::LIMITS.raft, found, out), machine)
     }
 
     /// Handles a request of a client.
@@ -489,6 +475,9 @@ struct Found {
     snapshot: Snapshot,
     machine: Machine,
     log: Vec<(Index, Entry<Command>)>,
+    addresses: Addresses,
+    /// Whether the server has begun without data, and has not joined the others yet.
+    is_newcomer: bool,
     /// The values of a state whose end is missing.
     pieces: Machine,
 }
@@ -524,7 +513,9 @@ fn recover(records: &[Record]) -> Found {
                 };
                 found.log.drain(..covered);
             }
-            Record::Newcomer | Record::Member | Record::Addresses(_) => {}
+            Record::Addresses(addresses) => found.addresses.clone_from(addresses),
+            Record::Newcomer => found.is_newcomer = true,
+            Record::Member => found.is_newcomer = false,
         }
     }
     found
