@@ -142,8 +142,8 @@ pub trait Spec: Sync {
         None
     }
 
-    /// Returns the entries with more equal calls, if this changes no answer of the search. Of equal
-    /// calls, the search tries only one order.
+    /// Replaces interchangeable calls by equal ones, so that the search tries only one order of
+    /// them. The answer of the search must stay the same. Returns `None` if there are none.
     fn merged(&self, _entries: &[Entry<Self::Call>]) -> Option<Vec<Entry<Self::Call>>> {
         None
     }
