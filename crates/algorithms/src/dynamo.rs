@@ -178,9 +178,9 @@ impl Dynamo {
     }
 
     fn save(&self, cx: &mut Context<Self>) {
-        let now = (self.cart.clone(), self.hints.clone());
-        if *cx.disk.get() != now {
-            cx.disk.set(now);
+        let (cart, hints) = cx.disk.get();
+        if *cart != self.cart || *hints != self.hints {
+            cx.disk.set((self.cart.clone(), self.hints.clone()));
         }
     }
 

@@ -38,10 +38,9 @@ const fn log2_of_mantissa(mut x: u64) -> u64 {
     let (mut result, mut bit) = (0, ONE >> 1);
     while bit > ONE >> 17 {
         x = multiply(x, x);
-        if x >= 2 * ONE {
-            x >>= 1;
-            result |= bit;
-        }
+        let carry = x >> 33; // 1 if x is at least 2; a branch would be mispredicted half the time
+        x >>= carry;
+        result |= bit * carry;
         bit >>= 1;
     }
     result

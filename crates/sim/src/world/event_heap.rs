@@ -42,9 +42,16 @@ pub(super) struct Entry {
     pub(super) due: Due,
 }
 
+impl Entry {
+    /// The time and the sequence number as one number, which is compared without a branch.
+    fn rank(&self) -> u128 {
+        u128::from(self.at) << 64 | u128::from(self.sequence)
+    }
+}
+
 impl Ord for Entry {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        (self.at, self.sequence).cmp(&(other.at, other.sequence))
+        self.rank().cmp(&other.rank())
     }
 }
 
