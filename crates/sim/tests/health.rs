@@ -29,6 +29,8 @@ const JEALOUS: u8 = 4;
 const LATE: u8 = 7;
 /// The node answers its first request after twenty seconds.
 const TOO_LATE: u8 = 8;
+/// After a restart, the node refuses every read for four seconds, but answers all writes.
+const SLOW_READER: u8 = 9;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Store<const HOW: u8> {
@@ -51,7 +53,7 @@ impl<const HOW: u8> Node for Store<HOW> {
         cx.disk.set(true);
         cx.sync();
         let is_slow = match HOW {
-            SLOW_START | SLOW_REFUSER => true,
+            SLOW_START | SLOW_REFUSER | SLOW_READER => true,
             ONE_REFUSER => cx.id() == NodeId(0),
             _ => false,
         };
@@ -75,10 +77,13 @@ impl<const HOW: u8> Node for Store<HOW> {
             Request::Add { .. } if HOW == READ_ONLY && self.restarted => {
                 cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "not now");
             }
-            Request::Add { .. } if self.starts && HOW != SLOW_START => {
+            Request::Read if self.starts && HOW == SLOW_READER => {
                 cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "not now");
             }
-            Request::Add { .. } if self.starts => {}
+            Request::Add { .. } if self.starts && matches!(HOW, SLOW_REFUSER | ONE_REFUSER) => {
+                cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "not now");
+            }
+            Request::Add { .. } if self.starts && HOW == SLOW_START => {}
             Request::Add { .. } if HOW == JEALOUS => {
                 cx.reply_error(id, ErrorCode::TXN_CONFLICT, "somebody else is here");
             }
@@ -161,6 +166,7 @@ fn a_cluster_that_does_nothing_for_seconds_stands_still() {
     assert_eq!(found::<NOTHING>(&recipe), BTreeSet::new());
     assert_eq!(found::<SLOW_START>(&recipe), ["LIVE-STANDSTILL".into()].into());
     assert_eq!(found::<SLOW_REFUSER>(&recipe), ["LIVE-STANDSTILL".into()].into());
+    assert_eq!(found::<SLOW_READER>(&recipe), ["LIVE-STANDSTILL".into()].into());
     // Another node may know more than the one that refuses.
     assert_eq!(found::<ONE_REFUSER>(&recipe), BTreeSet::new());
     // On a bad network, a node may give up again and again.

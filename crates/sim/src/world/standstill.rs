@@ -19,6 +19,8 @@
 //!             5. On a bad network, "not now" counts as an answer. There, a correct node with a
 //!                short timeout may give up again and again.
 //!             6. Several requests must have failed, because the network may lose single messages.
+//!             7. "Not now" counts as neither an answer nor a failure while another write is open,
+//!                or has just succeeded. This write may hold a lock.
 
 use splitbrain_core::{Finding, OperationId, Ratio, Time};
 
@@ -39,6 +41,8 @@ const PER_UNANSWERED: u64 = 6;
 const LOSS: Ratio = Ratio(1, 50);
 /// On a good network, the longest timer is long enough for this number of messages and syncs.
 const STEPS_PER_TIMER: u64 = 8;
+/// After its answer, a write may hold its locks for the time of this number of messages and syncs.
+const UNLOCKING: u64 = 4;
 /// A standstill is reported only if at least this number of requests have failed.
 const FAILED_MIN: usize = 5;
 
@@ -66,6 +70,8 @@ pub(super) struct Standstill {
     loses_few: bool,
     /// The number of requests that got no answer, since the start.
     given_up: u64,
+    /// The time until which the last successful write may hold its locks.
+    locked_until: u64,
     kinds: [Waiting; 2],
     is_reported: bool,
 }
@@ -78,6 +84,7 @@ impl Standstill {
             step: usual(recipe.config.links.latency) + usual(recipe.config.sync),
             loses_few: u64::from(lost) * u64::from(LOSS.1) <= u64::from(of) * u64::from(LOSS.0),
             given_up: 0,
+            locked_until: 0,
             kinds: [Waiting::default(), Waiting::default()],
             is_reported: false,
         }
@@ -134,6 +141,13 @@ impl World<'_> {
         (state.refusals, state.node_offset) = (0, 0);
     }
 
+    /// Whether a write other than `operation` may hold a lock.
+    fn may_be_locked(&self, operation: OperationId) -> bool {
+        let mut open = self.clients.iter().filter_map(|client| client.open);
+        self.now < self.standstill.locked_until
+            || open.any(|other| other != operation && !self.cluster.operations().is_query(other))
+    }
+
     /// Handles the end of an ordinary operation, or an answer for which its client did not wait.
     pub(super) fn watch_for_standstill(&mut self, operation: OperationId, kind: AnswerKind) {
         let given_up = self.standstill.given_up;
@@ -144,15 +158,18 @@ impl World<'_> {
         let is_query = self.cluster.operations().is_query(operation);
         let begun = self.operations[operation.index()].begun;
         let is_good = self.standstill.is_network_good() && self.asks_every_node();
+        let is_refused = is_good && kind == AnswerKind::Definite { retry: true };
+        if is_refused && self.may_be_locked(operation) {
+            return; // rule 7
+        }
+        if kind == AnswerKind::Ok && !is_query {
+            self.standstill.locked_until = self.now + self.standstill.step * UNLOCKING;
+        }
         let waiting = &mut self.standstill.kinds[usize::from(is_query)];
-        let is_refused = match kind {
-            AnswerKind::Indefinite => false,
-            AnswerKind::Definite { retry: true } if is_good => true,
-            AnswerKind::Ok | AnswerKind::Definite { .. } => {
-                *waiting = Waiting { answered: self.now, ..Waiting::default() };
-                return;
-            }
-        };
+        if !is_refused && kind != AnswerKind::Indefinite {
+            *waiting = Waiting { answered: self.now, ..Waiting::default() };
+            return;
+        }
         let begun = begun.max(self.duration).max(waiting.answered);
         let since = waiting.since.map_or(begun, |since| since.min(begun));
         if waiting.since.replace(since).is_none() {
