@@ -85,14 +85,13 @@ const OF_REAL_SYSTEMS: [&str; 40] = [
 
 /// Bugs that 200 worlds do not show; most of them are bugs of real systems. For each bug: the
 /// situation that would show it, or its only effect.
-const UNNOTICED: [(&str, &str); 7] = [
+const UNNOTICED: [(&str, &str); 6] = [
     ("primary/trusts-its-history-after-a-crash", "two crashes within a change of views"),
     ("raft/covered-entries-replayed", "one world in some hundreds"),
     ("raft/hands-over-to-whoever-is-behind", "only an election without need"),
     ("raft/silent-towards-an-older-leader", "only a second without a leader"),
     ("read-committed/tie-goes-to-the-larger-value", "equal timestamps on the same two keys"),
     ("swim/old-suspicion-kills", "only refuses without need"),
-    ("viewstamped/drops-its-log-before-it-has-another", "a lost message and a crash at once"),
 ];
 
 #[test]
@@ -152,6 +151,20 @@ fn every_correct_node_lives() {
         }
     }
     assert!(dead.is_empty(), "{} worlds: {:#?}", dead.len(), &dead[..dead.len().min(20)]);
+}
+
+/// Rare worlds in which a correct node comes close to a limit of a judge.
+#[test]
+fn correct_nodes_live_in_their_hardest_worlds() {
+    let hardest = [
+        // Five reads in a row meet concurrent transfers.
+        ("presumed-commit", 15_928),
+    ];
+    for (name, seed) in hardest {
+        let (_, node) = references().find(|(entry, _)| entry.name == name).expect("it is built in");
+        let found = findings(&*node, &world(&*node, Variety::Mixed, seed));
+        assert!(found.is_empty(), "{name} in world {seed}: {found:?}");
+    }
 }
 
 /// Three-phase commit is broken by design, but only if a node can be silent without being dead. On

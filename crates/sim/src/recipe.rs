@@ -42,6 +42,8 @@ pub(crate) mod stream {
     pub(crate) const DENSE: u64 = 17;
     pub(crate) const ROLLING: u64 = 18;
     pub(crate) const TWO_VALUES: u64 = 19;
+    pub(crate) const ELECTIONS: u64 = 20;
+    pub(crate) const LATE_RETURN: u64 = 21;
 }
 
 /// The settings of a world: its size, its duration, its network and its faults.

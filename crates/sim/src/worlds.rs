@@ -7,18 +7,23 @@
 //!             many operations, no operations after a partition, an adversary. So a thousand worlds
 //!             contain all pairs of traits. Another fourth of the worlds is dense, with many
 //!             requests and several faults within a few round trips: see worlds/dense.rs. In
-//!             another fourth, the nodes restart one after another: see worlds/rolling.rs.
+//!             another fourth, the nodes restart one after another: see worlds/rolling.rs. In the
+//!             last fourth, a store has many elections (worlds/elections.rs), and a program that
+//!             survives liars has nodes that return late (worlds/late_return.rs).
 //! RULES       1. The first worlds have none of these traits, because a common bug should have a
 //!                simple story.
 //!             2. A fault that the settings exclude stays excluded.
 //!             3. Not every correct program survives all traits. Some traits are only for programs
 //!                that promise to survive them: see [`Tolerance`].
 //!             4. If a program's usual settings ([`Subject::usual`]) fix the number of nodes, it
-//!                gets only worlds without these traits.
-//! READ NEXT   worlds/dense.rs → worlds/rolling.rs → worlds/two_values.rs
+//!                gets only the worlds of the last fourth, and worlds without traits.
+//! READ NEXT   worlds/dense.rs → worlds/rolling.rs → worlds/elections.rs
+//!             worlds/late_return.rs → worlds/two_values.rs
 //!             recipe.rs: `tempered` → nemesis.rs → world/adversary.rs, world/health.rs
 
 mod dense;
+mod elections;
+mod late_return;
 mod rolling;
 mod two_values;
 
@@ -81,6 +86,12 @@ pub fn draw_world(
         }
         Variety::Mixed if has_usual_worlds && seed >= USUAL_FIRST && seed % 4 == 1 => {
             Ok(rolling::draw(subject, Variety::None.settings(config.clone(), seed), config, seed))
+        }
+        Variety::Mixed if seed >= USUAL_FIRST && seed % 4 == 3 => {
+            if late_return::fits(config) {
+                return Ok(late_return::draw(subject, config, seed));
+            }
+            Ok(elections::draw(subject, &settings, config, seed)?.unwrap_or_else(|| draw(settings)))
         }
         Variety::None | Variety::Temper | Variety::Swarm | Variety::Mixed => Ok(draw(settings)),
     }

@@ -19,6 +19,8 @@
 //!                reports that nodes make with [`Context::note`] and [`Context::sometimes`], for
 //!                example about a new view. They may affect another node, and may end within a
 //!                round trip.
+//!             5. In some of these worlds, the adversary watches only the elections, and follows
+//!                the rules of adversary/elections.rs.
 //! CAVEATS     If no node changes its role ([`Context::role`]), the faults follow answers to
 //!             clients.
 //!
@@ -26,6 +28,8 @@
 //! [`Context::role`]: splitbrain_core::Context::role
 //! [`Context::sometimes`]: splitbrain_core::Context::sometimes
 //! [`Variety::Mixed`]: crate::Variety::Mixed
+
+mod elections;
 
 use std::time::Duration;
 
@@ -65,6 +69,8 @@ pub(crate) enum Attention {
     Roles,
     /// Also the reports of nodes: [`Event::Report`].
     Reports,
+    /// Only new leaders.
+    Elections,
 }
 
 /// Runs a recipe with an adversary, and returns the recipe with the faults of the adversary in
@@ -86,7 +92,8 @@ pub(crate) fn provoked_by(
     let mut recipe = recipe.clone();
     let mut rng = recipe.key().derive(stream::ADVERSARY).rng();
     recipe.faults.clear();
-    if rng.below(2) == 0 && recipe.config.faults.contains(&FaultKind::Partition) {
+    let is_blind = attention != Attention::Elections && rng.below(2) == 0;
+    if is_blind && recipe.config.faults.contains(&FaultKind::Partition) {
         recipe.faults = changing_partition(&recipe.config, rng);
         return Ok(recipe);
     }
@@ -185,6 +192,10 @@ impl Adversary {
 
     /// Whether a fault follows this event.
     fn reacts_to(&mut self, event: Event) -> bool {
+        if self.attention == Attention::Elections {
+            let is_leader = matches!(event, Event::Role(role) if LEADS.contains(&role));
+            return is_leader && self.provoked.len() < 2 * FAULTS_MAX;
+        }
         if self.kinds.is_empty() || self.nodes < 2 || self.provoked.len() >= FAULTS_MAX {
             return false;
         }
@@ -298,6 +309,10 @@ impl World<'_> {
         if !adversary.reacts_to(event) {
             return adversary;
         }
+        if adversary.attention == Attention::Elections {
+            self.depose(&mut adversary, node);
+            return adversary;
+        }
         let role = if let Event::Role(role) = event { Some(role) } else { None };
         let begins = self.now + adversary.delay();
         let after = if adversary.replaces { begins } else { self.now };
@@ -310,15 +325,26 @@ impl World<'_> {
             return adversary;
         }
         for fault in adversary.faults(node) {
-            let number = u32::try_from(self.faults.len()).unwrap_or(u32::MAX);
-            self.faults.push(FaultState::PENDING);
-            self.events.push(begins, NO_EVENT, Due::FaultBegin { fault: number });
-            self.events.push(ends, NO_EVENT, Due::FaultEnd { fault: number });
             let lasts = Duration::from_nanos(ends - begins);
             let injection = Injection { at: Time::from_nanos(begins), lasts, fault };
-            adversary.provoked.push(Provoked { injection, node, role, has_ended: false });
+            self.add_fault(&mut adversary, injection, node, role);
         }
         adversary
+    }
+
+    /// Schedules a fault of the adversary. `node` and `role`: see [`Provoked`].
+    fn add_fault(
+        &mut self,
+        adversary: &mut Adversary,
+        injection: Injection,
+        node: NodeId,
+        role: Option<&'static str>,
+    ) {
+        let fault = u32::try_from(self.faults.len()).unwrap_or(u32::MAX);
+        self.faults.push(FaultState::PENDING);
+        self.events.push(injection.at.as_nanos(), NO_EVENT, Due::FaultBegin { fault });
+        self.events.push(injection.ends().as_nanos(), NO_EVENT, Due::FaultEnd { fault });
+        adversary.provoked.push(Provoked { injection, node, role, has_ended: false });
     }
 
     /// Ends most faults of the nodes that had this role before `node`, soon after the time `after`.
