@@ -19,7 +19,7 @@ use splitbrain_core::{FaultKind, NodeId};
 use splitbrain_mutants::{
     ALL_MUTANTS, Entry, KILL_WITHIN, Kind, findings, kill, mutants, variants, world,
 };
-use splitbrain_sim::{Config, Effort, Recipe, Sent, Subject, Variety, alike, shrink, without_node};
+use splitbrain_sim::{Config, Effort, Recipe, Subject, Variety, alike, shrink, without_node};
 use splitbrain_subjects::references;
 
 /// The number of threads. These tests take longer than all others and run last.
@@ -193,13 +193,50 @@ fn every_reference_has_five_mutants() {
 /// The effort of the `splitbrain` program for shrinking a failure, by default.
 const SHRINK_WITHIN: Effort = Effort { runs: 5_000, threads: 2, alone: true };
 
-/// After shrinking, nothing more can be removed: no operation, no fault, no node. The test tries
-/// one mutant per node, and none of Raft, whose worlds take minutes in an unoptimised build.
-/// `SLOW=1` tries all mutants, which takes minutes, too.
+/// The parts of a recipe without which the finding `id` remains.
+fn needless_parts(subject: &dyn Subject, recipe: &Recipe, id: &str) -> Vec<String> {
+    let mut needless = Vec::new();
+    let mut remove = |change: &dyn Fn(&mut Recipe) -> String| {
+        let mut smaller = recipe.clone();
+        let part = change(&mut smaller);
+        let is_fair = smaller.check().is_ok() && !smaller.has_too_many_liars();
+        if is_fair && has_finding(subject, &smaller, id) {
+            needless.push(format!("{part} is not needed"));
+        }
+    };
+    for at in 0..recipe.operations.len() {
+        remove(&|it| format!("{:?}", it.operations.remove(at)));
+    }
+    for at in 0..recipe.faults.len() {
+        remove(&|it| format!("{:?}", it.faults.remove(at)));
+    }
+    for at in 0..recipe.config.links.lost.len() {
+        remove(&|it| format!("the loss of {:?}", it.config.links.lost.remove(at)));
+    }
+    for at in 0..recipe.config.links.doubled.len() {
+        remove(&|it| format!("the copy of {:?}", it.config.links.doubled.remove(at)));
+    }
+    for node in NodeId::all(recipe.config.nodes).filter(|_| recipe.config.nodes > 1) {
+        remove(&|it| {
+            *it = without_node(it, node);
+            node.to_string()
+        });
+    }
+    needless
+}
+
+fn has_finding(subject: &dyn Subject, recipe: &Recipe, id: &str) -> bool {
+    findings(subject, recipe).iter().any(|it| alike(it, id))
+}
+
+/// After shrinking, nothing more can be removed: no operation, no fault, no node. And the recipe
+/// still shows the bug: the correct node passes it. The test tries one mutant per node, and none of
+/// Raft, whose worlds take minutes in an unoptimised build. `SLOW=1` tries all mutants, which takes
+/// minutes, too.
 #[test]
 fn every_mutants_smallest_recipe_is_minimal() {
     let slow = std::env::var_os("SLOW").is_some();
-    let mut table = String::new();
+    let (mut table, mut complaints) = (String::new(), Vec::new());
     let mut tried = BTreeSet::from(["raft"]);
     for (entry, subject) in mutants() {
         let node = entry.name.split('/').next().unwrap_or_default();
@@ -213,33 +250,18 @@ fn every_mutants_smallest_recipe_is_minimal() {
         };
         let begun = Instant::now();
         let shrunk = shrink(subject, &recipe, id, SHRINK_WITHIN).expect("it has the finding");
-        let took = begun.elapsed();
-        assert!(shrunk.minimal, "{}: {} runs were not enough", entry.name, shrunk.runs);
-        let small = shrunk.recipe;
-        let has = |recipe: &Recipe| findings(subject, recipe).iter().any(|it| alike(it, id));
-        for at in 0..small.operations.len() {
-            let mut smaller = small.clone();
-            smaller.operations.remove(at);
-            assert!(!has(&smaller), "{}: operation {at} is not needed", entry.name);
+        let (took, small) = (begun.elapsed(), shrunk.recipe);
+        let mut wrong = match shrunk.minimal {
+            true => needless_parts(subject, &small, id),
+            false => vec![format!("{} runs were not enough", shrunk.runs)],
+        };
+        let correct = references().find(|(it, _)| it.name == node && it.breaks.is_empty());
+        if let Some((_, correct)) = correct.filter(|(_, it)| it.workload() == small.workload)
+            && has_finding(&*correct, &small, id)
+        {
+            wrong.push(format!("the correct node has {id}, too"));
         }
-        for at in 0..small.faults.len() {
-            let mut smaller = small.clone();
-            smaller.faults.remove(at);
-            assert!(!has(&smaller), "{}: fault {at} is not needed", entry.name);
-        }
-        let named: [fn(&mut Recipe) -> &mut Vec<Sent>; 2] =
-            [|recipe| &mut recipe.config.links.lost, |recipe| &mut recipe.config.links.doubled];
-        for named in named {
-            for at in 0..named(&mut small.clone()).len() {
-                let mut smaller = small.clone();
-                let sent = named(&mut smaller).remove(at);
-                assert!(!has(&smaller), "{}: what strikes {sent:?} is not needed", entry.name);
-            }
-        }
-        for node in (0..small.config.nodes).map(NodeId).filter(|_| small.config.nodes > 1) {
-            let smaller = without_node(&small, node);
-            assert!(!has(&smaller), "{}: {node} is not needed", entry.name);
-        }
+        complaints.extend(wrong.iter().map(|wrong| format!("{}: {wrong}", entry.name)));
         _ = writeln!(
             table,
             "{:32} {:3} operations {:2} faults {:2} lost {} nodes, {:4} runs, {:5} ms",
@@ -253,4 +275,5 @@ fn every_mutants_smallest_recipe_is_minimal() {
         );
     }
     println!("the smallest failing recipes, and what it took to find them\n{table}");
+    assert!(complaints.is_empty(), "{complaints:#?}");
 }

@@ -16,7 +16,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::Topology;
 use splitbrain_core::{
-    FaultKind, Injection, Key, NodeId, ProcessId, Ratio, SharedSort, Stamp, Time, ms,
+    Fault, FaultKind, Injection, Key, NodeId, ProcessId, Ratio, SharedSort, Stamp, Target, Time, ms,
 };
 
 use crate::{Ask, FaultPlan, Latency, Links, Sent, Timed, nemesis};
@@ -220,7 +220,13 @@ impl Config {
     /// The smallest number of nodes that [`Config::swarm`] draws.
     pub fn least_nodes(&self) -> u16 {
         // A cluster needs at least four nodes to survive one lying node.
-        let has_liars = matches!(
+        let least = if self.has_few_liars() { 4 } else { 2 };
+        least.min(self.nodes)
+    }
+
+    /// Whether the plan of faults promises that fewer than a third of the nodes lie.
+    const fn has_few_liars(&self) -> bool {
+        matches!(
             self.fault_plan,
             Some(
                 FaultPlan::SameLiars
@@ -228,9 +234,7 @@ impl Config {
                     | FaultPlan::HiddenDecision
                     | FaultPlan::TwoValues
             )
-        );
-        let least = if has_liars { 4 } else { 2 };
-        least.min(self.nodes)
+        )
     }
 
     /// Returns random settings for this seed: swarm testing (Groce et al. 2012). Every parameter is
@@ -538,6 +542,17 @@ impl Recipe {
         let first = self.config.operations + u32::from(self.config.clients.max(self.config.nodes));
         (first..).zip(&mut health_check).for_each(|(index, planned)| planned.index = index);
         Self { health_check, ..self }
+    }
+
+    /// Whether a third of the nodes or more lie, although the plan of faults promises fewer. A
+    /// correct program may fail in such a run.
+    pub fn has_too_many_liars(&self) -> bool {
+        let liars = self.faults.iter().filter_map(|injection| match injection.fault {
+            Fault::Lie { target: Target::Node(node), .. } => Some(node),
+            _ => None,
+        });
+        let liars: BTreeSet<NodeId> = liars.collect();
+        self.config.has_few_liars() && liars.len() * 3 >= usize::from(self.config.nodes)
     }
 
     /// Returns the same recipe with every request spelled out, so that people can read and change

@@ -16,6 +16,8 @@
 //!             operations to be read.
 //!             Some programs do not support a smaller cluster. If a node panics only after another
 //!             node was removed, this panic is a different failure, not a smaller one.
+//!             The same holds if a third of the remaining nodes lie, because then a correct program
+//!             may fail, too.
 //! RULES       The result is minimal: without any one of its operations, faults, nodes or listed
 //!             messages, the finding disappears. The faults and the run also become shorter and
 //!             simpler. Two times stay as they are, because the program may rely on them: the
@@ -470,7 +472,10 @@ impl Shrinker<'_> {
         let fewest = if is_about_progress && !self.effort.alone { 2 } else { 1 };
         self.attempt_all(&nodes, |recipe, node| {
             if recipe.config.nodes > fewest {
-                *recipe = without_node(recipe, *node);
+                let smaller = without_node(recipe, *node);
+                if recipe.has_too_many_liars() || !smaller.has_too_many_liars() {
+                    *recipe = smaller;
+                }
             }
         });
     }
@@ -507,17 +512,20 @@ impl Shrinker<'_> {
     /// whether anything has changed.
     fn restore_messages(&mut self) -> bool {
         let before = self.best.clone();
-        let (lost, doubled) = lost_and_duplicated(self.subject, &self.best, self.target);
-        self.attempt(|recipe| {
-            let links = &mut recipe.config.links;
-            (links.loss, links.duplicate, links.burst) = (Ratio::NEVER, Ratio::NEVER, None);
-            (links.lost, links.doubled) = (lost.clone(), doubled.clone());
-            let by_chance = |fault: &Fault| match fault {
-                Fault::Link { fault, .. } => !matches!(fault, LinkFault::Delay(_)),
-                _ => false,
-            };
-            recipe.faults.retain(|injection| !by_chance(&injection.fault));
-        });
+        let mut listed = before.clone();
+        let links = &mut listed.config.links;
+        (links.loss, links.duplicate, links.burst) = (Ratio::NEVER, Ratio::NEVER, None);
+        let by_chance = |fault: &Fault| match fault {
+            Fault::Link { fault, .. } => !matches!(fault, LinkFault::Delay(_)),
+            _ => false,
+        };
+        listed.faults.retain(|injection| !by_chance(&injection.fault));
+        // Without probabilities, a new list would only add the duplicates of the health check.
+        if listed != before {
+            let links = &mut listed.config.links;
+            (links.lost, links.doubled) = lost_and_duplicated(self.subject, &before, self.target);
+            self.take_first(&[listed]);
+        }
         self.cut_list(8, usize::MAX, |recipe| &mut recipe.config.links.lost);
         self.cut_list(8, usize::MAX, |recipe| &mut recipe.config.links.doubled);
         self.cut_list(8, usize::MAX, |recipe| &mut recipe.at_once);
