@@ -19,8 +19,8 @@
 //!                reports that nodes make with [`Context::note`] and [`Context::sometimes`], for
 //!                example about a new view. They may affect another node, and may end within a
 //!                round trip.
-//!             5. In some of these worlds, the adversary watches only the elections, and follows
-//!                the rules of adversary/elections.rs.
+//!             5. In other worlds of such a campaign, the adversary watches only the elections: see
+//!                adversary/elections.rs. There, a majority may restart at once.
 //! CAVEATS     If no node changes its role ([`Context::role`]), the faults follow answers to
 //!             clients.
 //!
@@ -46,7 +46,7 @@ use crate::recipe::stream;
 use crate::recorder::NO_EVENT;
 use crate::{Config, Detail, Recipe, RecipeError, nemesis};
 
-/// The maximum number of faults in a world.
+/// The maximum number of faults in a world. With elections, twice as many are allowed.
 const FAULTS_MAX: usize = 24;
 /// The possible durations of a fault, in nanoseconds. The fault may end earlier.
 const DURATIONS: [u64; 4] = [500_000_000, 1_000_000_000, 2_000_000_000, 4_000_000_000];
