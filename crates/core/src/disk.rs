@@ -80,6 +80,8 @@ pub struct Wal<Register, Entry> {
     /// steps of the synced writes, so two synced disks with the same data are equal (`==`).
     undo: Vec<Undo<Register, Entry>>,
     damage: Option<Damage>,
+    /// Whether a damaged record is still on the disk: no sync has replaced it yet.
+    is_rotten: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -92,7 +94,8 @@ enum Undo<Register, Entry> {
 
 impl<Register: Default, Entry> Default for Wal<Register, Entry> {
     fn default() -> Self {
-        Self { register: Register::default(), log: Vec::new(), undo: Vec::new(), damage: None }
+        let (register, log, undo) = (Register::default(), Vec::new(), Vec::new());
+        Self { register, log, undo, damage: None, is_rotten: false }
     }
 }
 
@@ -135,7 +138,9 @@ impl<Register, Entry> Wal<Register, Entry> {
         }
     }
 
-    /// The damage that was found at the last start, if any.
+    /// The damage that was found at the last start, if any. A damaged log or register is reported
+    /// at every start until a sync has completed. So a node can record that it has lost data, even
+    /// if it crashes while it does so.
     pub const fn damage(&self) -> Option<Damage> {
         self.damage
     }
@@ -161,6 +166,7 @@ impl<Register, Entry> Wal<Register, Entry> {
             log: entries(&self.log),
             undo: self.undo.iter().map(undo).collect(),
             damage: self.damage,
+            is_rotten: self.is_rotten,
         }
     }
 }
@@ -176,12 +182,13 @@ where
 
     fn sync(&mut self, writes: u32) {
         self.undo.drain(..(writes as usize).min(self.undo.len()));
+        self.is_rotten &= writes == 0;
     }
 
     fn crash(&mut self, kept: u32, torn: bool) {
-        self.damage = None;
-        if torn && (kept as usize) < self.undo.len() {
-            self.damage = Some(Damage::TornTail);
+        if !self.is_rotten {
+            let is_torn = torn && (kept as usize) < self.undo.len();
+            self.damage = is_torn.then_some(Damage::TornTail);
         }
         while self.undo.len() > kept as usize {
             match self.undo.pop() {
@@ -215,6 +222,7 @@ where
             self.register = Register::default();
             self.damage = Some(Damage::Register);
         }
+        self.is_rotten = true;
         true
     }
 }
@@ -293,6 +301,23 @@ mod tests {
         assert!(disk.rot(1));
         assert_eq!((*disk.get(), disk.damage()), (0, Some(Damage::Register)));
         assert!(!Wal::<u64, u64>::default().rot(9), "an empty disk cannot rot");
+    }
+
+    #[test]
+    fn rot_is_reported_at_every_start_until_a_sync() {
+        let mut disk = written();
+        disk.sync(3);
+        assert!(disk.rot(1));
+        for (kept, torn) in [(0, false), (0, true), (1, false)] {
+            disk.append('x');
+            disk.crash(kept, torn);
+            assert_eq!(disk.damage(), Some(Damage::Log { lost: 1 }));
+        }
+        disk.append('y');
+        disk.sync(1);
+        assert!(disk.damage().is_some(), "the report stays until the next start");
+        disk.crash(0, false);
+        assert_eq!(disk.damage(), None);
     }
 
     #[test]
