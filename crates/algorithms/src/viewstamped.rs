@@ -23,6 +23,8 @@
 //!                could be from before the damage.
 //!             7. A replica that was left behind keeps its log until it has a newer one
 //!                [liskov2012 §5.2], because another replica may need this log in the meantime.
+//!             8. A replica repeats the messages of a view change until the view begins. A view
+//!                change needs many messages, and on a lossy network one of them is usually lost.
 //! MESSAGES    Prepare { view, after, entries, commit }       primary to all: store these
 //!             PrepareOk { view, op }                         back: I have all requests up to `op`
 //!             Commit { view, commit }                        primary to all: a heartbeat
@@ -205,7 +207,7 @@ pub enum Message {
 pub enum Timer {
     /// The primary is silent, or an answer is missing.
     Silence,
-    /// On the primary: send a heartbeat.
+    /// On the primary: send a heartbeat. During a view change: repeat its messages.
     Heartbeat,
 }
 
@@ -235,7 +237,7 @@ impl Agreement for Viewstamped {
         }
         match node.status {
             Status::Normal { .. } => node.take_part(cx),
-            Status::ViewChange { .. } => cx.set_timer(Timer::Silence.into(), SILENCE),
+            Status::ViewChange { .. } => await_view(cx),
             Status::Recovering { .. } => node.recover(cx),
         }
         node
@@ -284,6 +286,7 @@ impl Agreement for Viewstamped {
 
     fn on_timer(&mut self, cx: &mut Cx<Self>, timer: Timer) {
         match (timer, &self.status) {
+            (Timer::Heartbeat, Status::ViewChange { .. }) => self.repeat_view_change(cx),
             (Timer::Heartbeat, _) => self.repeat(cx),
             (Timer::Silence, Status::Recovering { .. }) => self.recover(cx),
             (Timer::Silence, _) => self.want(cx, self.view + 1), // [liskov2012 §4.2]
@@ -313,6 +316,12 @@ impl Agreement for Viewstamped {
 /// An op-number as a length of the log.
 fn place(op: Index) -> usize {
     usize::try_from(op.0).unwrap_or(usize::MAX)
+}
+
+/// Sets the timers of a view change.
+fn await_view(cx: &mut Cx<Viewstamped>) {
+    cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
+    cx.set_timer(Timer::Silence.into(), SILENCE);
 }
 
 /// All replicas.
@@ -482,9 +491,19 @@ impl Viewstamped {
         cx.disk.append(record);
         cx.sync(); // [liskov2012 §4.2] rule 3: a crash does not undo this
         cx.role("viewless");
-        cx.cancel_timer(Timer::Heartbeat.into());
-        cx.set_timer(Timer::Silence.into(), SILENCE);
+        await_view(cx);
         cx.broadcast(Message::StartViewChange { view }.into());
+    }
+
+    /// Sends the messages of the view change again: rule 8.
+    fn repeat_view_change(&self, cx: &mut Cx<Self>) {
+        let Status::ViewChange { wanted_by, .. } = &self.status else { return };
+        let (view, primary) = (self.view, self.primary(self.view));
+        cx.broadcast(Message::StartViewChange { view }.into());
+        if wanted_by.len() + 1 >= cx.majority() && primary != cx.id() {
+            cx.send(primary, Message::DoViewChange { view, state: self.state() }.into());
+        }
+        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
     }
 
     fn on_start_view_change(&mut self, cx: &mut Cx<Self>, from: NodeId, view: u64) {

@@ -90,6 +90,18 @@ fn a_log_is_told_when_a_majority_wants_the_view() {
     assert_eq!(hear(&mut node, 3, wants), [(1, told)]);
 }
 
+#[test]
+fn rule_8_the_messages_of_a_view_change_are_repeated() {
+    let mut node = Stage::<ViewstampedKv>::boot(2, 3);
+    node.timer(Timer::Silence.into());
+    let wants = Message::StartViewChange { view: 1 };
+    let mut repeated = vec![(0, wants.clone()), (1, wants.clone())];
+    assert_eq!(said(sent(&node.timer(Timer::Heartbeat.into()))), repeated);
+    hear(&mut node, 1, wants);
+    repeated.push((1, Message::DoViewChange { view: 1, state: state(0, &[], 0) }));
+    assert_eq!(said(sent(&node.timer(Timer::Heartbeat.into()))), repeated);
+}
+
 /// A disk whose log is unreadable from some record on.
 fn damaged() -> Wal<u64, Record> {
     let mut disk = Wal::default();
