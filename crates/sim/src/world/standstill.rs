@@ -17,7 +17,8 @@
 //!                disks are slow, and for each earlier request that got no answer: the nodes may
 //!                still work on it.
 //!             5. On a bad network, "not now" counts as an answer. There, a correct node with a
-//!                short timeout may give up again and again.
+//!                short timeout may give up again and again. If the network loses many messages,
+//!                twice as many timeouts are allowed: several elections in a row may fail.
 //!             6. Several requests must have failed, because the network may lose single messages.
 //!             7. "Not now" counts as neither an answer nor a failure while another write is open,
 //!                or has just succeeded. This write may hold a lock.
@@ -94,7 +95,9 @@ impl Standstill {
     /// answer.
     fn allowed(&self, given_up: u64) -> u64 {
         let steps = MESSAGES + PER_UNANSWERED * given_up;
-        (self.longest_timer * TIMERS).max(LEAST).saturating_add(self.step.saturating_mul(steps))
+        let timeouts = (self.longest_timer * TIMERS).max(LEAST);
+        let timeouts = if self.loses_few { timeouts } else { timeouts.saturating_mul(2) }; // rule 5
+        timeouts.saturating_add(self.step.saturating_mul(steps))
     }
 
     /// Whether the network is so good that a healthy cluster does not refuse one request after
