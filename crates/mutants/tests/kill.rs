@@ -159,6 +159,18 @@ fn correct_nodes_live_in_their_hardest_worlds() {
     let hardest = [
         // Five reads in a row meet concurrent transfers.
         ("presumed-commit", 15_928),
+        // Checkpoints miss their votes again and again, so a payment becomes final late.
+        ("proof-of-stake", 24_056),
+        ("proof-of-stake", 67_586),
+        ("proof-of-stake", 73_050),
+        // Two nodes lose the messages of several elections in a row.
+        ("raft-churn", 66_056),
+        // Gossip reaches one node only three seconds after the last write.
+        ("swim", 23_128),
+        // A view change needs all remaining nodes, and a fifth of the messages is lost.
+        ("viewstamped", 21_596),
+        // A node with a damaged disk crashes again before its first sync.
+        ("viewstamped", 84_354),
     ];
     for (name, seed) in hardest {
         let (_, node) = references().find(|(entry, _)| entry.name == name).expect("it is built in");

@@ -65,16 +65,23 @@ fn worlds_of(name: &str) -> Option<Config> {
             events_max: 100_000_000,
             ..Config::standard()
         }),
-        // The smallest cluster that survives a liar.
-        Some("pbft" | "proof-of-stake") => Some(Config {
-            nodes: 4,
-            clients: 12,
-            faults: [FaultKind::Partition, FaultKind::Crash, FaultKind::Lie].into(),
-            fault_interval: ms(400),
-            fault_plan: Some(FaultPlan::SameLiars),
-            ..Config::standard()
-        }),
+        Some("pbft") => Some(with_a_liar()),
+        // A block is final when two checkpoints in a row are justified. On a lossy network, this
+        // can take more than the usual five seconds.
+        Some("proof-of-stake") => Some(Config { settle: ms(8_000), ..with_a_liar() }),
         _ => None,
+    }
+}
+
+/// The smallest cluster that survives a liar.
+fn with_a_liar() -> Config {
+    Config {
+        nodes: 4,
+        clients: 12,
+        faults: [FaultKind::Partition, FaultKind::Crash, FaultKind::Lie].into(),
+        fault_interval: ms(400),
+        fault_plan: Some(FaultPlan::SameLiars),
+        ..Config::standard()
     }
 }
 

@@ -15,6 +15,8 @@
 //!             3. Random values come from a stream of their own.
 //!             4. Requests that do not wait pile up at a node with a slow disk. So the last reads
 //!                begin only when a node has had the time for one sync per request.
+//!             5. If clients go on after the last fault, the time to settle begins with their last
+//!                request. Gossip needs this time to spread the last write.
 
 use std::time::Duration;
 
@@ -47,8 +49,9 @@ pub(super) fn draw(subject: &dyn Subject, mut config: Config, asked: &Config, se
     let keeps_asking = rng.below(4) == 0;
     let never_waits = !keeps_asking && config.operations <= OPERATIONS_MAX && rng.below(4) > 0;
     let asks_at_once = never_waits && rng.below(2) == 0;
+    let asks_for = config.settle * 16 / 15;
     if keeps_asking {
-        config.settle = config.settle * 8 / 5;
+        config.settle += asks_for; // rule 5
         if rng.below(3) > 0 {
             // On a good network, there is no excuse for a standstill.
             (config.links, config.sync) = (asked.links.clone(), asked.sync);
@@ -65,7 +68,7 @@ pub(super) fn draw(subject: &dyn Subject, mut config: Config, asked: &Config, se
     recipe.scattered_values = rng.below(2) == 0;
     recipe.one_at_a_time = rng.below(4) == 0;
     if keeps_asking {
-        keep_asking_after_the_faults(&mut recipe);
+        keep_asking_after_the_faults(&mut recipe, asks_for);
     }
     if never_waits {
         recipe.operations.retain(|planned| planned.last || planned.index % ONE_KEPT_OF == 0);
@@ -88,12 +91,12 @@ pub(super) fn draw(subject: &dyn Subject, mut config: Config, asked: &Config, se
     recipe
 }
 
-/// Spreads the operations over a longer time, so that half of them follow the last fault. There are
-/// none in the last third of the time to settle.
-fn keep_asking_after_the_faults(recipe: &mut Recipe) {
+/// Spreads the operations over a longer time, so that they continue for `asks_for` after the last
+/// fault.
+fn keep_asking_after_the_faults(recipe: &mut Recipe, asks_for: Duration) {
     recipe.keeps_asking = true;
-    let Config { duration, settle, .. } = recipe.config;
-    let longer = duration + settle * 2 / 3;
+    let duration = recipe.config.duration;
+    let longer = duration + asks_for;
     let stretched = |at: Time| {
         let at = u128::from(at.as_nanos()) * longer.as_nanos() / duration.as_nanos().max(1);
         Time::from_nanos(u64::try_from(at).unwrap_or(u64::MAX))
