@@ -52,9 +52,39 @@ pub type Said<N> = Vec<(NodeId, <N as Node>::Message)>;
 /// The first words of the remark that an engine leaves in the trace for each lie.
 pub const LIES: &str = "lies to ";
 
+/// The content of the remarks on lies.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Remarks {
+    /// Each remark describes its lie.
+    Full,
+    /// Each remark is empty. This is faster, for runs without a trace.
+    Empty,
+}
+
+impl Remarks {
+    fn of<N: Node>(self, full: impl FnOnce() -> Effect<N>) -> Effect<N> {
+        match self {
+            Self::Full => full(),
+            Self::Empty => Effect::Note("".into()),
+        }
+    }
+}
+
 /// Returns the effects of a handler as a lying node carries them out. A remark describes each lie.
 /// `node` is the node's state after the handler, and `me` is its id.
 pub fn deceive<N: Node>(
+    lie: Lie,
+    node: &N,
+    me: NodeId,
+    said: &mut Said<N>,
+    honest: Vec<Effect<N>>,
+) -> Vec<Effect<N>> {
+    deceive_with(Remarks::Full, lie, node, me, said, honest)
+}
+
+/// The same as [`deceive`], with a choice of remarks.
+pub fn deceive_with<N: Node>(
+    remarks: Remarks,
     lie: Lie,
     node: &N,
     me: NodeId,
@@ -77,14 +107,14 @@ pub fn deceive<N: Node>(
         let mut sent = Some(message);
         match (lie, &sent) {
             (Lie::Silence, Some(message)) if is_deceived => {
-                effects.push(withheld(to, message));
+                effects.push(remarks.of(|| withheld(to, message)));
                 sent = None;
             }
             (Lie::Forgery | Lie::Equivocation, Some(message)) if is_deceived => {
                 let mut lies = node.lies(message);
                 if !lies.is_empty() {
                     let false_one = lies.swap_remove(pick(lies.len()));
-                    effects.push(forged(to, message, &false_one));
+                    effects.push(remarks.of(|| forged(to, message, &false_one)));
                     sent = Some(false_one);
                 }
             }
@@ -92,14 +122,14 @@ pub fn deceive<N: Node>(
                 let lies = node.lies(message);
                 let is_true = lies.is_empty();
                 for false_one in lies {
-                    effects.push(forged(to, message, &false_one));
+                    effects.push(remarks.of(|| forged(to, message, &false_one)));
                     effects.push(Effect::Send { to, message: false_one, at });
                 }
                 sent = sent.filter(|_| is_true);
             }
             (Lie::Replay, Some(message)) if is_deceived => {
                 if let Some((to, old)) = said.get(pick(said.len())).cloned() {
-                    effects.push(Effect::Note(format!("{LIES}{to}: repeats {old:?}").into()));
+                    effects.push(remarks.of(|| repeated(to, &old)));
                     effects.push(Effect::Send { to, message: old, at });
                 }
                 if said.len() == REMEMBERED_MAX {
@@ -119,8 +149,17 @@ pub fn withheld<N: Node>(to: NodeId, message: &N::Message) -> Effect<N> {
     Effect::Note(format!("{LIES}{to}: withholds {message:?}").into())
 }
 
+/// The remark about an earlier message that a lying node sends again.
+fn repeated<N: Node>(to: NodeId, message: &N::Message) -> Effect<N> {
+    Effect::Note(format!("{LIES}{to}: repeats {message:?}").into())
+}
+
 /// The remark about a false message. It shows only the parts in which the two messages differ.
+/// A made-up message that happens to equal the true one is not called a lie.
 pub fn forged<N: Node>(to: NodeId, message: &N::Message, lie: &N::Message) -> Effect<N> {
+    if lie == message {
+        return Effect::Note(format!("tells {to} the truth").into());
+    }
     let (truth, lie) = (format!("{message:?}"), format!("{lie:?}"));
     let (one, other): (Vec<&str>, Vec<&str>) =
         (lie.split(' ').collect(), truth.split(' ').collect());
@@ -208,6 +247,15 @@ mod tests {
             [(0, 2, true), (1, 2, false), (1, 1, false), (2, 2, false), (2, 1, false)]
         );
         assert_eq!(remarks.len(), 4);
+    }
+
+    #[test]
+    fn a_forgery_that_equals_the_truth_is_no_lie() {
+        let vote = Vote { term: 1, yes: true };
+        assert_eq!(
+            forged::<Voter>(NodeId(1), &vote, &vote),
+            Effect::Note("tells n2 the truth".into())
+        );
     }
 
     #[test]

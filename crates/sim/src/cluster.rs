@@ -182,6 +182,9 @@ pub trait Cluster {
     /// twice.
     fn trust_handlers(&mut self) {}
 
+    /// Tells the cluster that the run has no trace, so its remarks on lies need no text.
+    fn omit_remarks(&mut self) {}
+
     /// Whether the run must end after the failure of a handler, because no other handler can run.
     fn is_over(&self) -> bool {
         false

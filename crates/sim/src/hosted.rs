@@ -8,7 +8,7 @@ use std::panic::Location;
 use splitbrain_core::workload::{Topology, Workload};
 use splitbrain_core::{
     Choices, Context, Disk, DiskLoss, Effect, Fingerprint, Lie, MessageText, Node, NodeId, Printed,
-    RequestId, Said, Start, caught, deceive, file_of,
+    Remarks, RequestId, Said, Start, caught, deceive_with, file_of,
 };
 
 use crate::clients::{Clients, Judging};
@@ -132,6 +132,7 @@ struct Nodes<N: Node<Api: Workload>> {
     last_guarded: u32,
     /// Whether the determinism guard is off.
     trusted: bool,
+    remarks: Remarks,
 }
 
 /// One node: its state while it is up, and everything that survives a crash.
@@ -251,6 +252,7 @@ impl<N: Node<Api: Workload>> Nodes<N> {
             handled: 0,
             last_guarded: 0,
             trusted: false,
+            remarks: Remarks::Full,
         })
     }
 
@@ -287,11 +289,11 @@ impl<N: Node<Api: Workload>> Nodes<N> {
 
     /// Translates the effects of a handler into acts, which have no types.
     fn translate(&mut self, node: NodeId, acts: &mut Vec<Act>) {
-        let Self { nodes, messages, clients, .. } = self;
+        let Self { nodes, messages, clients, remarks, .. } = self;
         let HostedNode { state, cx, timers, owes_setup, lie, said } = &mut nodes[node.index()];
         if let (Some(lie), Some(state)) = (lie, state) {
             let honest = std::mem::take(cx.effects());
-            *cx.effects() = deceive(*lie, state, node, said, honest);
+            *cx.effects() = deceive_with(*remarks, *lie, state, node, said, honest);
         }
         for effect in cx.effects().drain(..) {
             acts.push(match effect {
@@ -354,6 +356,10 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
 
     fn trust_handlers(&mut self) {
         self.trusted = true;
+    }
+
+    fn omit_remarks(&mut self) {
+        self.remarks = Remarks::Empty;
     }
 
     fn has_setup(&self) -> bool {

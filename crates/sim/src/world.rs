@@ -213,8 +213,9 @@ pub(crate) struct World<'a> {
     recorder: Recorder,
     metrics: Metrics,
     findings: Vec<Finding>,
-    /// The first value reported with `agree` for each name and subject.
-    facts: BTreeMap<(&'static str, u64), Fact>,
+    /// The first value reported with `agree` for each subject and name. The subject comes first,
+    /// because numbers are compared faster than texts.
+    facts: BTreeMap<(u64, &'static str), Fact>,
     /// The number of times that an operation began or ended.
     order: u32,
     /// The effects of the current handler. The next handler reuses the memory of this list.
@@ -241,7 +242,10 @@ pub(crate) struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    pub(crate) fn new(recipe: &'a Recipe, cluster: Box<dyn Cluster>, detail: Detail) -> Self {
+    pub(crate) fn new(recipe: &'a Recipe, mut cluster: Box<dyn Cluster>, detail: Detail) -> Self {
+        if detail == Detail::Verdict {
+            cluster.omit_remarks();
+        }
         let config = &recipe.config;
         let key = recipe.key();
         let (duration, settle) = (nanos(config.duration), nanos(config.settle));

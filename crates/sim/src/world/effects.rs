@@ -84,7 +84,7 @@ impl World<'_> {
     /// Compares a reported value with the first one for the same subject.
     fn compare_fact(&mut self, name: &'static str, subject: u64, fact: Fact) {
         let Fact { value, by: node, cause, .. } = fact;
-        let first = *self.facts.entry((name, subject)).or_insert(fact);
+        let first = *self.facts.entry((subject, name)).or_insert(fact);
         if first.value != value {
             let Fact { value: other, by, at, cause: before } = first;
             let mut how = format!(": {} at {at}", broken_rule(name, subject, value, by, other));
