@@ -17,7 +17,7 @@ use std::time::Instant;
 use splitbrain_algorithms::CATALOG;
 use splitbrain_core::{FaultKind, NodeId};
 use splitbrain_mutants::{
-    ALL_MUTANTS, Entry, KILL_WITHIN, Kind, findings, kill, mutants, variants, world,
+    ALL_MUTANTS, ALL_VARIANTS, Entry, KILL_WITHIN, Kind, findings, kill, mutants, variants, world,
 };
 use splitbrain_sim::{Config, Effort, Recipe, Subject, Variety, alike, shrink, without_node};
 use splitbrain_subjects::references;
@@ -163,6 +163,8 @@ fn correct_nodes_live_in_their_hardest_worlds() {
         ("proof-of-stake", 24_056),
         ("proof-of-stake", 67_586),
         ("proof-of-stake", 73_050),
+        // One entry per round trip is too slow for a burst of requests, so a long backlog remains.
+        ("raft/stop-and-wait", 34_114),
         // Two nodes lose the messages of several elections in a row.
         ("raft-churn", 66_056),
         // Gossip reaches one node only three seconds after the last write.
@@ -172,9 +174,14 @@ fn correct_nodes_live_in_their_hardest_worlds() {
         // A node with a damaged disk crashes again before its first sync.
         ("viewstamped", 84_354),
     ];
+    let everyone = everyone();
     for (name, seed) in hardest {
-        let (_, node) = references().find(|(entry, _)| entry.name == name).expect("it is built in");
-        let found = findings(&*node, &world(&*node, Variety::Mixed, seed));
+        let Some((_, node)) = everyone.iter().find(|(entry, _)| entry.name == name) else {
+            let is_variant = ALL_VARIANTS.iter().any(|(variant, ..)| *variant == name);
+            assert!(is_variant, "there is no {name}"); // a variant may need the feature `all`
+            continue;
+        };
+        let found = findings(&**node, &world(&**node, Variety::Mixed, seed));
         assert!(found.is_empty(), "{name} in world {seed}: {found:?}");
     }
 }

@@ -111,6 +111,8 @@ fn with_traits(mut world: Config, asked: &Config, claims: Tolerance, rng: &mut R
         world.clients = world.clients.saturating_mul(4).min(10_000);
         world.burst = 100;
         world.events_max = world.events_max.saturating_mul(4);
+        // A slow cluster may still be busy with these operations in the last phase.
+        world.grace = world.grace.saturating_mul(4);
     } else if one_in(3) {
         // With few operations, logs are never shortened, and hardly any later request repairs the
         // damage of an earlier one.
