@@ -85,13 +85,14 @@ const OF_REAL_SYSTEMS: [&str; 40] = [
 
 /// Bugs that 200 worlds do not show; most of them are bugs of real systems. For each bug: the
 /// situation that would show it, or its only effect.
-const UNNOTICED: [(&str, &str); 6] = [
+const UNNOTICED: [(&str, &str); 7] = [
     ("primary/trusts-its-history-after-a-crash", "two crashes within a change of views"),
     ("raft/covered-entries-replayed", "one world in some hundreds"),
     ("raft/hands-over-to-whoever-is-behind", "only an election without need"),
     ("raft/silent-towards-an-older-leader", "only a second without a leader"),
     ("read-committed/tie-goes-to-the-larger-value", "equal timestamps on the same two keys"),
     ("swim/old-suspicion-kills", "only refuses without need"),
+    ("viewstamped/drops-its-log-before-it-has-another", "one world in some hundreds"),
 ];
 
 #[test]
