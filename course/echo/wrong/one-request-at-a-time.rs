@@ -1,6 +1,6 @@
 //! Echo: a handler only takes the request in, and a timer answers it.
 //!
-//! sentence: "In each world, clients send one operation after another."
+//! sentence: "In each cluster, clients send one operation after another."
 //! reading: there is never more than one open request, so the node needs room for one
 //! misses: efficient by unanswered-percent
 

@@ -1,4 +1,4 @@
-//! The history of a run: the requests and answers of all clients. Checkers judge the history alone.
+//! The history of a run: the requests and answers of all clients. Judges see only the history.
 
 use serde::{Deserialize, Serialize};
 

@@ -55,7 +55,7 @@ impl Reference {
     /// The contents of `measured.toml`.
     pub fn to_toml(&self) -> String {
         let mut text = format!(
-            "# What solution.rs does in its worlds. Made by the gate with UPDATE=1.\n\
+            "# What solution.rs does in its clusters. Made by the gate with UPDATE=1.\n\
              digest = {:?}\n\n[costs]\n",
             self.digest
         );

@@ -158,7 +158,7 @@ fn every_bug_dies_by_what_it_declares() {
             let (found, metrics) = first_finding(&*built.subject, &folder.exercise, bug.breaks);
             let took = begun.elapsed().as_millis();
             if let Some((seed, id)) = found {
-                let told = format!("world {seed:3}  {took:5} ms  {id}");
+                let told = format!("seed {seed:3}  {took:5} ms  {id}");
                 return if bug.breaks.contains(&&*id) { Ok(told) } else { Err(told) };
             }
             match exceeded(&folder.exercise, bug.breaks, &metrics) {

@@ -105,7 +105,7 @@ fn every_wrong_program_misses_its_medal() {
         let row = match (&missed, graded.seed) {
             (None, _) => "wins all medals".to_owned(),
             (Some((medal, by)), None) => format!("{medal:9}  {by}"),
-            (Some((medal, by)), Some(seed)) => format!("{medal:9}  {by}, world {seed}"),
+            (Some((medal, by)), Some(seed)) => format!("{medal:9}  {by}, seed {seed}"),
         };
         let holds = match (&missed, wrong.medal) {
             (None, None) => true,
