@@ -12,6 +12,7 @@ mod manifests;
 mod ratchet;
 mod rust;
 mod sources;
+mod wording;
 
 use anyhow::Result;
 
@@ -34,7 +35,7 @@ impl Complaint {
 /// A check: its name, and what it finds.
 type Check = (&'static str, fn(&Tree) -> Result<Vec<Complaint>>);
 
-const CHECKS: [Check; 18] = [
+const CHECKS: [Check; 19] = [
     ("dependencies between crates", manifests::arrows),
     ("dependencies of learners' crates", manifests::light),
     ("dependencies have reasons", manifests::reasons),
@@ -52,6 +53,7 @@ const CHECKS: [Check; 18] = [
     ("links and glossary", documents::links),
     ("listings", documents::listings),
     ("citations", documents::citations),
+    ("one word for one thing", wording::retired_words),
     ("findings are explained", findings::explained),
 ];
 
