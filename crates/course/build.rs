@@ -5,9 +5,9 @@
 //! them. `OUT_DIR/wrong.rs` has the wrong programs, for `tests/wrong.rs`. A patch that does not
 //! apply fails the build.
 
-#[path = "../mutants/only.rs"]
 mod only;
-#[path = "../mutants/patch.rs"]
+#[path = "../builder/src/patch.rs"]
+#[expect(unreachable_pub, reason = "the builder exports it")]
 mod patch;
 mod wrong;
 

@@ -9,27 +9,26 @@ use std::{fs, io};
 const ROOT: &str = "../..";
 
 /// The packages that are built elsewhere. Their tests and examples are left out.
-const LIBRARY: [&str; 6] = ["core", "explore", "judges", "lab", "sim", "splitbrain"];
-const NODES: [&str; 15] = [
+const LIBRARY: [&str; 7] = ["core", "explore", "judges", "lab", "runner", "sim", "splitbrain"];
+/// The packages with which some nodes are linked, too.
+const LINKED: [&str; 3] = ["interrupt", "maelstrom", "queue"];
+const OTHERS: [&str; 11] = [
     "algorithms",
+    "builder",
     "check",
     "cli",
     "confine",
     "course",
     "first",
-    "guests",
-    "interrupt",
-    "maelstrom",
-    "models",
-    "mutants",
-    "nodes",
-    "queue",
+    "formats",
     "serve",
-    "subjects",
+    "sources",
+    "viewer",
 ];
 /// The folders outside these packages from which they include files.
-const TEXTS: [&str; 3] = ["course", "guide/src", "scenarios"];
-const LEFT_OUT: [&str; 7] = ["tests", "examples", "benches", "target", "fuzz", "units", "wrong"];
+const TEXTS: [&str; 4] = ["course", "guide/src", "nodes", "scenarios"];
+const LEFT_OUT: [&str; 8] =
+    ["tests", "examples", "benches", "target", "fuzz", "units", "wrong", "recipes"];
 /// Files that only tests and authors of exercises need.
 const FILES_LEFT_OUT: [&str; 4] = ["reference.rs", "second.rs", "tests.rs", "unnoticed.toml"];
 
@@ -46,16 +45,14 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed={}", file.display());
         add(&file, &mut list)?;
     }
-    let packages = LIBRARY.iter().chain(&NODES).map(|name| format!("crates/{name}"));
-    let own = ["crates/sources".to_owned()];
-    for folder in packages.chain(own).chain(TEXTS.map(String::from)) {
-        let folder = Path::new(ROOT).join(folder);
-        println!("cargo::rerun-if-changed={}", folder.display());
-        add_folder(&folder, &mut list)?;
-    }
+    let packages = |names: &[&str]| names.iter().map(|name| format!("crates/{name}")).collect();
+    add_folders(packages(&[&LIBRARY[..], &LINKED].concat()), &mut list)?;
+    let linked = list.hash;
+    add_folders([packages(&OTHERS), TEXTS.map(String::from).into()].concat(), &mut list)?;
     let Listed { files, hash } = list;
     let text = format!(
-        "const FILES: &[(&str, &str)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n"
+        "const FILES: &[(&str, &str)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n\
+         const LINKED: u64 = {linked:#x};\nconst LIBRARY: &[&str] = &{LIBRARY:?};\n"
     );
     fs::write(out_dir()?.join("files.rs"), text)
 }
@@ -72,6 +69,15 @@ impl Default for Listed {
     fn default() -> Self {
         Self { files: String::new(), hash: 0xCBF2_9CE4_8422_2325 }
     }
+}
+
+fn add_folders(folders: Vec<String>, list: &mut Listed) -> io::Result<()> {
+    for folder in folders {
+        let folder = Path::new(ROOT).join(folder);
+        println!("cargo::rerun-if-changed={}", folder.display());
+        add_folder(&folder, list)?;
+    }
+    Ok(())
 }
 
 /// Adds every file below a folder, in alphabetical order.

@@ -56,7 +56,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         Step {
             name: "web",
             action: Action::Call(Box::new(|| web::run(tree, &[]))),
-            remedy: "The scripts of the viewer are in crates/cli/src/view/web.",
+            remedy: "The scripts of the viewer are in crates/viewer/web.",
         },
     ];
     if !options.iter().any(|option| option == "--quick") {

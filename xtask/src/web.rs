@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::tree::Tree;
 
-const TESTS: &str = "crates/cli/tests/web";
+const TESTS: &str = "crates/viewer/tests/web";
 const PACKAGES: &str = "target/web";
 /// The program whose pages the browser opens.
 const PROGRAM: &str = "target/debug/examples/splitbrain-nodes";

@@ -6,8 +6,8 @@
 //! IDEA        One file per algorithm, readable from top to bottom, without switches for planted
 //!             bugs. Each citation stands next to its rule's code; `papers.toml` explains its key.
 //! RULES       Every file or folder imports from `splitbrain-core`, and refers to this library by
-//!             its full name. So `splitbrain-mutants` can copy it, plant one bug in the copy, and
-//!             prove that the judges notice. All nodes here survive the faults of their workload,
+//!             its full name. So `splitbrain-builder` can copy it and plant one bug in the copy,
+//!             which the judges must notice. All nodes here survive the faults of their workload,
 //!             except `primary_backup` and `three_phase_commit`, which are broken by design.
 //! CAVEATS     A disk may lose unsynced data. Only `viewstamped` claims to survive damage to synced
 //!             data (bit rot). No node that uses its disk claims to survive a wiped one.

@@ -3,6 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
+use splitbrain_course::commands;
+use splitbrain_runner::{campaign, explore, replay, sim};
+
+use crate::options::{self, table::Words};
 
 /// Tests distributed systems: write a node, run it in hundreds of simulated clusters with faults,
 /// and see the few events that make it fail.
@@ -33,7 +37,12 @@ pub(crate) enum Command {
                             splitbrain sim abd/ack-before-sync\n  \
                             splitbrain sim raft --coverage\n  \
                             splitbrain sim primary-backup --nodes 3 --faults partition")]
-    Sim(crate::sim::Sim),
+    Sim {
+        /// The node; 'splitbrain list' shows all
+        node: String,
+        #[command(flatten)]
+        words: Words<sim::Sim>,
+    },
     /// Explore every possible run of a built-in node, within bounds
     #[command(
         after_help = "Examples:\n  splitbrain explore\n  splitbrain explore paxos --crashes 1\n  \
@@ -43,12 +52,17 @@ pub(crate) enum Command {
                             splitbrain explore raft --around-seed 7\n  \
                             splitbrain explore raft --depth-first --reach 'role: Leader'"
     )]
-    Explore(Box<crate::explore::Explore>),
+    Explore {
+        /// The node: one of 'splitbrain list', or one of the small models that are listed without it
+        node: Option<String>,
+        #[command(flatten)]
+        words: Words<explore::Explore>,
+    },
     /// Create a lab folder with the exercises of the course
     #[command(after_help = "Example: splitbrain init && cd splitbrain-lab && splitbrain")]
     Init {
         /// The folder to create
-        #[arg(default_value = crate::course::LAB)]
+        #[arg(default_value = commands::LAB)]
         folder: PathBuf,
     },
     /// Test an exercise again after each save
@@ -62,19 +76,19 @@ pub(crate) enum Command {
         exercise: Option<String>,
     },
     /// Restore an exercise's original file; your version is kept beside it
-    Reset(crate::course::Reset),
+    Reset(commands::Reset),
     /// Show your progress in the course
     Progress,
     /// Write a page with your medals, to show to others
     Report,
     /// Check a report: repeat its runs on this machine
     #[command(after_help = "Example: splitbrain verify https://example.org/somebody/lab.git")]
-    Verify(crate::course::Verify),
+    Verify(commands::Verify),
     /// Grade exercises, for teachers
     #[command(after_help = "Example: splitbrain grade --json --salt autumn")]
-    Grade(crate::course::Grade),
+    Grade(commands::Grade),
     /// Tools for exercise authors
-    Dev(crate::course::Dev),
+    Dev(commands::Dev),
     /// List the exercises (in a lab folder), or the built-in nodes and their planted bugs
     #[command(after_help = "The list shows each node's workload before its description.")]
     List {
@@ -82,8 +96,7 @@ pub(crate) enum Command {
         filter: Option<String>,
     },
     /// Test a program in any language that speaks Maelstrom's protocol
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::test::HELP))]
-    Test(Box<crate::test::Test>),
+    Test(Box<options::test::Test>),
     /// Check exercises, or recorded histories
     #[command(
         after_help = "In a lab folder:\n  splitbrain check\n  splitbrain check broadcast\n  \
@@ -91,28 +104,26 @@ pub(crate) enum Command {
                       splitbrain check --explain history.edn\n  \
                       splitbrain check -m cas-register --initial 0 *.edn"
     )]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::check::HELP))]
-    Check(Box<crate::check::Check>),
+    Check(Box<options::check::Check>),
     /// Convert a recorded history or a run to another format
     #[command(
         after_help = "Examples:\n  splitbrain convert history.edn --to jsonl -o history.jsonl\n  \
                             splitbrain convert latest --to perfetto -o run.json\n  \
                             splitbrain convert shiviz.log --to sbt -o run.sbt"
     )]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::check::CONVERT_HELP))]
-    Convert(crate::check::Convert),
+    Convert(options::check::Convert),
     /// Replay a saved run, event by event
     #[command(
         after_help = "Examples:\n  splitbrain replay latest\n  splitbrain replay 3 --shrink\n  \
                             splitbrain replay recipe.json\n  \
                             splitbrain replay recordings/n1-1.recording"
     )]
-    Replay(crate::sim::Replay),
+    Replay(Words<replay::Replay>),
     /// Show a run in a browser, with the documentation and the other runs of this folder
     #[command(after_help = "Examples:\n  splitbrain view             the newest run\n  \
                             splitbrain view 7\n  splitbrain view trace.sbt\n  \
                             splitbrain view quorums     a chapter of the guide")]
-    View(crate::view::View),
+    View(splitbrain_viewer::View),
     /// Explain a finding (its meaning, its causes, the usual fix), or the limit for a medal
     #[command(after_help = "Example: splitbrain explain LIN-STALE-READ")]
     Explain {
@@ -123,21 +134,18 @@ pub(crate) enum Command {
     #[command(after_help = "Examples:\n  splitbrain serve raft\n  redis-cli -p 7001 set a 1\n\n  \
                       splitbrain serve raft --id n1 --peers n1=127.0.0.1:7001,n2=127.0.0.1:7002,n3=127.0.0.1:7003\n  \
                       splitbrain serve raft --id n4 --join 127.0.0.1:7001")]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::serve::HELP))]
-    Serve(Box<crate::serve::Serve>),
+    Serve(Box<options::serve::Serve>),
     /// Make certificates and passwords for real servers in a network
     #[command(after_help = "Examples:\n  \
                       splitbrain credentials keys --peers n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001\n  \
                       splitbrain credentials keys --user ann --role read")]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::credentials::HELP))]
-    Credentials(crate::credentials::Credentials),
+    Credentials(options::credentials::Credentials),
     /// Kill, pause and cut off real servers, and check the answers that clients get
     #[command(after_help = "Examples:\n  splitbrain chaos\n  \
                       splitbrain chaos --time-limit 600 --seed 7\n  \
                       splitbrain chaos --faults kill,disk\n  \
                       splitbrain chaos --rolling-restart 5")]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::chaos::HELP))]
-    Chaos(crate::chaos::Chaos),
+    Chaos(options::chaos::Chaos),
     /// Run a built-in node in very many simulated clusters, on one machine or on many
     #[command(
         after_help = "Examples:\n  splitbrain campaign raft --seeds 0..1000000 --out results\n\n  \
@@ -145,12 +153,21 @@ pub(crate) enum Command {
                       splitbrain merge results\n\n  \
                       splitbrain campaign raft --seeds 0..1000000 --queue nats://10.0.0.1:4222 --out results"
     )]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::campaign::HELP))]
-    Campaign(Box<crate::campaign::Campaign>),
+    Campaign {
+        /// The node; 'splitbrain list' shows all
+        node: String,
+        #[command(flatten)]
+        words: Words<campaign::Campaign>,
+    },
     /// Combine the results of 'splitbrain campaign' from several workers or machines
     #[command(after_help = "Example: splitbrain merge results-of-a results-of-b")]
-    #[cfg_attr(not(feature = "whole"), command(override_help = crate::campaign::MERGE_HELP))]
-    Merge(crate::campaign::Merge),
+    Merge(Words<campaign::Merge>),
+    /// Make a program of one built-in node, for machines without a compiler
+    #[command(
+        after_help = "Example:\n  splitbrain build raft\n  ./raft campaign --seeds 0..1000000 --out results\n\n\
+                      The program has the commands sim, replay, explore, play, campaign and merge."
+    )]
+    Build(crate::build::Build),
     /// Run a built-in node as a program that speaks Maelstrom's protocol on stdin and stdout
     #[command(
         after_help = "Example: splitbrain test -w broadcast --bin splitbrain -- node broadcast"

@@ -1,11 +1,10 @@
 //! `splitbrain chaos`: runs real servers with faults, and checks the answers that clients get.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
-use clap::Args;
 use splitbrain_core::workload::Workload as _;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{Injection, Outcome, SharedSort, Time, Validity, Verdict};
@@ -21,53 +20,7 @@ use splitbrain_serve::chaos::{
     rolling_restart,
 };
 
-#[derive(Args, Debug)]
-pub(crate) struct Chaos {
-    /// The node
-    #[arg(default_value = "raft", value_parser = ["raft"])]
-    node: String,
-    /// Seconds with requests and faults
-    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..=100_000))]
-    time_limit: u64,
-    /// The same as --time-limit, in minutes
-    #[arg(long, value_name = "MINUTES", conflicts_with = "time_limit")]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_500))]
-    minutes: Option<u64>,
-    /// The seed of requests and faults
-    #[arg(long, default_value_t = 0)]
-    seed: u64,
-    /// The kinds of faults: kill (or crash), pause, cut (or partition), disk, clock; or none
-    #[arg(long, value_delimiter = ',', value_parser = trouble, value_name = "KINDS")]
-    #[arg(default_value = "kill,pause,cut,disk,clock")]
-    faults: Vec<Option<Trouble>>,
-    /// In place of faults: restart the servers one after another, as for an update, in N rounds. No
-    /// request may fail
-    #[arg(long, value_name = "N", conflicts_with_all = ["faults", "time_limit", "minutes"])]
-    #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
-    rolling_restart: Option<u32>,
-    /// In place of other faults: N power cuts, some of them while the servers recover
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
-    #[arg(conflicts_with_all = ["faults", "time_limit", "minutes", "rolling_restart"])]
-    power_cuts: Option<u32>,
-    /// The number of servers
-    #[arg(long, default_value_t = 3, value_name = "N")]
-    #[arg(value_parser = clap::value_parser!(u16).range(1..=9))]
-    cluster: u16,
-    /// The program of a server, in place of 'splitbrain serve raft'; it gets the same options
-    #[arg(long, value_name = "PROGRAM")]
-    bin: Option<PathBuf>,
-    /// Arguments for the program of --bin, after --
-    #[arg(last = true, requires = "bin", value_name = "ARGS")]
-    args: Vec<String>,
-    /// Print the verdict as JSON
-    #[arg(long)]
-    json: bool,
-}
-
-fn trouble(name: &str) -> Result<Option<Trouble>, String> {
-    if name == "none" { Ok(None) } else { name.parse().map(Some) }
-}
+use crate::options::chaos::Chaos;
 
 /// The time between two lines about the progress.
 const NEWS: Duration = Duration::from_secs(5);

@@ -1,73 +1,26 @@
-//! `splitbrain check` judges recorded histories; `splitbrain convert` writes histories and runs in
-//! another format.
+//! `splitbrain check` judges recorded histories; `splitbrain convert` writes them in another format.
 
 mod read;
 mod tell;
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
-use clap::Args;
 use serde_json::json;
 use splitbrain_check::format::write;
-use splitbrain_check::object::{ASSUMPTIONS, OBJECTS, Object, Question, guess, judge_guessed};
+use splitbrain_check::object::{OBJECTS, Object, Question, guess, judge_guessed};
 use splitbrain_check::show::visible::{count, wrapped};
 use splitbrain_check::{Budget, FileError, Format, Value};
 use splitbrain_core::Verdict;
 use splitbrain_lab::{runs, write_err, write_out};
+use splitbrain_runner::COULD_NOT_RUN;
+use splitbrain_runner::columns;
+use splitbrain_runner::nearest;
 
-use crate::COULD_NOT_RUN;
-use crate::columns;
-use crate::nearest::nearest;
-use crate::run_formats::{self, RunFormat, no_format};
+use crate::options::check::{Check, Convert};
 use read::{Held, Keep, Stopped, Whole, history_in, read};
-
-#[derive(Args, Debug)]
-pub(crate) struct Check {
-    /// In a lab folder: exercises [default: the current one]. Elsewhere: history files, or - for
-    /// standard input. Formats: splitbrain's JSON Lines, Jepsen's EDN, JSON, Jepsen's log
-    #[arg(value_name = "EXERCISE|FILE")]
-    files: Vec<PathBuf>,
-    /// Check all exercises of this lab folder
-    #[arg(long, conflicts_with = "files")]
-    all: bool,
-    /// The data type of the requests, such as cas-register [default: derived from the history]
-    #[arg(short, long)]
-    model: Option<String>,
-    /// List the data types
-    #[arg(long)]
-    list_models: bool,
-    /// The consistency models that the history must satisfy, instead of the data type's own
-    #[arg(short, long, value_delimiter = ',', value_name = "MODELS")]
-    consistency_models: Vec<String>,
-    /// Assumptions about the order in which a register takes its values, in histories of
-    /// transactions: wfr-keys (if a transaction reads a register and then writes it, the written
-    /// value comes after the one that it read), sequential-keys (each client sees the values in
-    /// this order), linearizable-keys (this order agrees with real time). For histories of a bank:
-    /// negative-balances (a balance may be less than zero)
-    #[arg(long, value_delimiter = ',', value_parser = assumption, value_name = "WHAT")]
-    assume: Vec<String>,
-    #[command(flatten)]
-    reading: Reading,
-    /// Maximum number of states in a search; beyond it, the verdict is unknown [default: 10000000,
-    /// or 1000 for each operation if that is more]
-    #[arg(long, value_name = "STATES")]
-    budget: Option<u64>,
-    /// The initial value of registers, as written in the history: 0, nil, "x"
-    #[arg(long, default_value = "nil", value_name = "VALUE")]
-    initial: String,
-    /// Show the proof of each finding, step by step
-    #[arg(long)]
-    explain: bool,
-    /// Print the verdict as JSON
-    #[arg(long, conflicts_with = "explain")]
-    json: bool,
-    /// Write the verdict as an HTML page, or the first finding as a picture (.svg)
-    #[arg(long, value_name = "FILE")]
-    out: Option<PathBuf>,
-}
 
 impl Check {
     /// The limits for a judge: states, memory and threads.
@@ -79,67 +32,11 @@ impl Check {
     }
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct Convert {
-    /// A history file, or - for standard input; or a run: its number, its folder, or its file
-    file: PathBuf,
-    /// The new format. For histories: jsonl, edn, json, log. For runs: sbt, events, shiviz,
-    /// perfetto, svg, mermaid
-    #[arg(long, value_parser = format)]
-    to: To,
-    /// The file to write [default: standard output]
-    #[arg(short, long, value_name = "FILE")]
-    out: Option<PathBuf>,
-    /// The data type of the requests, such as cas-register [default: derived from the history]
-    #[arg(short, long)]
-    model: Option<String>,
-    #[command(flatten)]
-    reading: Reading,
-}
-
-/// How a file is read.
-#[derive(Args, Clone, Copy, Debug)]
-struct Reading {
-    /// Memory limit in megabytes, for reading and judging the history
-    #[arg(long, default_value_t = Budget::default().memory_bytes >> 20, value_name = "MB")]
-    memory: u64,
-}
-
-/// The format to which a file is converted.
-#[derive(Clone, Copy, Debug)]
-enum To {
-    History(Format),
-    Run(RunFormat),
-}
-
-fn format(name: &str) -> Result<To, String> {
-    let history = Format::ALL.into_iter().find(|format| format.name() == name).map(To::History);
-    history.or_else(|| RunFormat::named(name).map(To::Run)).ok_or_else(|| no_format(name))
-}
-
-/// Checks that the files may be histories.
-fn ensure_files(options: &Check) -> Result<()> {
-    if let Some(error) = crate::course::misspelled(&options.files) {
-        return Err(error);
-    }
-    if options.files.is_empty() {
-        bail!(crate::NOTHING_TO_CHECK);
-    }
-    if options.out.is_some() && options.files.len() > 1 {
-        bail!("--out takes only one history: check the others in separate runs");
-    }
-    Ok(())
-}
-
 /// Judges the files, and prints the verdicts.
 pub(crate) fn check(options: &Check) -> Result<u8> {
     if options.list_models {
         return list();
     }
-    if options.all || crate::course::are_exercises(&options.files) {
-        return crate::course::check(&options.files, options.all, options.json);
-    }
-    ensure_files(options)?;
     let model = options.model.as_deref().map(object).transpose()?;
     let initial = Value::parse(&options.initial)
         .map_err(|why| anyhow!("--initial: {:?} is no value: {}", options.initial, why.why))?;
@@ -209,14 +106,6 @@ fn takes(object: &Object, models: &[String]) -> Result<()> {
     match nearest(wrong, names.iter().copied()) {
         Some(near) => bail!("no consistency model {wrong:?}; did you mean {near:?}?"),
         None => bail!("no consistency model {wrong:?}; {} has {}", object.name, names.join(", ")),
-    }
-}
-
-fn assumption(name: &str) -> Result<String, String> {
-    match nearest(name, ASSUMPTIONS) {
-        Some(known) if known == name => Ok(name.into()),
-        Some(near) => Err(format!("did you mean {near:?}?")),
-        None => Err(format!("one of {}", ASSUMPTIONS.join(", "))),
     }
 }
 
@@ -312,19 +201,10 @@ fn guessed_object(file: &Path, held: &Held) -> Result<&'static Object> {
     })
 }
 
-/// Writes the file in another format.
-pub(crate) fn convert(options: &Convert) -> Result<u8> {
-    let out = options.out.as_deref();
-    match options.to {
-        To::Run(to) => run_formats::convert(&options.file, to, out),
-        To::History(Format::Jsonl) if run_formats::is_trace(&options.file) => {
-            run_formats::convert(&options.file, RunFormat::Events, out)
-        }
-        To::History(to) => convert_history(options, to),
-    }
-}
-
-fn convert_history(options: &Convert, to: Format) -> Result<u8> {
+/// Writes a history in the format with this name.
+pub(crate) fn convert(options: &Convert, to: &str) -> Result<u8> {
+    let to =
+        Format::ALL.into_iter().find(|format| format.name() == to).context("no such format")?;
     let kept = || runs::find(runs::RUNS.as_ref(), &options.file.to_string_lossy()).ok();
     let is_named = options.file.exists() || options.file == Path::new("-");
     let folder = if is_named { None } else { kept() };

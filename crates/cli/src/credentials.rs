@@ -1,37 +1,13 @@
 //! `splitbrain credentials`: certificates and users for real servers in a network.
 
 use std::fmt::Write as _;
-use std::net::SocketAddr;
 use std::os::unix::fs::DirBuilderExt as _;
-use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
-use clap::Args;
-use splitbrain_core::NodeId;
 use splitbrain_lab::write_out;
-use splitbrain_serve::{Role, add_user, has_users, make_certificates, peer};
+use splitbrain_serve::{Role, add_user, has_users, make_certificates};
 
-#[derive(Args, Debug)]
-pub(crate) struct Credentials {
-    /// The folder for the files; it is made if it is missing
-    folder: PathBuf,
-    /// Make certificates for these servers: n1=10.0.0.1:7001,n2=...
-    #[arg(long, value_name = "SERVERS", value_delimiter = ',', value_parser = peer)]
-    peers: Vec<(NodeId, SocketAddr)>,
-    /// Further names or addresses by which clients find these servers
-    #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "peers")]
-    hosts: Vec<String>,
-    /// Add this user, or replace it. The first user is called 'default', unless you name it
-    #[arg(long, value_name = "NAME")]
-    user: Option<String>,
-    /// What the user may do: read; write, which includes read; or admin, which includes all
-    /// commands [default: write; the user 'default': admin]
-    #[arg(long, requires = "user")]
-    role: Option<Role>,
-    /// Read the user's password from a line of standard input, in place of a random one
-    #[arg(long, requires = "user")]
-    password_stdin: bool,
-}
+use crate::options::credentials::Credentials;
 
 /// The user of clients that send only a password.
 const DEFAULT: &str = "default";

@@ -6,12 +6,17 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
+use splitbrain_core::Validity;
 use splitbrain_first::Cast;
 use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::{Session, write_out};
+use splitbrain_lab::{Session, runs, write_out};
+use splitbrain_runner::{COULD_NOT_RUN, nearest};
+use splitbrain_viewer::show;
 
+use crate::lab::LAB;
+use crate::missing::linked;
 use crate::node_library::NodeLibrary;
-use crate::{nearest, view};
+use crate::nodes::{self, Job};
 
 /// The first demo. It is not a scenario: it searches for its run in the simulator.
 const SPLIT_BRAIN: (&str, &str) = ("split-brain", "Two primaries after a partition");
@@ -39,16 +44,16 @@ pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
             None => split_brain(library),
         };
     }
-    let known = stories::STORIES.iter().find(|(known, _)| *known == name);
+    let known = stories::text(name);
     let text = match known {
-        Some((_, text)) => Some(String::from(*text)),
+        Some(text) => Some(text.into()),
         None if name.ends_with(stories::EXTENSION) => {
             Some(std::fs::read_to_string(name).with_context(|| format!("{name:?}"))?)
         }
         None => None,
     };
     if let Some(text) = text {
-        let story = stories::play(name, &text, options.node.as_deref(), library)?;
+        let story = stories::play(name, &text, options.node.as_deref(), options.view, library)?;
         return if options.view { story.view() } else { story.tell() };
     }
     let all = || std::iter::once(SPLIT_BRAIN).chain(stories::titles());
@@ -57,7 +62,7 @@ pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
         write_out(&list)?;
         return Ok(0);
     }
-    let near = nearest::nearest(name, all().map(|(known, _)| known));
+    let near = nearest(name, all().map(|(known, _)| known));
     let near = near.map_or_else(String::new, |near| format!("; did you mean {near:?}?"));
     bail!(
         "no demo {name:?}{near}\n\nDemos:\n{list}You can also name a scenario file: NAME{}",
@@ -67,14 +72,25 @@ pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
 
 /// Shows what another node does in the clusters of the first demo.
 fn partition(node: &str, is_viewed: bool, library: &dyn NodeLibrary) -> Result<u8> {
-    let (session, subject) = (Session::here(false), library.subject(node)?);
-    write_out(&format!("{node} on three nodes, whose network is partitioned for a moment:\n\n"))?;
-    let stop = AtomicBool::new(false);
-    let (report, folder) = splitbrain_first::partition(&session, &*subject, &stop)?;
-    match folder.filter(|_| is_viewed) {
-        Some(folder) => view::show(&folder),
-        None => Ok(report.validity().exit_status()),
-    }
+    let heading = format!("{node} on three nodes, whose network is partitioned for a moment:\n\n");
+    let session = Session::here(false);
+    let (status, folder) = if let Some(subject) = linked(library.subject(node))? {
+        write_out(&heading)?;
+        let stop = AtomicBool::new(false);
+        let (report, folder) = splitbrain_first::partition(&session, &*subject, &stop)?;
+        (report.validity().exit_status(), folder)
+    } else {
+        let (mut program, plan) =
+            (nodes::command(node, Job::Short)?, splitbrain_first::partitioned());
+        write_out(&heading)?;
+        program.args(["--seeds", &format!("{:?}", plan.seeds)]);
+        let status = program.args(["--config", &serde_json::to_string(&plan.config)?]).status()?;
+        let status = status.code().and_then(|code| u8::try_from(code).ok());
+        let has_failed = status == Some(Validity::Invalid.exit_status());
+        let folder = runs::find(&session.runs, runs::LATEST).ok().filter(|_| has_failed);
+        (status.unwrap_or(COULD_NOT_RUN), folder)
+    };
+    folder.filter(|_| is_viewed).map_or(Ok(status), |folder| show(&folder, LAB))
 }
 
 /// Shows in a browser how a primary with heartbeats loses an acknowledged write.
@@ -82,7 +98,7 @@ fn view_split_brain(library: &dyn NodeLibrary) -> Result<u8> {
     let (session, villain) = (Session::here(false), library.subject("primary-backup")?);
     // Ctrl-C must end the server afterwards, and not only set a flag.
     let (_, folder) = splitbrain_first::lose_a_write(&session, &*villain, &AtomicBool::new(false))?;
-    view::show(&folder.context("the run could not be kept")?)
+    show(&folder.context("the run could not be kept")?, LAB)
 }
 
 /// Shows that a primary with heartbeats loses an acknowledged write, and that a store with majority

@@ -1,58 +1,72 @@
-//! The `splitbrain` program.
+//! The `splitbrain` program: its options, and the way from each command to the crate that does it.
+//!
+//! READ NEXT   args.rs → nodes.rs → compiled.rs → whole_program.rs
 
+/// The body of a command that needs the feature `whole`. Without this feature, the whole program
+/// takes over, and the values after the comma are not needed.
+macro_rules! whole {
+    ($body:expr, $unused:expr) => {{
+        #[cfg(feature = "whole")]
+        let done = $body;
+        #[cfg(not(feature = "whole"))]
+        let done = {
+            let _ = $unused;
+            crate::whole_program::take_over()
+        };
+        done
+    }};
+}
+
+// The command line.
 mod args;
-#[cfg(feature = "whole")]
-mod campaign;
+mod options;
+#[cfg(all(test, feature = "whole"))]
+mod reference;
+
+// Built-in nodes.
+mod build;
+mod catalog;
+mod compiled;
+mod demo;
+mod first_nodes;
+mod missing;
+mod node_library;
+mod nodes;
+mod replay;
+
+// The other commands.
 #[cfg(feature = "whole")]
 mod chaos;
 #[cfg(feature = "whole")]
 mod check;
-mod columns;
-mod confine;
-mod course;
 #[cfg(feature = "whole")]
 mod credentials;
-mod demo;
-mod explore;
-mod first_nodes;
-mod kept;
-mod nearest;
-mod node_library;
-mod node_list;
+mod histories;
+mod lab;
 mod page;
-#[cfg(not(feature = "whole"))]
-mod passed_on;
-mod picture;
-mod process;
-#[cfg(all(test, feature = "whole"))]
-mod reference;
-mod run_formats;
 #[cfg(feature = "whole")]
 mod serve;
-mod shiviz_log;
-mod sim;
 #[cfg(feature = "whole")]
 mod test;
-mod view;
+#[cfg(not(feature = "whole"))]
 mod whole_program;
 #[cfg(feature = "whole")]
 mod workload;
-mod workspace;
-mod world_options;
 
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 use clap::Parser;
+use splitbrain_course::commands as course;
 use splitbrain_lab::{write_err, write_out};
+use splitbrain_runner::{COULD_NOT_RUN, nearest};
 
 use args::{Cli, Command};
-#[cfg(not(feature = "whole"))]
-use passed_on::{campaign, chaos, check, credentials, serve, test};
+use lab::LAB;
 
 pub use first_nodes::FirstNodes;
+pub use missing::Missing;
 pub use node_library::{Explorable, NodeLibrary};
-pub use whole_program::Missing;
 
 /// Runs the program with the arguments of the process and these built-in nodes.
 pub fn main(library: &dyn NodeLibrary) -> ExitCode {
@@ -66,11 +80,7 @@ pub fn main(library: &dyn NodeLibrary) -> ExitCode {
             return ExitCode::from(if error.use_stderr() { COULD_NOT_RUN } else { 0 });
         }
     };
-    let done = run(cli, library).or_else(|error| match error.downcast_ref::<Missing>() {
-        Some(missing) => whole_program::go_on(missing),
-        None => Err(error),
-    });
-    match done {
+    match run(cli, library) {
         Ok(status) => ExitCode::from(status),
         Err(error) => {
             let _ = write_err(&format!("error: {error:#}\n"));
@@ -105,29 +115,26 @@ fn meant(error: &clap::Error) -> Option<String> {
         options.map(|name| format!("--{name}")).collect()
     };
     let exercise = || course::meant_exercise(typed).filter(|_| is_command);
-    nearest::nearest(typed, known.iter().map(String::as_str))
+    nearest(typed, known.iter().map(String::as_str))
         .map(|near| format!("'{near}'"))
         .or_else(|| exercise().map(|name| format!("'splitbrain watch {name}'")))
 }
 
-/// The exit status for wrong arguments, invalid input, or a program that does not start.
-const COULD_NOT_RUN: u8 = 3;
-/// The error message of `splitbrain check` without arguments outside a lab folder.
-const NOTHING_TO_CHECK: &str =
-    "name a history file; in a lab folder ('splitbrain init'), you can also name exercises";
-
 fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
+    let beside = |run: &_| splitbrain_viewer::beside(run, LAB);
     match cli.command {
-        None if course::in_lab() => course::watch(None, view::beside),
+        None if course::in_lab() => course::watch(None, beside),
         None => {
             write_out(WELCOME)?;
             Ok(0)
         }
         Some(Command::Demo(options)) => demo::demo(&options, library),
-        Some(Command::Sim(options)) => sim::sim(&options, library),
-        Some(Command::Explore(options)) => explore::explore(&options, library),
+        Some(Command::Sim { node, words }) => nodes::simulate(&node, &words.0, library),
+        Some(Command::Explore { node, words }) => {
+            nodes::explore(node.as_deref(), &words.0, library)
+        }
         Some(Command::Init { folder }) => course::init(&folder),
-        Some(Command::Watch { exercise }) => course::watch(exercise.as_deref(), view::beside),
+        Some(Command::Watch { exercise }) => course::watch(exercise.as_deref(), beside),
         Some(Command::Hint { exercise }) => course::hint(exercise.as_deref()),
         Some(Command::Reset(options)) => course::reset(&options),
         Some(Command::Progress) => course::progress(),
@@ -136,19 +143,22 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Verify(options)) => course::verify(&options),
         Some(Command::Grade(options)) => course::grade(&options),
         Some(Command::List { filter: None }) if course::in_lab() => course::list(),
-        Some(Command::List { filter }) => list(filter.as_deref().unwrap_or("")),
-        Some(Command::Test(options)) => test::test(&options),
-        Some(Command::Check(options)) => check::check(&options),
-        Some(Command::Convert(options)) => check::convert(&options),
-        Some(Command::Replay(options)) => sim::replay(&options, library),
-        Some(Command::View(options)) => view::view(&options),
+        Some(Command::List { filter }) => catalog::list(filter.as_deref().unwrap_or("")),
+        Some(Command::Test(options)) => whole!(test::test(&options), options),
+        Some(Command::Check(options)) => histories::check(&options),
+        Some(Command::Convert(options)) => histories::convert(&options),
+        Some(Command::Replay(words)) => replay::replay(&words.0, library),
+        Some(Command::View(options)) => splitbrain_viewer::view(&options, LAB),
         Some(Command::Explain { id }) => explain(id.as_deref()),
-        Some(Command::Serve(options)) => serve::serve(&options, library),
-        Some(Command::Credentials(options)) => credentials::credentials(&options),
-        Some(Command::Chaos(options)) => chaos::chaos(&options),
-        Some(Command::Campaign(options)) => campaign::campaign(&options, library),
-        Some(Command::Merge(options)) => campaign::merge(&options),
-        Some(Command::Node { name, disk }) => library.serve(&name, disk.as_deref()).map(|()| 0),
+        Some(Command::Serve(options)) => whole!(serve::serve(&options, library), options),
+        Some(Command::Credentials(options)) => whole!(credentials::credentials(&options), options),
+        Some(Command::Chaos(options)) => whole!(chaos::chaos(&options), options),
+        Some(Command::Campaign { node, words }) => nodes::simulate(&node, &words.0, library),
+        Some(Command::Merge(words)) => {
+            Ok(splitbrain_runner::Command::parse(&words.0)?.run(&nodes::program(""), None)?)
+        }
+        Some(Command::Build(options)) => build::build(&options),
+        Some(Command::Node { name, disk }) => nodes::speak(&name, disk.as_deref(), library),
     }
 }
 
@@ -165,39 +175,6 @@ const WELCOME: &str = "splitbrain: a laboratory for distributed systems
                                  test your own program, in any language
   splitbrain --help              all commands
 ";
-
-/// The headings in the list of all built-in nodes.
-const HEADINGS: [(node_list::Kind, &str); 3] = [
-    (node_list::Kind::Reference, "Nodes, with their workloads:\n\n"),
-    (node_list::Kind::Variant, "\nCopies with one change that is not a bug:\n\n"),
-    (
-        node_list::Kind::Bug,
-        "\nSome copies with one planted bug. 'splitbrain list raft' shows all copies of raft:\n\n",
-    ),
-];
-
-/// Lists the built-in nodes. The rarer planted bugs are listed only if there is a filter.
-fn list(filter: &str) -> Result<u8> {
-    let mut text = String::new();
-    let is_whole = filter.is_empty();
-    for (kind, heading) in HEADINGS {
-        if is_whole {
-            text += heading;
-        }
-        for node_list::Entry { name, workload, summary, part, .. } in
-            node_list::all().filter(|entry| entry.kind == kind)
-        {
-            if name.contains(filter) && (part == whole_program::Part::Whole || !is_whole) {
-                text += &columns::entry(name, &format!("{workload}: {summary}"));
-            }
-        }
-    }
-    if text.is_empty() {
-        return node_list::find(filter).map(|_| 0);
-    }
-    write_out(&text)?;
-    Ok(0)
-}
 
 /// The page on a finding or a limit. The case of the id does not matter, because ids are written in
 /// different ways: `G-single`, `LIN-INVERSION`.
@@ -218,7 +195,7 @@ fn explain(id: Option<&str>) -> Result<u8> {
         page::print(&page::fitted(&page))?;
         return Ok(0);
     }
-    match nearest::nearest(id, ids()) {
+    match nearest(id, ids()) {
         Some(near) => bail!("no finding or limit {id:?}; did you mean {near}?"),
         None => bail!("no finding or limit {id:?} ('splitbrain explain' shows all)"),
     }
@@ -234,28 +211,6 @@ mod tests {
             for typed in [id.to_owned(), id.to_lowercase(), id.to_uppercase()] {
                 assert!(page(&typed).is_some(), "{typed}");
             }
-        }
-    }
-
-    /// A program without these commands still shows their help.
-    #[cfg(feature = "whole")]
-    #[test]
-    fn help_is_there_without_the_command() {
-        use clap::CommandFactory as _;
-
-        let mut program = Cli::command();
-        program.build();
-        for name in
-            ["test", "check", "convert", "serve", "credentials", "chaos", "campaign", "merge"]
-        {
-            let command = program.find_subcommand(name).unwrap().clone();
-            let help = command.term_width(columns::COLUMNS).render_help().to_string();
-            let file = format!("{}/src/help/{name}.txt", env!("CARGO_MANIFEST_DIR"));
-            if std::env::var_os("UPDATE").is_some() {
-                std::fs::write(&file, &help).unwrap();
-            }
-            let kept = std::fs::read_to_string(&file).unwrap();
-            assert_eq!(kept, help, "UPDATE=1 writes {file} anew");
         }
     }
 }

@@ -1,19 +1,18 @@
-//! The interface through which commands get the built-in nodes.
+//! The interface through which commands get the nodes that are linked into the program.
 
 use std::path::Path;
 
 use anyhow::Result;
 use splitbrain_explore::Case;
-use splitbrain_sim::{Recipe, Subject};
+use splitbrain_sim::Subject;
 
 /// A node that can be explored, with a description of its planted bug, if it has one.
 pub type Explorable = (Box<dyn Case>, Option<&'static str>);
 
-/// Built-in nodes. The program is first built with the two nodes of `splitbrain demo`
-/// ([`FirstNodes`]). The package `splitbrain-nodes` is the same program with all nodes.
+/// The nodes that are linked into the program, such as [`FirstNodes`].
 ///
-/// If a library lacks a node of `splitbrain list`, it returns the error [`Missing`]. Then the
-/// program with all nodes takes over.
+/// If a library lacks a node of `splitbrain list`, it returns the error [`Missing`]. Then the node
+/// is compiled as a program of its own, which takes over.
 ///
 /// [`FirstNodes`]: crate::first_nodes::FirstNodes
 /// [`Missing`]: crate::Missing
@@ -49,11 +48,4 @@ pub trait NodeLibrary {
     /// # Errors
     /// When this library lacks the node, or when its disk cannot be read or written.
     fn serve(&self, name: &str, disk: Option<&Path>) -> Result<()>;
-}
-
-/// Whether a recipe is for a program on this machine, and not for a built-in node. A recipe with
-/// arguments is for a program, such as `python3`, because built-in nodes take none. Without
-/// arguments, the program is named by its path.
-pub(crate) fn is_of_a_program(recipe: &Recipe) -> bool {
-    !recipe.arguments.is_empty() || Path::new(&recipe.program).is_file()
 }

@@ -10,8 +10,7 @@ use std::process::{Command, Stdio};
 use console::Term;
 use splitbrain_judges::show::visible::wrapped;
 use splitbrain_lab::write_out;
-
-use crate::columns::COLUMNS;
+use splitbrain_runner::columns::COLUMNS;
 
 /// Prints a text, page by page if it does not fit on the terminal.
 pub(crate) fn print(text: &str) -> std::io::Result<()> {

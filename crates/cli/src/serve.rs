@@ -8,80 +8,18 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
-use clap::Args;
 use splitbrain_core::NodeId;
+use splitbrain_course::commands as course;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_lab::write_out;
-use splitbrain_serve::{
-    Clocks, Cluster, Join, Members, Origin, Protocol, Reach, Setup, TestDisk, peer,
-};
+use splitbrain_serve::{Clocks, Cluster, Join, Members, Origin, Protocol, Reach, Setup, TestDisk};
 
-use crate::{NodeLibrary, course, node_list};
+use crate::missing::linked;
+use crate::node_library::NodeLibrary;
+use crate::nodes;
+use crate::options::serve::{DATA, Serve};
 
 pub(crate) use recording::replay;
-
-const DATA: &str = ".splitbrain/serve";
-
-#[derive(Args, Debug)]
-pub(crate) struct Serve {
-    /// The node: raft, a key-value store for Redis clients; or another one, for clients that send
-    /// JSON. In a lab folder also an exercise [default: the current one]
-    #[arg(value_name = "NODE|EXERCISE")]
-    node: Option<String>,
-    /// The number of servers to start on this machine [default: 3]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=9))]
-    cluster: Option<u16>,
-    /// The port of n1; n2 has the next port, and so on
-    #[arg(long, value_name = "PORT", default_value_t = 7001, conflicts_with = "id")]
-    port: u16,
-    /// Start only this server of a cluster: n1, n2, ...
-    #[arg(long, value_name = "NAME", conflicts_with = "cluster")]
-    id: Option<NodeId>,
-    /// The address on which the server listens [default: its address in --peers, or that of its
-    /// last start]
-    #[arg(long, value_name = "ADDRESS", requires = "id")]
-    listen: Option<SocketAddr>,
-    /// The addresses of all servers of the cluster: n1=127.0.0.1:7001,n2=... With raft, needed only
-    /// for the first start
-    #[arg(long, value_name = "SERVERS", requires = "id", value_delimiter = ',')]
-    #[arg(value_parser = peer)]
-    peers: Vec<(NodeId, SocketAddr)>,
-    /// With raft: join the running cluster that has a server at this address
-    #[arg(long, value_name = "ADDRESS", requires = "id", conflicts_with = "peers")]
-    join: Option<SocketAddr>,
-    /// The server that leaves the cluster when the new one has all data
-    #[arg(long, value_name = "NAME", requires = "join")]
-    replace: Option<NodeId>,
-    /// With raft, if most servers are lost for ever: begin a new cluster with the data of this
-    /// server
-    #[arg(long, requires = "id", conflicts_with_all = ["peers", "join"])]
-    force_new_cluster: bool,
-    /// Serve this program, which speaks Maelstrom's protocol, in place of a built-in node
-    #[arg(long, value_name = "PROGRAM")]
-    bin: Option<PathBuf>,
-    /// The folder for the data
-    #[arg(long, value_name = "FOLDER", default_value = DATA)]
-    data: PathBuf,
-    /// With raft: the port of n1 for /livez, /readyz and /metrics; n2 has the next port, and so on
-    #[arg(long, value_name = "PORT")]
-    probes: Option<u16>,
-    /// With raft: record in this folder everything that a server receives, for 'splitbrain replay'
-    #[arg(long, value_name = "FOLDER")]
-    record: Option<PathBuf>,
-    /// With raft: encrypt all connections, and ask clients for passwords. 'splitbrain credentials'
-    /// makes this folder. Other machines can reach the server then
-    #[arg(long, value_name = "FOLDER", requires = "id")]
-    credentials: Option<PathBuf>,
-    /// Allow addresses of other machines, without passwords and encryption
-    #[arg(long, requires = "id", conflicts_with = "credentials")]
-    insecure: bool,
-    /// Stop when standard input ends
-    #[arg(long, hide = true, requires = "id")]
-    until_input_ends: bool,
-    /// Let the disk fail when `splitbrain chaos` asks for it
-    #[arg(long, hide = true, requires = "id")]
-    test_disk: bool,
-}
 
 pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
     let interrupt = Interrupt::on_signals()?;
@@ -133,7 +71,7 @@ pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
         Program::File(program) => Command::new(program),
         Program::BuiltIn => built_in(&node, &folder)?,
     };
-    program.env("SPLITBRAIN_DISK", &folder); // where programs keep their data
+    program.env(nodes::DISK, &folder);
     let first = first_requests(&node, members.count());
     splitbrain_serve::relay(&node, &members, &mut program, &first, &interrupt)?;
     Ok(0)
@@ -193,15 +131,14 @@ fn served(
         let name = name.context("name the program, too: 'splitbrain serve NAME --bin PROGRAM'")?;
         return Ok(Some(Served { name: name.into(), program: Program::File(program.clone()) }));
     }
-    let is_exercise = |name| course::exercises_here().any(|(exercise, _)| exercise == name);
+    let is_exercise = |name| course::exercises_here().iter().any(|(exercise, _)| *exercise == name);
     if course::in_lab() && name.is_none_or(is_exercise) {
         let compiled = course::served(name, interrupt.flag())?;
         return Ok(compiled.map(|(name, file)| Served { name, program: Program::File(file) }));
     }
     let name = name.context("name a node: 'splitbrain serve raft'")?;
-    if name != "raft" {
-        node_list::find(name)?;
-        library.case(name)?; // this program has the node, or another one takes over
+    if name != "raft" && linked(library.case(name))?.flatten().is_none() {
+        nodes::for_maelstrom(name)?; // compiled here, and not by each server
     }
     let program = if name == "raft" { Program::Store } else { Program::BuiltIn };
     Ok(Some(Served { name: name.into(), program }))
@@ -217,10 +154,10 @@ fn built_in(node: &str, folder: &Path) -> Result<Command> {
 
 /// The requests that Maelstrom sends to each node at its start: which nodes are neighbours.
 fn first_requests(node: &str, count: u16) -> Vec<String> {
-    let exercise = course::exercises_here().find(|(name, _)| *name == node);
-    let workload = exercise.map(|(_, workload)| workload);
-    let workload = workload.or_else(|| Some(node_list::find(node).ok()?.workload));
-    if node != "broadcast" && workload != Some("broadcast") {
+    let exercise = course::exercises_here().into_iter().find(|(name, _)| *name == node);
+    let workload = exercise.map(|(_, workload)| workload.to_owned());
+    let workload = workload.or_else(|| Some(splitbrain_builder::find(node).ok()??.workload));
+    if node != "broadcast" && workload.as_deref() != Some("broadcast") {
         return Vec::new();
     }
     let others = |node: NodeId| NodeId::all(count).filter(move |other| *other != node);

@@ -1,140 +1,39 @@
 //! `splitbrain test`: tests a program in any language, with Maelstrom's options and names.
 
 mod exercise;
-mod worlds;
+mod reset;
 
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
-use clap::Args;
-use splitbrain_core::workload::{Sizes, Topology, Workload};
-use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity};
+use splitbrain_core::workload::{Sizes, Workload};
+use splitbrain_core::{Ratio, SharedSort, Time, Validity};
 use splitbrain_judges::Judge;
-use splitbrain_judges::consistency::Model;
 use splitbrain_judges::show::visible::{plural, shown};
 use splitbrain_lab::{
     CAUSES, Control, Counts, Evidence, Keep, Latency, Metrics, Plan, Screen, Session, SessionError,
     Step, campaign, runs, write_err, write_out,
 };
-use splitbrain_maelstrom::{
-    Concurrency, Distribution, Interrupt, Lockstep, Log, Refusals, Report, TestOptions, TestRun,
-};
+use splitbrain_maelstrom::{Interrupt, Lockstep, Log, Refusals, Report, TestOptions, TestRun};
+use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
 use splitbrain_sim::{Config, Links, Recipe, Subject, Variety};
 
-use crate::nearest::nearest;
-use crate::whole_program;
+use crate::nodes;
+use crate::options::test::Test;
 use crate::workload::{Visit, visit};
-use crate::world_options;
-
-pub(crate) use worlds::watched;
-
-/// The options of a test: Maelstrom's, under Maelstrom's names.
-#[derive(Args, Clone, Debug)]
-#[command(after_help = "Examples:\n  \
-    splitbrain test -w echo --bin ./echo.py --time-limit 5\n  \
-    splitbrain test -w broadcast --bin demos/python/broadcast.py --nemesis partition\n  \
-    splitbrain test -w lin-kv --bin ruby --concurrency 4n raft.rb\n  \
-    splitbrain test -w broadcast --bin demos/python/broadcast_lossy.py --lockstep --nemesis partition\n  \
-    splitbrain test --exercise broadcast --bin demos/python/broadcast.py")]
-pub(crate) struct Test {
-    /// The workload: echo, unique-ids, broadcast, chat, g-set, g-counter, pn-counter, lin-kv,
-    /// kafka, txn-list-append, txn-rw-register, bank, ledger, dht, contracts
-    #[arg(short, long, default_value = "lin-kv")]
-    workload: String,
-    /// Test the program with this exercise of the course: its simulated clusters, limits and medals
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["workload", "lockstep"])]
-    exercise: Option<String>,
-    /// Also try for the last medal, proven or tested
-    #[arg(long, requires = "exercise")]
-    prove: bool,
-    /// The program that runs a node
-    #[arg(long, value_name = "PROGRAM")]
-    bin: PathBuf,
-    /// Arguments for the program; put options of the program after --
-    #[arg(value_name = "ARGS")]
-    args: Vec<OsString>,
-    /// Number of nodes; this option names them n0, n1, ... [if neither this option nor --nodes is
-    /// given: five nodes, n1 to n5]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=200))]
-    node_count: Option<u16>,
-    /// Names of the nodes, separated by commas; ignored with --node-count
-    #[arg(short, long, alias = "node", value_delimiter = ',', value_name = "NAMES")]
-    nodes: Vec<String>,
-    /// Number of repetitions, each with the next seed; the first failure ends them
-    #[arg(long, default_value_t = 1, value_name = "N", conflicts_with_all = ["lockstep", "exercise"])]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
-    test_count: u64,
-    /// Seconds with requests
-    #[arg(long, default_value = "60", value_parser = span_of_seconds, value_name = "SECONDS")]
-    time_limit: Duration,
-    /// Requests per second, from all clients together
-    #[arg(long, default_value = "5", value_parser = decimal, value_name = "PER_SECOND")]
-    rate: Ratio,
-    /// Number of clients; 4n means four per node
-    #[arg(long, default_value = "1n", value_name = "N")]
-    concurrency: Concurrency,
-    /// Number of keys in use at a time (txn-list-append, txn-rw-register, kafka)
-    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
-    #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
-    key_count: Option<u16>,
-    /// Maximum number of operations in a transaction [default: 4]
-    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
-    #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
-    max_txn_length: Option<u16>,
-    /// Maximum number of writes per key; for kafka, of messages per log
-    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
-    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
-    max_writes_per_key: Option<u32>,
-    /// Mean latency between nodes, in milliseconds
-    #[arg(long, default_value_t = 0, value_name = "MILLIS")]
-    latency: u64,
-    /// Distribution of latencies: constant, uniform, exponential
-    #[arg(long, default_value = "constant", value_name = "SHAPE")]
-    latency_dist: Distribution,
-    /// The faults to inject, separated by commas: partition, kill, pause
-    #[arg(long, value_delimiter = ',', value_parser = nemesis, value_name = "FAULTS")]
-    nemesis: Vec<FaultKind>,
-    /// Mean time between changes of the faults, in seconds
-    #[arg(long, default_value = "10", value_parser = span_of_seconds, value_name = "SECONDS")]
-    nemesis_interval: Duration,
-    /// Topology for broadcast: line, grid, tree, tree3, tree4, total
-    #[arg(long, default_value = "grid", value_name = "SHAPE")]
-    topology: Topology,
-    /// The share of requests that must succeed: total, or a number from 0 to 1
-    #[arg(long, value_parser = availability, value_name = "SHARE")]
-    availability: Option<Ratio>,
-    /// The consistency models that transactions must satisfy: strict-serializable, read-committed,
-    /// ...
-    #[arg(long, value_delimiter = ',', value_parser = world_options::model, value_name = "MODELS")]
-    consistency_models: Vec<Model>,
-    /// The seed of requests, faults and latencies
-    #[arg(long, default_value_t = 0)]
-    seed: u64,
-    /// Show the nodes' stderr
-    #[arg(long)]
-    log_stderr: bool,
-    /// Print each message when it is sent
-    #[arg(long)]
-    log_net_send: bool,
-    /// Print each message when it arrives
-    #[arg(long)]
-    log_net_recv: bool,
-    /// Run the program in simulated clusters, in virtual time; the program must support lockstep
-    #[arg(long)]
-    lockstep: bool,
-    /// Number of simulated clusters, with --lockstep
-    #[arg(long, default_value_t = 20, value_name = "N", requires = "lockstep")]
-    worlds: u64,
-    /// Print the verdict as JSON
-    #[arg(long)]
-    json: bool,
-}
 
 /// Tests a program.
 pub(crate) fn test(options: &Test) -> Result<u8> {
-    whole_program::prepare(&options.bin, &options.args)?;
+    // Otherwise each process of `splitbrain node NAME` would wait for the compiler.
+    if let ([command, name, ..], Some("splitbrain")) =
+        (&*options.args, options.bin.file_stem().and_then(|name| name.to_str()))
+        && command == "node"
+        && splitbrain_builder::find(&name.to_string_lossy())?.is_some()
+    {
+        nodes::for_maelstrom(&name.to_string_lossy())?;
+    }
     if let Some(name) = &options.exercise {
         return exercise::exercise(options, name);
     }
@@ -236,7 +135,7 @@ fn tell<W: Judge>(
         write_err(&format!("error: the test could not go on: {error}\n"))?;
         let only_that = run.verdict.findings.iter().all(|it| Some(&*it.id) == error.id());
         if only_that {
-            return Ok(crate::COULD_NOT_RUN);
+            return Ok(splitbrain_runner::COULD_NOT_RUN);
         }
     }
     Ok(run.verdict.validity().exit_status())
@@ -422,14 +321,18 @@ impl Test {
             topology: self.topology,
             faults: self.nemesis.iter().copied().collect(),
             fault_interval: self.nemesis_interval,
-            consistency_models: world_options::names(&self.consistency_models),
+            consistency_models: self
+                .consistency_models
+                .iter()
+                .map(|model| model.name().into())
+                .collect(),
             ..Config::standard().calm()
         };
         Plan {
             seeds: self.seed..self.seed.saturating_add(self.worlds),
             config,
             variety: Variety::None,
-            shrink_budget: worlds::SHRINK,
+            shrink_budget: SHRINK_OF_PROCESSES,
             ..Plan::standard(threads)
         }
     }
@@ -449,7 +352,7 @@ impl Visit for InLockstep<'_> {
         let interrupt = Interrupt::on_signals()?;
         subject.interrupt = interrupt.clone();
         let plan = options.plan::<W>(threads);
-        let mut report = worlds::watched(session.progress, options.worlds, |progress| {
+        let mut report = watched(session.progress, options.worlds, |progress| {
             campaign(&subject, &plan, Control { progress, stop: interrupt.flag() })
         })
         .map_err(SessionError::from)?;
@@ -464,7 +367,7 @@ impl Visit for InLockstep<'_> {
             }
         }
         session.tell(&report)?;
-        let about_reset = worlds::about_reset(&subject);
+        let about_reset = reset::about_reset(&subject);
         if options.json {
             write_err(&about_reset)?;
         } else {
@@ -477,8 +380,8 @@ impl Visit for InLockstep<'_> {
     }
 }
 
-/// The program of a recipe, if it is a file on disk and not a built-in node.
-pub(crate) fn lockstep_subject(recipe: &Recipe) -> Result<Option<Box<dyn Subject>>> {
+/// The program in another language that a recipe names.
+pub(crate) fn lockstep_subject(recipe: &Recipe) -> Result<Box<dyn Subject>> {
     struct Find<'a>(&'a Recipe);
     impl Visit for Find<'_> {
         type Output = Result<Box<dyn Subject>>;
@@ -490,10 +393,7 @@ pub(crate) fn lockstep_subject(recipe: &Recipe) -> Result<Option<Box<dyn Subject
             Ok(Box::new(subject.as_in(self.0)))
         }
     }
-    if !crate::node_library::is_of_a_program(recipe) {
-        return Ok(None);
-    }
-    visit(&recipe.workload, Find(recipe))?.map(Some).context("the recipe's program")
+    visit(&recipe.workload, Find(recipe))?.context("the recipe's program")
 }
 
 /// Interpreters, without the version numbers at the end of their names.
@@ -501,43 +401,6 @@ const INTERPRETERS: [&str; 20] = [
     "python", "pypy", "uv", "node", "deno", "bun", "tsx", "ruby", "java", "bash", "sh", "perl",
     "php", "lua", "luajit", "go", "elixir", "julia", "bb", "env",
 ];
-
-/// A decimal number as a fraction: `2.5` is 25/10.
-fn decimal(text: &str) -> Result<Ratio, String> {
-    let bad = || format!("{text:?} is not a number such as 5 or 0.5");
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    let digits = format!("{whole}{fraction}");
-    let plain = !digits.is_empty() && digits.bytes().all(|digit| digit.is_ascii_digit());
-    if !plain || fraction.len() > 6 {
-        return Err(bad());
-    }
-    let of = 10_u32.pow(u32::try_from(fraction.len()).map_err(|_| bad())?);
-    Ok(Ratio(digits.parse().map_err(|_| bad())?, of))
-}
-
-fn span_of_seconds(text: &str) -> Result<Duration, String> {
-    let Ratio(seconds, of) = decimal(text)?;
-    let span = Duration::from_secs(u64::from(seconds)) / of;
-    if span.is_zero() { Err("must be more than 0".into()) } else { Ok(span) }
-}
-
-fn availability(text: &str) -> Result<Ratio, String> {
-    let share = if text == "total" { Ratio(1, 1) } else { decimal(text)? };
-    if share.0 > share.1 { Err("must be total, or from 0 to 1".into()) } else { Ok(share) }
-}
-
-/// Parses the name of a fault. Maelstrom calls a crash a kill.
-fn nemesis(name: &str) -> Result<FaultKind, String> {
-    match name {
-        "partition" => Ok(FaultKind::Partition),
-        "kill" | "crash" => Ok(FaultKind::Crash),
-        "pause" => Ok(FaultKind::Pause),
-        other => Err(match nearest(other, ["partition", "kill", "pause"]) {
-            Some(near) => format!("did you mean {near:?}?"),
-            None => "one of partition, kill, pause".into(),
-        }),
-    }
-}
 
 /// Shows the progress of the test, and the lines that the user wants to see.
 struct Meter {

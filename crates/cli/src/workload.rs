@@ -6,8 +6,7 @@ use splitbrain_core::workload::{
     pn_counter, txn_list_append, txn_rw_register, unique_ids,
 };
 use splitbrain_judges::Judge;
-
-use crate::nearest::nearest;
+use splitbrain_runner::nearest;
 
 /// An action for a workload of which only the name is known.
 pub(crate) trait Visit {

@@ -36,6 +36,10 @@ pub use topology::{Topology, TopologyError};
 
 use crate::{Api, Key, NodeId, Rng};
 
+/// The short form of a request: its first word, and the function that makes the request from the
+/// numbers that follow. The function returns `None` if these are not the right numbers.
+pub type Spelling<R> = (&'static str, fn(&[u64]) -> Option<R>);
+
 /// An [`Api`] with a generator and a JSON form.
 ///
 /// Requests and responses serialise as the `body` of Maelstrom's messages, with the tag `type`.
@@ -46,6 +50,10 @@ pub trait Workload: Api<Request: Wire, Response: Wire> {
     /// Whether a read returns everything that was ever written. Long runs then contain few reads,
     /// because thousands of long answers would fill the memory.
     const SHOWS_ALL: bool = false;
+
+    /// The requests that a scenario can contain in short form, such as `write x=1`. It can contain
+    /// every request as JSON.
+    const SCENARIO_REQUESTS: &'static [Spelling<Self::Request>] = &[];
 
     /// The request that each node gets before the first operation and after each restart, if any.
     fn setup(node: NodeId, node_count: u16, topology: Topology) -> Option<Self::Request> {

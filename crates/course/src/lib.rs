@@ -20,7 +20,10 @@
 //!             `wrong/` (programs of learners who misread a sentence: see `course/WRONG.md`)
 //!             `course/NODE.md`: the functions that a node can use, for all exercises
 //! READ NEXT   settings.rs → measured.rs → ../build.rs → ../tests/gate.rs
+//!             commands.rs: the commands of a learner
 
+#[doc(hidden)] // for the program `splitbrain`
+pub mod commands;
 mod measured;
 mod settings;
 

@@ -1,12 +1,17 @@
-//! The first guided demo: a split brain, found in one of many worlds with faults, and a protocol
+//! The first guided demo: a split brain, found in one of many clusters with faults, and a protocol
 //! that prevents it.
 
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use splitbrain_core::{FaultKind, Validity, ms};
-use splitbrain_lab::{Plan, Report, Session, SessionError, evidence, same_as_text, write_out};
-use splitbrain_sim::{Config, Subject};
+use splitbrain_algorithms::abd::Abd;
+use splitbrain_algorithms::primary_backup::PrimaryBackup;
+use splitbrain_core::workload::lin_kv::LinKv;
+use splitbrain_core::{FaultKind, Node, Validity, ms};
+use splitbrain_lab::{
+    Plan, Report, Session, SessionError, evidence, judging, same_as_text, write_out,
+};
+use splitbrain_sim::{Config, Hosted, Subject, Tolerance};
 
 const INTRODUCTION: &str = "\
 A key-value store on three nodes: n1 is the primary and answers all clients, the
@@ -44,6 +49,21 @@ pub struct Cast<'a> {
     pub villain: &'a dyn Subject,
     /// A node that waits for majorities. It loses nothing.
     pub hero: &'a dyn Subject,
+}
+
+/// One of the two nodes of the demo, with these promises and usual clusters. They are compiled
+/// here, so that the demo starts at once.
+pub fn node(name: &str, tolerance: Tolerance, usual: Option<Config>) -> Option<Box<dyn Subject>> {
+    fn hosted<N: Node<Api = LinKv>>(name: &str) -> Hosted<N> {
+        Hosted::new(name, judging())
+    }
+    match name {
+        "abd" => Some(Box::new(hosted::<Abd>(name).tolerating(tolerance).living_in(usual))),
+        "primary-backup" => {
+            Some(Box::new(hosted::<PrimaryBackup>(name).tolerating(tolerance).living_in(usual)))
+        }
+        _ => None,
+    }
 }
 
 /// Runs the demo. The exit status is 0 if the first node fails and the second one passes, as
@@ -94,6 +114,14 @@ pub fn partition(
     subject: &dyn Subject,
     stop: &AtomicBool,
 ) -> Result<(Report, Option<PathBuf>), SessionError> {
+    let plan = partitioned();
+    let report = session.campaign(subject, &plan, stop)?;
+    let folder = session.tell(&report)?;
+    Ok((report, folder))
+}
+
+/// The clusters of [`partition`].
+pub fn partitioned() -> Plan {
     let config = Config {
         nodes: 3,
         clients: 3,
@@ -101,10 +129,7 @@ pub fn partition(
         fault_interval: ms(3_000),
         ..Config::standard().calm()
     };
-    let plan = Plan { seeds: 0..1_000, config, ..Plan::standard(threads()) };
-    let report = session.campaign(subject, &plan, stop)?;
-    let folder = session.tell(&report)?;
-    Ok((report, folder))
+    Plan { seeds: 0..1_000, config, ..Plan::standard(threads()) }
 }
 
 fn threads() -> usize {

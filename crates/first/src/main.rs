@@ -4,8 +4,9 @@
 use std::process::{Command, ExitCode};
 use std::sync::atomic::AtomicBool;
 
-use splitbrain_first::{Cast, split_brain};
+use splitbrain_first::{Cast, node, split_brain};
 use splitbrain_lab::write_err;
+use splitbrain_sim::Tolerance;
 
 /// The exit status if the demo cannot run.
 const COULD_NOT_RUN: u8 = 3;
@@ -32,7 +33,7 @@ fn main() -> ExitCode {
 }
 
 fn first_story() -> Result<u8, String> {
-    let node = |name| splitbrain_subjects::of_the_demo(name).ok_or("a node of the demo is missing");
+    let node = |name| node(name, Tolerance::default(), None).ok_or("a node is missing");
     let cast = Cast { villain: &*node("primary-backup")?, hero: &*node("abd")? };
     split_brain(&cast, &AtomicBool::new(false)).map_err(|error| error.to_string())
 }

@@ -15,6 +15,7 @@ mod coverage;
 mod diagram;
 mod evidence;
 pub mod exercise;
+mod judging;
 pub mod runs;
 mod scenario_text;
 mod screen;
@@ -30,6 +31,7 @@ pub use campaign::{
 pub use coverage::Coverage;
 pub use diagram::{Frame, Frames, RunStep, frames, mermaid, same_as_text, signs, steps, svg, text};
 pub use evidence::{Evidence, evidence};
+pub use judging::judging;
 pub use runs::Keep;
 pub use scenario_text::telling;
 pub use screen::{CAUSES, Counts, Latency, Metrics, Screen, Step, whole_story};

@@ -11,6 +11,8 @@
 //!             3. A task that has been handed out too often gets an empty result, because it
 //!                probably kills its workers.
 
+mod campaigns;
+
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,6 +25,8 @@ use async_nats::{ConnectErrorKind, ConnectOptions, ServerAddr};
 use futures_util::StreamExt as _;
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
+
+pub use campaigns::NATS;
 
 /// If a worker says nothing for this time, another one gets its task.
 const SILENCE: Duration = Duration::from_secs(10);

@@ -2,9 +2,11 @@
 //!
 //! A patch that does not apply fails the build. `OUT_DIR/bugs.rs` lists the bugs.
 
-#[path = "../../mutants/patch.rs"]
+#[path = "../../builder/src/patch.rs"]
+#[expect(unreachable_pub, reason = "the builder exports it")]
 mod patch;
-#[path = "../../check/units/plant.rs"]
+#[path = "../../builder/src/plant.rs"]
+#[expect(unreachable_pub, reason = "the builder exports it")]
 mod plant;
 
 use std::collections::BTreeMap;

@@ -11,7 +11,8 @@ use std::path::Path;
 use std::{fs, io};
 
 // FILES contains the path of each file in the workspace, and its text. FINGERPRINT is the hash of
-// all of them.
+// all of them, and LINKED the hash of the packages with which nodes are linked. LIBRARY has the
+// packages of `Part::Library`.
 include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
 /// The packages to write.
@@ -22,9 +23,6 @@ pub enum Part {
     /// All packages of the program, with all built-in nodes.
     Program,
 }
-
-/// The packages of [`Part::Library`].
-const LIBRARY: [&str; 6] = ["core", "explore", "judges", "lab", "sim", "splitbrain"];
 
 /// The packages that are never written, though the workspace has profiles for them.
 const MISSING: [&str; 3] = ["xtask", "splitbrain-benches", "splitbrain-check-units"];
@@ -57,6 +55,16 @@ pub fn lock() -> &'static str {
 /// scripts of its pages from here, so that it contains them only once.
 pub fn text(path: &str) -> Option<&'static str> {
     FILES.iter().find(|(name, _)| *name == path).map(|(_, text)| *text)
+}
+
+/// The path and the text of every file.
+pub fn files() -> impl Iterator<Item = (&'static str, &'static str)> {
+    FILES.iter().copied()
+}
+
+/// A hash of the packages with which nodes are linked. It does not change with a text or a node.
+pub const fn library_fingerprint() -> u64 {
+    LINKED
 }
 
 /// The name of this state of the sources. Two programs with the same name build the same.
@@ -116,7 +124,7 @@ mod tests {
         assert!(!library.contains("default-members"), "{library}");
         assert!(library.contains("[workspace.dependencies]"), "{library}");
         let program = workspace(manifest, Part::Program);
-        assert!(program.contains("\"crates/nodes\",\n"), "{program}");
+        assert!(program.contains("\"crates/cli\",\n"), "{program}");
         assert!(!program.contains("\"xtask\""), "{program}");
         let profiles = program.lines().filter_map(|line| line.split_once(".package.splitbrain-"));
         for name in profiles.map(|(_, name)| format!("splitbrain-{}", name.trim_end_matches(']'))) {

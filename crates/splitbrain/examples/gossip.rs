@@ -48,5 +48,5 @@ impl Node for Gossip {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::test::<Gossip>()
+    splitbrain::Test::<Gossip>::new().main()
 }

@@ -40,5 +40,5 @@ impl Node for Hopeful {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::test::<Hopeful>()
+    splitbrain::Test::<Hopeful>::new().main()
 }

@@ -18,14 +18,14 @@ use splitbrain_lab::exercise::{
     Exercise, Grader, Learner, Medal, PROGRESS, SHRINK, grade_for, prover, what_if,
 };
 use splitbrain_lab::{Colour, Glyphs, Style, runs, write_err, write_out};
+use splitbrain_runner::{Typed, cores};
 use splitbrain_sim::Recipe;
 
-use crate::subject;
-use crate::test::tested;
+use crate::test::{Test, subject};
 
 /// Grades or reruns the node `N` for `splitbrain check` and `splitbrain watch`. The arguments are
 /// `grade EXERCISE.json REPORT.json`, `what-if RECIPE.json REPORT.json` or `rerun RECIPE.json
-/// FOLDER`. With any other arguments it tests the node, as [`test()`](crate::test()) does.
+/// FOLDER`. With any other arguments it is [`Test::main`].
 pub fn exercise<N>() -> ExitCode
 where
     N: Shareable + Node<Api: Judge>,
@@ -39,7 +39,15 @@ where
         }
         Some((first, rest)) if first == "what-if" => without::<N>(rest),
         Some((first, rest)) if first == "rerun" => rerun::<N>(rest),
-        _ => return tested::<N>("splitbrain replay {}"),
+        // `splitbrain replay` starts the program in this way.
+        Some((first, _)) if first == "replay" => {
+            return Test::<N>::new().main_typed(Typed::alone("splitbrain"));
+        }
+        _ => {
+            let program = std::env::current_exe().unwrap_or_default();
+            let name = program.file_stem().unwrap_or_default().display();
+            return Test::<N>::new().main_typed(Typed::alone(format!("cargo run --bin {name} --")));
+        }
     };
     match done {
         Ok(status) => ExitCode::from(status),
@@ -146,7 +154,7 @@ impl Wanted {
             subject: &node,
             prover: Some(prover::<N>()),
             prove: self.prove,
-            threads: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
+            threads: cores(),
             shrink: self.shrink,
             style: self.style,
             runs: Some(&self.runs),

@@ -1,5 +1,5 @@
-//! Write a node, test it in a thousand simulated worlds with faults, and read the smallest run in
-//! which it fails.
+//! Write a node, test it in a thousand simulated clusters with faults, and read the smallest run
+//! in which it fails.
 //!
 //! ```no_run
 //! use splitbrain::workload::echo::{Echo, Request, Response};
@@ -25,19 +25,21 @@
 //! }
 //!
 //! fn main() -> std::process::ExitCode {
-//!     splitbrain::test::<Parrot>()
+//!     splitbrain::Test::<Parrot>::new().main()
 //! }
 //! ```
 //!
-//! The program takes `--seeds 0..10000`, `--seed 17`, `--swarm`, `--calm`, `--nodes 3`, `--json`
-//! and `replay RUN`. Its exit status is 0 if the node passed in every world, 1 if it failed in one,
-//! 2 if nothing could be judged, and 3 if the program could not run.
+//! The program runs the node in the same clusters as `splitbrain sim`, and takes the same options,
+//! such as `--seeds 0..10000` and `--coverage`. It also has the commands `replay`, `explore` and
+//! `campaign`; `--help` lists them. Its exit status is 0 if the node passed in every cluster, 1 if
+//! it failed in one, 2 if nothing could be judged, and 3 if the program could not run.
 //!
-//! In a `#[test]`, [`simulate`] does the same without arguments and files.
+//! In a `#[test]`, [`Test::run`] does the same without arguments and files.
 
 mod collections;
 mod exercise;
 mod explored;
+pub mod settings;
 mod simulated;
 mod test;
 
@@ -52,4 +54,4 @@ pub use splitbrain_core::{
 pub use splitbrain_explore as explore;
 pub use splitbrain_judges::Judge;
 pub use splitbrain_sim::Config;
-pub use test::{judging, subject, test};
+pub use test::{Test, judging, subject, test};

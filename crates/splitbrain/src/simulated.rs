@@ -1,4 +1,4 @@
-//! Tests a node in many simulated worlds, for an ordinary `#[test]`.
+//! Tests a node in many simulated clusters, for an ordinary `#[test]`.
 
 use std::any::type_name;
 use std::fmt;
@@ -7,12 +7,13 @@ use std::sync::atomic::AtomicBool;
 
 use splitbrain_core::{Node, Validity, Verdict};
 use splitbrain_judges::Judge;
-use splitbrain_lab::{Plan, Report, Session, Style};
-use splitbrain_sim::{Config, Effort, Recipe};
+use splitbrain_lab::{
+    Control, Coverage, Plan, Report, Session, Style, campaign, campaign_with_health_check, judging,
+};
+use splitbrain_runner::cores;
+use splitbrain_sim::{Config, Effort, Hosted, Recipe, Subject};
 
-use crate::subject;
-
-/// The result of a node in simulated worlds. Printing it shows the verdict and the smallest failing
+/// The result of a node in simulated clusters. Printing it shows the verdict and the smallest failing
 /// run.
 #[derive(Clone, Debug)]
 pub struct Simulated {
@@ -20,8 +21,11 @@ pub struct Simulated {
     screen: String,
 }
 
-/// Runs the node `N` in one simulated world for each seed, and judges the history of its clients.
+/// Runs the node `N` in one simulated cluster for each seed, and judges the history of its clients.
 /// It reads no arguments and writes no files. A failure can be reproduced with the same seed.
+///
+/// These are the milder clusters of an exercise. [`Test`](crate::Test) has those of `splitbrain
+/// sim`, and finds more.
 ///
 /// ```
 /// # use splitbrain::workload::echo::{Echo, Request, Response};
@@ -47,15 +51,11 @@ pub struct Simulated {
 /// ```
 ///
 /// # Panics
-/// If no world can have these settings.
+/// If no cluster can have these settings.
 pub fn simulate<N: Node<Api: Judge>>(config: Config, seeds: Range<u64>) -> Simulated {
-    let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let plan = Plan { seeds, config, ..Plan::standard(threads) };
+    let plan = Plan { seeds, config, ..Plan::standard(cores()) };
     let name = type_name::<N>().rsplit("::").next().unwrap_or("node");
-    let session = Session { style: Style::PLAIN, progress: false, ..Session::here(false) };
-    let report = session.campaign(&subject::<N>(name), &plan, &AtomicBool::new(false));
-    let report = report.unwrap_or_else(|why| panic!("{name} cannot be simulated: {why}"));
-    Simulated { screen: session.screen(&report, None), report }
+    Simulated::of(name, campaign(&Hosted::<N>::new(name, judging()), &plan, UNWATCHED))
 }
 
 /// Repeats one run of the node `N` from its recipe, which is the text of a `recipe.json`. The page
@@ -64,16 +64,43 @@ pub fn simulate<N: Node<Api: Judge>>(config: Config, seeds: Range<u64>) -> Simul
 /// # Panics
 /// If the text is no recipe, or is a recipe for another workload.
 pub fn replay<N: Node<Api: Judge>>(recipe: &str) -> Simulated {
-    let recipe = Recipe::from_json(recipe).unwrap_or_else(|why| panic!("{why}"));
-    let session = Session { style: Style::PLAIN, progress: false, ..Session::here(false) };
-    let name = recipe.program.clone();
-    let report = session.replay(&subject::<N>(&name), recipe, Effort::NONE);
-    let report = report.unwrap_or_else(|why| panic!("{name} cannot be simulated: {why}"));
-    Simulated { screen: session.screen(&report, None), report }
+    Simulated::replay(recipe, &|name| Box::new(Hosted::<N>::new(name, judging())))
+}
+
+/// Nobody sees the progress of a test, and nobody stops it.
+const UNWATCHED: Control<'_> = Control { progress: &|_| (), stop: &NEVER };
+static NEVER: AtomicBool = AtomicBool::new(false);
+
+fn session() -> Session {
+    Session { style: Style::PLAIN, progress: false, ..Session::here(false) }
 }
 
 impl Simulated {
-    /// Whether the node passed: no world failed, and at least one world could be judged.
+    fn of(name: &str, report: Result<Report, impl fmt::Display>) -> Self {
+        let report = report.unwrap_or_else(|why| panic!("{name} cannot be simulated: {why}"));
+        Self { screen: session().screen(&report, None), report }
+    }
+
+    pub(crate) fn with_health_check(subject: &dyn Subject, plan: &Plan) -> Self {
+        Self::of(subject.name(), campaign_with_health_check(subject, plan, UNWATCHED))
+    }
+
+    /// Adds what the clusters up to the first failure have reached.
+    pub(crate) fn with_coverage(mut self, subject: &dyn Subject, plan: &Plan) -> Self {
+        let seeds = plan.seeds.start..plan.seeds.start + self.report.worlds;
+        let coverage = Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, UNWATCHED);
+        self.screen += &coverage.expect("these clusters have run before").table(Style::PLAIN);
+        self
+    }
+
+    /// Repeats a run. `subject` makes the node, from the name in the recipe.
+    pub(crate) fn replay(recipe: &str, subject: &dyn Fn(&str) -> Box<dyn Subject>) -> Self {
+        let recipe = Recipe::from_json(recipe).unwrap_or_else(|why| panic!("{why}"));
+        let subject = subject(&recipe.program);
+        Self::of(subject.name(), session().replay(&*subject, recipe, Effort::NONE))
+    }
+
+    /// Whether the node passed: no cluster failed, and at least one cluster could be judged.
     pub fn is_valid(&self) -> bool {
         self.report.validity() == Validity::Valid
     }

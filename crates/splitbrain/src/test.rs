@@ -1,176 +1,239 @@
-//! The `main` function of a learner's own program.
+//! The whole test of a node: what `splitbrain sim` does for a built-in node.
 
 use std::any::type_name;
+use std::fmt;
+use std::marker::PhantomData;
 use std::ops::Range;
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::atomic::AtomicBool;
 
-use splitbrain_core::{History, Node, Verdict};
+use splitbrain_core::Node;
+use splitbrain_explore::Shareable;
 use splitbrain_judges::Judge;
-use splitbrain_lab::{Plan, Session, runs, write_err, write_out};
-use splitbrain_sim::{Effort, Hosted, Judging, Recipe, Subject, Variety};
+use splitbrain_lab::Plan;
+use splitbrain_runner::campaign::Queue;
+use splitbrain_runner::{Clusters, Code, Program, Settings, Tolerates, Typed};
+use splitbrain_sim::{Config, Hosted, Judging, Subject, Variety};
 
-const HELP: &str = "\
-Runs this node in many simulated worlds and judges what its clients saw.
+use crate::simulated::Simulated;
 
-usage: [--seeds FIRST..END | --seed N] [--nodes N] [--swarm] [--calm] [--json]
-       replay RUN
+/// The test of the node `N`, with its settings. It runs the same clusters as `splitbrain sim`, and
+/// ends each with a health check: after the last fault, the nodes must answer again.
+///
+/// ```
+/// # use splitbrain::workload::echo::{Echo, Request, Response};
+/// # use splitbrain::{Context, Node, NodeId, RequestId};
+/// # #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+/// # struct Parrot;
+/// # impl Node for Parrot {
+/// #     type Api = Echo;
+/// #     type Message = ();
+/// #     type Timer = ();
+/// #     type Disk = ();
+/// #     fn start(_: &mut Context<Self>) -> Self {
+/// #         Parrot
+/// #     }
+/// #     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
+/// #         let Request::Echo { echo } = request;
+/// #         cx.reply(id, Response::EchoOk { echo });
+/// #     }
+/// #     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
+/// # }
+/// use splitbrain::Test;
+/// use splitbrain::settings::Tolerates;
+///
+/// // In a #[test]. A program's main function calls `main()` in place of `run()`.
+/// Test::<Parrot>::new().tolerates(Tolerates::MinorityGone).seeds(0..60).run().assert_valid();
+/// ```
+#[must_use = "a test does nothing until `run` or `main` is called"]
+pub struct Test<N> {
+    name: String,
+    settings: Settings,
+    clusters: Clusters,
+    has_coverage: bool,
+    queue: Option<Queue>,
+    node: PhantomData<fn() -> N>,
+}
 
-  --seeds 0..200   the worlds to run, one for each seed (this is the default)
-  --seed 17        this world only
-  --nodes 3        the number of nodes [default: 5]
-  --swarm          every seed draws its own network, faults and sizes
-  --calm           a perfect network, and no faults
-  --json           the verdict as JSON on standard output
-  replay RUN       show a kept run, event by event; RUN is its number, its folder, a recipe
-                   file, or latest
-  --events N       with replay: the maximum number of events to show [default: 200]
+impl<N: Node<Api: Judge>> Test<N> {
+    /// The standard test: 200 clusters, and no promises beyond those of the workload.
+    pub fn new() -> Self {
+        let path = type_name::<N>().split('<').next().unwrap_or_default();
+        Self {
+            name: path.rsplit("::").next().unwrap_or("node").into(),
+            settings: Settings::default(),
+            clusters: Clusters::default(),
+            has_coverage: false,
+            queue: None,
+            node: PhantomData,
+        }
+    }
 
-exit status: 0 survived, 1 did not, 2 nothing could be judged, 3 could not run
-";
+    /// Gives the node a name for verdicts, in place of the name of its type.
+    pub fn named(mut self, name: impl Into<String>) -> Self {
+        self.name = name.into();
+        self
+    }
+
+    /// Declares that the node survives this, and adds the clusters that test it.
+    pub fn tolerates(mut self, what: Tolerates) -> Self {
+        self.settings.tolerate(what);
+        self
+    }
+
+    /// Judges transactions by this consistency model, such as `read-committed`, in place of the
+    /// workload's own.
+    ///
+    /// # Panics
+    /// If there is no such model.
+    #[track_caller]
+    pub fn promises(mut self, consistency_model: &str) -> Self {
+        if let Err(why) = self.settings.promise(consistency_model) {
+            panic!("{why}");
+        }
+        self
+    }
+
+    /// Declares that the node never reverses what a read has shown, though its workload allows
+    /// that: a ledger whose payments are final.
+    pub fn never_reverses(mut self) -> Self {
+        self.settings.is_final = true;
+        self
+    }
+
+    /// Changes the node's usual clusters, such as the time to settle or the kinds of faults. A node
+    /// that sets `nodes` here needs exactly these clusters, and gets fewer kinds of them. To choose
+    /// only the size, use [`nodes`](Self::nodes).
+    pub fn config(mut self, change: impl FnOnce(&mut Config)) -> Self {
+        change(&mut self.settings.config);
+        self
+    }
+
+    /// Gives every cluster this number of nodes, as `--nodes` does.
+    pub fn nodes(mut self, nodes: u16) -> Self {
+        self.clusters.nodes = Some(nodes);
+        self
+    }
+
+    /// Runs one cluster for each of these seeds, as `--seeds` does.
+    pub fn seeds(mut self, seeds: Range<u64>) -> Self {
+        self.clusters.seeds = Some(seeds);
+        self
+    }
+
+    /// Also varies the network, the kinds of faults and all sizes, as `--swarm` does.
+    pub fn swarm(mut self) -> Self {
+        self.clusters.variety = Some(Variety::Swarm);
+        self
+    }
+
+    /// Cuts off, crashes or pauses each new leader, as `--adversary` does.
+    pub fn adversary(mut self) -> Self {
+        self.clusters.variety = Some(Variety::Adversary);
+        self
+    }
+
+    /// Adds to the result of [`run`](Self::run) what the clusters have reached, as `--coverage`
+    /// does.
+    pub fn coverage(mut self) -> Self {
+        self.has_coverage = true;
+        self
+    }
+
+    /// Lets the command `campaign --queue` of [`main`](Self::main) use this kind of queue:
+    /// `splitbrain_queue::NATS`.
+    pub fn queue(mut self, queue: Queue) -> Self {
+        self.queue = Some(queue);
+        self
+    }
+
+    /// Runs the test, for a `#[test]`. It reads no arguments and writes no files.
+    ///
+    /// # Panics
+    /// If no cluster can have these settings.
+    pub fn run(&self) -> Simulated {
+        let subject = self.settings.subject::<N>(&self.name);
+        let plan: Plan = self.clusters.plan(subject.usual());
+        let simulated = Simulated::with_health_check(&subject, &plan);
+        if self.has_coverage { simulated.with_coverage(&subject, &plan) } else { simulated }
+    }
+
+    /// Repeats one run from its recipe, which is the text of a `recipe.json`.
+    ///
+    /// # Panics
+    /// If the text is no recipe, or is a recipe for another workload.
+    pub fn replay(&self, recipe: &str) -> Simulated {
+        Simulated::replay(recipe, &|_| Box::new(self.settings.subject::<N>(&self.name)))
+    }
+
+    /// The main function of a program. It has the commands `sim`, `replay`, `explore`, `play`,
+    /// `campaign` and `merge`, with the options of the program `splitbrain`; `--help` lists them.
+    pub fn main(self) -> ExitCode
+    where
+        N: Shareable,
+    {
+        self.main_typed(typed())
+    }
+
+    pub(crate) fn main_typed(self, typed: Typed) -> ExitCode
+    where
+        N: Shareable,
+    {
+        let program = Program::of::<N>(&self.name, &self.settings, &Code::NONE, typed);
+        let program = program.map(|program| Program { clusters: self.clusters, ..program });
+        splitbrain_runner::main(program, self.queue)
+    }
+}
+
+impl<N: Node<Api: Judge>> Default for Test<N> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<N> fmt::Debug for Test<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Test").field("name", &self.name).finish_non_exhaustive()
+    }
+}
+
+/// The same as [`Test::main`] with the standard settings, for a node that threads cannot share. It
+/// lacks the commands `explore` and `play`.
+pub fn test<N: Node<Api: Judge>>() -> ExitCode {
+    let Test { name, settings, .. } = Test::<N>::new();
+    let subject: Box<dyn Subject> = Box::new(settings.subject::<N>(&name));
+    splitbrain_runner::main(Ok(Program { subject: Some(subject), ..Program::new(typed()) }), None)
+}
 
 /// The node `N` as a program for the simulator, with the judge of its workload.
 pub fn subject<N: Node<Api: Judge>>(name: &str) -> impl Subject + use<N> {
     Hosted::<N>::new(name, judging())
 }
 
-/// Judges a history by the consistency models with these names, or by the workload's own rules if
-/// there are no names. An unknown name makes the verdict unknown.
-fn judge<W: Judge>(history: &History<W>, names: &[String]) -> Verdict {
-    let mut models = Vec::new();
-    for name in names {
-        match name.parse() {
-            Ok(model) => models.push(model),
-            Err(why) => return Verdict { undecided: vec![why], ..Verdict::default() },
-        }
-    }
-    if models.is_empty() { W::judge(history) } else { W::judge_as(history, &models) }
-}
-
 /// The judge of a workload, and the writer of its history files.
 pub fn judging<W: Judge>() -> Judging<W> {
-    let write = |history: &History<W>| {
-        let mut file = Vec::new();
-        let written = splitbrain_judges::write(history, &mut file);
-        written.map_or_else(|error| error.to_string(), |()| String::from_utf8_lossy(&file).into())
-    };
-    Judging { judge, write }
+    splitbrain_lab::judging()
 }
 
-/// Tests the node `N` as the program's arguments say, prints the verdict, and returns the exit
-/// status.
-pub fn test<N: Node<Api: Judge>>() -> ExitCode {
-    let program = std::env::current_exe().unwrap_or_default();
-    tested::<N>(&format!("{} -- replay {{}}", started_by(&program)))
+/// How people type the commands of this program.
+fn typed() -> Typed {
+    Typed::alone(started_by(&std::env::current_exe().unwrap_or_default()))
 }
 
-/// The command that started the program in this file, as far as cargo's folders show it.
+/// The words with which the program in this file is started, as far as cargo's folders show them.
 fn started_by(program: &Path) -> String {
     let folder = program.parent().unwrap_or(program);
     let example = folder.ends_with("examples").then(|| program.file_stem()).flatten();
-    let profile = if example.is_some() { folder.parent() } else { Some(folder) };
-    let is_release = profile.is_some_and(|folder| folder.ends_with("release"));
-    let release = if is_release { " --release" } else { "" };
-    let example = example.map(|name| format!(" --example {}", name.display()));
-    format!("cargo run{release}{}", example.unwrap_or_default())
-}
-
-/// Does the same as [`test`]. `replay` is the command that replays a run; `{}` in it stands for the
-/// run.
-pub(crate) fn tested<N: Node<Api: Judge>>(replay: &str) -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let name = type_name::<N>().rsplit("::").next().unwrap_or("node");
-    let name = name.split('<').next().unwrap_or(name);
-    match run(&subject::<N>(name), &arguments, replay) {
-        Ok(status) => ExitCode::from(status),
-        Err(why) => {
-            let _ = write_err(&format!("error: {why}\n"));
-            ExitCode::from(3)
+    let profile = if example.is_some() { folder.parent().unwrap_or(folder) } else { folder };
+    let example = example.map(|name| format!(" --example {}", name.display())).unwrap_or_default();
+    match profile.file_name().and_then(|name| name.to_str()) {
+        Some("release") => format!("cargo run --release{example} --"),
+        Some("debug") => format!("cargo run{example} --"),
+        Some(profile) if !example.is_empty() => {
+            format!("cargo run --profile {profile}{example} --")
         }
+        _ => program.file_name().unwrap_or_default().display().to_string(),
     }
-}
-
-fn run(subject: &dyn Subject, arguments: &[String], replay: &str) -> Result<u8, String> {
-    let asks_help = |argument: &String| argument == "--help" || argument == "-h";
-    if arguments.iter().any(asks_help) {
-        return write_out(HELP).map(|()| 0).map_err(|error| error.to_string());
-    }
-    let wanted = Wanted::parse(arguments)?;
-    let session = Session { replay: replay.into(), ..Session::here(wanted.json) };
-    let report = match wanted.replay {
-        Some(name) => {
-            let found = runs::find(&session.runs, &name).map_err(|error| error.to_string())?;
-            let recipe = read_recipe(&found)?;
-            let kept = found.is_dir().then_some(&*found);
-            session.retell(subject, &recipe, Effort::NONE, wanted.events, kept)
-        }
-        None => session
-            .campaign(subject, &wanted.plan, &AtomicBool::new(false))
-            .and_then(|report| session.tell(&report).map(|_| report)),
-    };
-    Ok(report.map_err(|error| error.to_string())?.validity().exit_status())
-}
-
-fn read_recipe(found: &Path) -> Result<Recipe, String> {
-    let file = if found.is_dir() { found.join("recipe.json") } else { found.into() };
-    let text = std::fs::read_to_string(&file)
-        .map_err(|error| format!("{} cannot be read: {error}", file.display()))?;
-    Recipe::from_json(&text).map_err(|error| format!("{}: {error}", file.display()))
-}
-
-struct Wanted {
-    plan: Plan,
-    json: bool,
-    replay: Option<String>,
-    /// The number of events that a replay prints.
-    events: usize,
-}
-
-impl Wanted {
-    fn parse(arguments: &[String]) -> Result<Self, String> {
-        let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-        let mut wanted =
-            Self { plan: Plan::standard(threads), json: false, replay: None, events: 200 };
-        let mut rest = arguments.iter();
-        while let Some(argument) = rest.next() {
-            let mut value = || rest.next().ok_or(format!("{argument} needs a value; see --help"));
-            match argument.as_str() {
-                "--json" => wanted.json = true,
-                "--swarm" => wanted.plan.variety = Variety::Swarm,
-                "--calm" => wanted.plan.config = wanted.plan.config.calm(),
-                "--nodes" => {
-                    let nodes = value()?;
-                    wanted.plan.config.nodes = nodes
-                        .parse()
-                        .map_err(|_| format!("--nodes takes a number, not {nodes:?}"))?;
-                }
-                "--seed" => {
-                    let seed = value()?;
-                    let seed: u64 =
-                        seed.parse().map_err(|_| format!("--seed takes a number, not {seed:?}"))?;
-                    wanted.plan.seeds = seed..seed.saturating_add(1);
-                }
-                "--seeds" => wanted.plan.seeds = seeds(value()?)?,
-                "--events" => {
-                    let events = value()?;
-                    wanted.events = events
-                        .parse()
-                        .map_err(|_| format!("--events takes a number, not {events:?}"))?;
-                }
-                "replay" => wanted.replay = Some(value()?.clone()),
-                other => return Err(format!("{other:?} is not known; see --help")),
-            }
-        }
-        Ok(wanted)
-    }
-}
-
-fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let bad = || format!("--seeds takes FIRST..END, such as 0..200, not {text:?}");
-    let (first, end) = text.split_once("..").ok_or_else(bad)?;
-    let (first, end) = (first.parse().map_err(|_| bad())?, end.parse().map_err(|_| bad())?);
-    if first < end { Ok(first..end) } else { Err(bad()) }
 }
 
 #[cfg(test)]
@@ -178,11 +241,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_replay_uses_the_command_that_started_the_program() {
+    fn screens_suggest_the_command_that_started_the_program() {
         let typed = |program: &str| started_by(Path::new(program));
-        assert_eq!(typed("release/node/target/debug/node"), "cargo run");
-        assert_eq!(typed("node/target/release/node"), "cargo run --release");
+        assert_eq!(typed("release/node/target/debug/node"), "cargo run --");
+        assert_eq!(typed("node/target/release/node"), "cargo run --release --");
         let example = "node/target/release/examples/hopeful";
-        assert_eq!(typed(example), "cargo run --release --example hopeful");
+        assert_eq!(typed(example), "cargo run --release --example hopeful --");
+        assert_eq!(typed("/usr/bin/node"), "node");
     }
 }

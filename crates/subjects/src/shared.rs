@@ -2,13 +2,13 @@
 
 use splitbrain_core::{Erasable, Erased, Node, Start};
 use splitbrain_judges::Judge;
-use splitbrain_sim::{Hosted, Subject, Tolerance};
+use splitbrain_sim::{Subject, Tolerance};
 
 /// Does the same as [`subject`](crate::subject), for a node that runs only briefly. The node shares
 /// one simulator with all other nodes of its workload. This simulator is slower, but is compiled
 /// only once.
 pub fn erased<N: Erasable + Node<Api: Shared>>(name: &str) -> Box<dyn Subject> {
-    N::Api::subject(name, Erased::start_as::<N>, crate::tolerance::<N>(name))
+    N::Api::subject(name, Erased::start_as::<N>, crate::settings(name).tolerance)
 }
 
 /// A workload whose nodes can share a simulator.
@@ -17,19 +17,17 @@ pub trait Shared: Judge {
     fn subject(name: &str, start: Start<Erased<Self>>, claims: Tolerance) -> Box<dyn Subject>;
 }
 
-/// Compiles the simulators. No other crate compiles them.
 macro_rules! shared {
     ($($workload:ty)*) => {$(
         impl Shared for $workload {
+            #[inline]
             fn subject(
                 name: &str,
                 start: Start<Erased<Self>>,
                 claims: Tolerance,
             ) -> Box<dyn Subject> {
-                let promises = splitbrain_algorithms::promises(name);
-                let node = Hosted::<Erased<Self>>::new(name, crate::judging(name));
-                let node = node.promising(promises).tolerating(claims).started_by(start);
-                Box::new(node.living_in(crate::worlds_of(name)))
+                let node = crate::settings(name).subject::<Erased<Self>>(name);
+                Box::new(node.tolerating(claims).started_by(start))
             }
         }
     )*};

@@ -60,7 +60,7 @@ impl Program {
         let mut program = self.command(&folder);
         program.args(command.split_whitespace().skip(1)).stdin(Stdio::null());
         program.output().with_context(|| format!("start `{command}`"))?;
-        let mut node = tree.program("node", &["crates/cli/tests/web/figure.js"]);
+        let mut node = tree.program("node", &["crates/viewer/tests/web/figure.js"]);
         node.arg(folder.join(".splitbrain/runs/latest/trace.sbt"));
         let drawn = node.output().context("start node")?;
         let why = String::from_utf8_lossy(&drawn.stderr);

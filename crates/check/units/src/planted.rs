@@ -5,7 +5,7 @@
 //! IDEA        Each patch in `planted/` plants one bug in a judge. This package compiles the judges
 //!             with all bugs at once, each of them switched off. The test below switches on one bug
 //!             after the other; then the test that the patch names must fail.
-//! READ NEXT   ../plant.rs
+//! READ NEXT   crates/builder/src/plant.rs
 
 use std::cell::Cell;
 

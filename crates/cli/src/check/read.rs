@@ -18,7 +18,7 @@ use splitbrain_check::{FileError, Format, Limits, Record, Records};
 use splitbrain_core::{OperationId, Verdict};
 use splitbrain_lab::write_err;
 
-use super::Reading;
+use crate::options::check::Reading;
 
 /// The content of a file.
 pub(super) struct Whole {

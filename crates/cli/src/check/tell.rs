@@ -7,9 +7,9 @@ use serde_json::json;
 use splitbrain_check::show::visible::{plural, shown as shown_in, wrapped};
 use splitbrain_check::show::{Page, drawing, lines, page, title};
 use splitbrain_core::{Finding, OperationId, SharedSort};
+use splitbrain_runner::columns::COLUMNS;
 
 use super::Judged;
-use crate::columns::COLUMNS;
 
 impl Judged {
     /// The verdict in one line.

@@ -1,62 +1,68 @@
 //! The stories that everyone should know: the scenarios in `scenarios/`, built into the program.
 
-use std::io::{self, IsTerminal};
+use std::io::{self, IsTerminal, Write as _};
 use std::path::Path;
+use std::process::Stdio;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Context, Result, anyhow, bail};
 use console::{Key, Term};
-use serde_json::json;
-use splitbrain_explore::{Played, Scenario};
-use splitbrain_lab::{Evidence, Keep, Session, runs, telling, write_out};
+use splitbrain_explore::Scenario;
+use splitbrain_lab::{Colour, Session, runs, write_out};
+use splitbrain_runner::columns::entry;
+use splitbrain_runner::play::Told;
 
-use crate::columns::entry;
+use crate::lab::LAB;
+use crate::missing::linked;
 use crate::node_library::NodeLibrary;
-use crate::view;
+use crate::nodes::{self, Job};
 
 /// The file extension of scenarios.
 pub(super) const EXTENSION: &str = ".txt";
 
-macro_rules! stories {
-    ($($name:literal)*) => {
-        /// Each story's name and text, in reading order.
-        pub(super) const STORIES: &[(&str, &str)] =
-            &[$(($name, include_str!(concat!("../../../../scenarios/", $name, ".txt")))),*];
-    };
-}
+/// The stories in reading order. A scenario that is missing here comes after them.
+const ORDER: [&str; 20] = [
+    "stale-read",
+    "clock-skew",
+    "lamport-clock",
+    "partition",
+    "blocked-commit",
+    "duel",
+    "split-vote",
+    "deposed-leader",
+    "snapshot",
+    "figure-7",
+    "figure-8",
+    "one-server-at-a-time",
+    "longest-log",
+    "siblings",
+    "merge",
+    "double-spend",
+    "eclipse",
+    "lying-leader",
+    "double-vote",
+    "re-entrance",
+];
 
-stories! {
-    "stale-read"
-    "clock-skew"
-    "lamport-clock"
-    "partition"
-    "blocked-commit"
-    "duel"
-    "split-vote"
-    "deposed-leader"
-    "snapshot"
-    "figure-7"
-    "figure-8"
-    "one-server-at-a-time"
-    "longest-log"
-    "siblings"
-    "merge"
-    "double-spend"
-    "eclipse"
-    "lying-leader"
-    "double-vote"
-    "re-entrance"
+/// The text of the story with this name.
+pub(super) fn text(name: &str) -> Option<&'static str> {
+    splitbrain_sources::text(&format!("scenarios/{name}{EXTENSION}"))
 }
 
 /// The names and titles of all stories.
 pub(super) fn titles() -> impl Iterator<Item = (&'static str, &'static str)> {
-    STORIES.iter().map(|(name, text)| (*name, text.lines().next().unwrap_or_default()))
+    let story = |(path, text): (&'static str, &'static str)| {
+        Some((path.strip_prefix("scenarios/")?.strip_suffix(EXTENSION)?, text.lines().next()?))
+    };
+    let mut all: Vec<_> = splitbrain_sources::files().filter_map(story).collect();
+    all.sort_by_key(|(name, _)| ORDER.iter().position(|it| it == name).unwrap_or(usize::MAX));
+    all.into_iter()
 }
 
 /// A story that was played.
 pub(super) struct Story<'a> {
     name: &'a str,
     scenario: Scenario,
-    played: Played,
+    told: Told,
 }
 
 /// Plays a story, with its own node or with another one.
@@ -64,25 +70,41 @@ pub(super) fn play<'a>(
     name: &'a str,
     text: &str,
     node: Option<&str>,
+    is_kept: bool,
     library: &dyn NodeLibrary,
 ) -> Result<Story<'a>> {
     let scenario = Scenario::parse(text).map_err(|error| anyhow!("{name}: {error}"))?;
-    let case = library.player(node.unwrap_or(&scenario.node))?;
-    let played = case.play(&scenario).map_err(|error| anyhow!("{name}: {error}"))?;
-    Ok(Story { name, scenario, played })
+    let (node, style) = (node.unwrap_or(&scenario.node), Session::here(false).style);
+    if let Some(case) = linked(library.player(node))? {
+        let runs = is_kept.then_some(Path::new(runs::RUNS));
+        let told = Told::of(name, &scenario, &*case, style, runs)?;
+        return Ok(Story { name, scenario, told });
+    }
+    let mut program = nodes::command(node, Job::Steps)?;
+    program.args(["play", "/dev/stdin", "--json", &format!("--name={name}")]);
+    program.args((style.colour == Colour::Ansi).then_some("--colour"));
+    program.args(is_kept.then_some("--keep"));
+    let mut player =
+        program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    // If the program ends before it has read this, its own error says why.
+    let _ = player.stdin.take().context("it has an input")?.write_all(text.as_bytes());
+    let output = player.wait_with_output()?;
+    let Ok(told) = serde_json::from_slice(&output.stdout) else {
+        bail!("{}", String::from_utf8_lossy(&output.stderr).trim().trim_start_matches("error: "));
+    };
+    Ok(Story { name, scenario, told })
 }
 
 impl Story<'_> {
     /// Prints the story; on a terminal, page by page. Returns the exit status, which is 0 if the
     /// run went as the scenario says.
     pub(super) fn tell(&self) -> Result<u8> {
-        let Self { name, scenario, played } = self;
-        let style = Session::here(false).style;
+        let Self { name, scenario, told } = self;
         let term = Term::stdout();
         let is_stepped = io::stdin().is_terminal() && io::stdout().is_terminal() && term.is_term();
         let source = scenario.source.as_ref().map_or(String::new(), |it| format!(" [{it}]"));
         write_out(&format!("{}{source}\n\n", scenario.title))?;
-        let pages = telling(scenario, played, style);
+        let pages = &told.pages;
         for (nth, page) in pages.iter().enumerate() {
             write_out(&format!("{}{page}", if nth > 0 { "\n" } else { "" }))?;
             if is_stepped && nth + 1 < pages.len() && !goes_on(&term)? {
@@ -91,43 +113,21 @@ impl Story<'_> {
         }
         let step = |command: String, what: &str| entry(&format!("  {command}"), what);
         let mut next = String::from("\n");
-        if let Some(finding) = played.findings.first() {
-            let explain = format!("splitbrain explain {}", finding.id);
+        if let Some(finding) = &told.finding {
+            let explain = format!("splitbrain explain {finding}");
             next += &step(explain, "the meaning, the causes and the fix");
         }
         if let Some((name, title)) = titles().skip_while(|(known, _)| known != name).nth(1) {
             next += &step(format!("splitbrain demo {name}"), title);
         }
         write_out(&next)?;
-        Ok(if played.is_as_told(scenario) { 0 } else { 1 })
+        Ok(u8::from(!told.is_as_told))
     }
 
-    /// Keeps the run, and shows it in a browser.
+    /// Shows the kept run in a browser.
     pub(super) fn view(&self) -> Result<u8> {
-        let Self { name, scenario, played } = self;
-        let validity = if played.findings.is_empty() { "valid" } else { "invalid" };
-        let verdict = json!({
-            "verdict": validity,
-            "program": scenario.node,
-            "scenario": scenario.title,
-            "findings": played.findings,
-        });
-        let keep = Keep {
-            recipe: None,
-            recipe_found: None,
-            verdict: &format!("{verdict:#}\n"),
-            history: played.history.as_deref(),
-            evidence: Some(Evidence {
-                trace: &played.trace,
-                operations: &played.trace.operations,
-                findings: &played.findings,
-                faults: &played.faults,
-            }),
-        };
-        let name = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
-        let folder = runs::keep(runs::RUNS.as_ref(), &name, &keep)?;
-        write_out(&format!("{}\n\n", scenario.title))?;
-        view::show(&folder)
+        write_out(&format!("{}\n\n", self.scenario.title))?;
+        splitbrain_viewer::show(self.told.run.as_ref().context("the run was not kept")?, LAB)
     }
 }
 
@@ -144,15 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_scenario_is_built_in() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios");
-        let files = std::fs::read_dir(folder).unwrap();
-        let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-        let mut names: Vec<String> =
-            names.filter_map(|name| name.strip_suffix(EXTENSION).map(String::from)).collect();
-        names.sort();
-        let mut known: Vec<&str> = STORIES.iter().map(|(name, _)| *name).collect();
-        known.sort_unstable();
-        assert_eq!(names, known);
+    fn the_order_names_only_scenarios_that_exist() {
+        assert_eq!(titles().map(|(name, _)| name).take(ORDER.len()).collect::<Vec<_>>(), ORDER);
     }
 }

@@ -7,9 +7,8 @@ use anyhow::{Context as _, Result, anyhow};
 use splitbrain_core::Validity;
 use splitbrain_judges::show::visible::{plural, wrapped};
 use splitbrain_lab::{Evidence, Keep, Session, runs, transcript, write_out};
+use splitbrain_runner::columns::COLUMNS;
 use splitbrain_serve::Replayed;
-
-use crate::columns::COLUMNS;
 
 /// Replays a recording. Shows at most `events` of its events, and whether the server did the same;
 /// or writes all of them into the folder `out`.

@@ -14,15 +14,16 @@ use splitbrain_judges::Judge;
 use splitbrain_lab::exercise::{Graded, Grader, Measure, Measured, Medal, Standing, grade};
 use splitbrain_lab::{Session, write_err, write_out};
 use splitbrain_maelstrom::{HostError, Interrupt, Lockstep, TestRun};
+use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
 use splitbrain_sim::Metrics;
 
-use super::worlds::{SHRINK, about_reset, watched};
+use super::reset::about_reset;
 use super::{Test, in_real_time};
 use crate::workload::{Visit, visit};
 
 /// Grades a program.
 pub(super) fn exercise(options: &Test, name: &str) -> Result<u8> {
-    let folder = crate::course::find(name)?;
+    let folder = splitbrain_course::commands::find(name)?;
     visit(&folder.exercise.workload, InExercise { options, folder })?
 }
 
@@ -55,7 +56,7 @@ fn graded<W: Judge>(options: &Test, folder: &Folder, mut subject: Lockstep<W>) -
         prover: None,
         prove: options.prove,
         threads: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
-        shrink: SHRINK,
+        shrink: SHRINK_OF_PROCESSES,
         style: session.style,
         runs: Some(&session.runs),
     };

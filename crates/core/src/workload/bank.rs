@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload, key_name};
+use super::{Draw, Spelling, Workload, key_name};
 use crate::Api;
 
 /// Clients move money from one account to another, and read the balance of an account.
@@ -62,6 +62,18 @@ impl Bank {
 
 impl Workload for Bank {
     const NAME: &'static str = "bank";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("transfer", |words| match *words {
+            [from, to, amount] => {
+                Some(Request::Transfer { from, to, amount: i64::try_from(amount).ok()? })
+            }
+            _ => None,
+        }),
+        ("balance", |words| match *words {
+            [account] => Some(Request::Balance { account }),
+            _ => None,
+        }),
+    ];
 
     /// Of four operations, three are transfers and one reads a balance, on average.
     fn generate(draw: Draw) -> Request {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Topology, Workload, list, list_or_null, scattered};
+use super::{Draw, Spelling, Topology, Workload, list, list_or_null, scattered};
 use crate::{Api, NodeId};
 
 /// Clients send messages to nodes and read the messages that a node knows.
@@ -54,6 +54,13 @@ impl Api for Broadcast {
 impl Workload for Broadcast {
     const NAME: &'static str = "broadcast";
     const SHOWS_ALL: bool = true;
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("broadcast", |words| match *words {
+            [message] => Some(Request::Broadcast { message }),
+            _ => None,
+        }),
+        ("read", |words| words.is_empty().then_some(Request::Read)),
+    ];
 
     fn setup(_: NodeId, node_count: u16, topology: Topology) -> Option<Request> {
         Some(Request::Topology { topology: topology.map(node_count) })

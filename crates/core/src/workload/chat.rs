@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload, list, list_or_null};
+use super::{Draw, Spelling, Workload, list, list_or_null};
 use crate::Api;
 
 /// Clients post messages, read the conversation, and ask how two messages are related.
@@ -130,6 +130,17 @@ impl Chat {
 
 impl Workload for Chat {
     const NAME: &'static str = "chat";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("post", |words| match *words {
+            [message] => Some(Request::Post { message }),
+            _ => None,
+        }),
+        ("read", |words| words.is_empty().then_some(Request::Read)),
+        ("compare", |words| match *words {
+            [first, second] => Some(Request::Compare { first, second }),
+            _ => None,
+        }),
+    ];
 
     fn generate(draw: Draw) -> Request {
         match Self::kind(draw) {

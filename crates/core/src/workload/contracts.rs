@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload, list};
+use super::{Draw, Spelling, Workload, list};
 use crate::{Api, Rng};
 
 /// A ledger that computes. Clients send transactions, which move coins or call a *contract*: a
@@ -179,6 +179,47 @@ impl Contracts {
 impl Workload for Contracts {
     const NAME: &'static str = "contracts";
     const SHOWS_ALL: bool = true;
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("pay", |words| match *words {
+            [from, to, coins] => Some(transact(from, to, coins, &[])),
+            _ => None,
+        }),
+        ("deposit", |words| match *words {
+            [from, seller, coins] => Some(transact(from, Self::ESCROW, coins, &[seller])),
+            _ => None,
+        }),
+        ("release", |words| match *words {
+            [from, seller] => Some(transact(from, Self::ESCROW, 0, &[seller])),
+            _ => None,
+        }),
+        ("old-deposit", |words| match *words {
+            [from, seller, coins] => Some(transact(from, Self::OLD_ESCROW, coins, &[seller])),
+            _ => None,
+        }),
+        ("old-release", |words| match *words {
+            [from, seller] => Some(transact(from, Self::OLD_ESCROW, 0, &[seller])),
+            _ => None,
+        }),
+        ("give", |words| match *words {
+            [from, one, other, amount] => {
+                Some(transact(from, Self::TOKEN, 0, &[amount, one, other]))
+            }
+            _ => None,
+        }),
+        ("steal", |words| match *words {
+            [from, coins] => Some(transact(from, Self::THIEF, coins, &[Self::ESCROW])),
+            _ => None,
+        }),
+        ("old-steal", |words| match *words {
+            [from, coins] => Some(transact(from, Self::THIEF, coins, &[Self::OLD_ESCROW])),
+            _ => None,
+        }),
+        ("loop", |words| match *words {
+            [from] => Some(transact(from, Self::ENDLESS, 0, &[])),
+            _ => None,
+        }),
+        ("read", |words| words.is_empty().then_some(Request::Read)),
+    ];
 
     /// A quarter of the operations are reads. The id of a transaction is the number of its
     /// operation. One transaction in five has too little gas for most calls.
@@ -256,6 +297,15 @@ pub fn name(account: u64) -> String {
         Contracts::OLD_ESCROW => "old escrow".into(),
         person => person.to_string(),
     }
+}
+
+/// A transaction of a scenario, with enough gas. Its id is made of its other parts, so a scenario
+/// cannot contain the same transaction twice.
+fn transact(from: u64, to: u64, value: u64, input: &[u64]) -> Request {
+    let parts = [from, to, value].into_iter().chain(input.iter().copied());
+    let id = parts.fold(0_u64, |id, part| id.wrapping_mul(1_009).wrapping_add(part));
+    let (gas, input) = (Contracts::ENOUGH_GAS, input.to_vec());
+    Request::Transact(Transaction { id, from, to, value, gas, input })
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload};
+use super::{Draw, Spelling, Workload};
 use crate::Api;
 
 /// Clients store values, and look them up by their keys. The key of a value is its hash, so anyone
@@ -87,6 +87,17 @@ impl Dht {
 
 impl Workload for Dht {
     const NAME: &'static str = "dht";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("store", |words| match *words {
+            [value] => Some(Request::Store { value: u32::try_from(value).ok()? }),
+            _ => None,
+        }),
+        // A scenario names the value, and the client looks up its key.
+        ("find", |words| match *words {
+            [value] => Some(Request::Find { key: hash(u32::try_from(value).ok()?) }),
+            _ => None,
+        }),
+    ];
 
     /// Half of the operations store a value: the number of the operation. The others look up a
     /// value of an earlier operation, which may still be under way.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload};
+use super::{Draw, Spelling, Workload};
 use crate::Api;
 
 /// Clients add to a counter and read it.
@@ -42,6 +42,13 @@ impl Api for GCounter {
 
 impl Workload for GCounter {
     const NAME: &'static str = "g-counter";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("add", |words| match *words {
+            [delta] => Some(Request::Add { delta }),
+            _ => None,
+        }),
+        ("read", |words| words.is_empty().then_some(Request::Read)),
+    ];
 
     /// Half of the operations are reads, chosen at random.
     fn generate(draw: Draw) -> Request {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload, list, list_or_null, scattered};
+use super::{Draw, Spelling, Workload, list, list_or_null, scattered};
 use crate::Api;
 
 /// Clients add elements and read the set.
@@ -44,6 +44,13 @@ impl Api for GSet {
 impl Workload for GSet {
     const NAME: &'static str = "g-set";
     const SHOWS_ALL: bool = true;
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("add", |words| match *words {
+            [element] => Some(Request::Add { element }),
+            _ => None,
+        }),
+        ("read", |words| words.is_empty().then_some(Request::Read)),
+    ];
 
     /// Half of the operations are reads, chosen at random. An added element is the number of its
     /// operation.

@@ -20,7 +20,7 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{Draw, Progress, Workload, key_name};
+use super::{Draw, Progress, Spelling, Workload, key_name};
 use crate::Api;
 use crate::shared_sort::map_of;
 
@@ -220,6 +220,16 @@ impl Kafka {
 
 impl Workload for Kafka {
     const NAME: &'static str = "kafka";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("send", |words| match *words {
+            [log, msg] => Some(Request::Send { key: LogName(log), msg }),
+            _ => None,
+        }),
+        ("poll", |words| match *words {
+            [log, offset] => Some(Request::Poll { offsets: [(LogName(log), offset)].into() }),
+            _ => None,
+        }),
+    ];
 
     /// A message is the number of its operation. A poll reads all logs in use; one poll in four
     /// reads them from the beginning.

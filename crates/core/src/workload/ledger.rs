@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Draw, Workload, list};
+use super::{Draw, Spelling, Workload, list};
 use crate::{Api, Fingerprint};
 
 /// Clients pay with coins, and read the list of all payments. Some clients try to spend a coin that
@@ -70,6 +70,13 @@ impl Ledger {
 impl Workload for Ledger {
     const NAME: &'static str = "ledger";
     const SHOWS_ALL: bool = true;
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("pay", |words| match *words {
+            [coin, to] => Some(Request::Pay(Payment { coin, to })),
+            _ => None,
+        }),
+        ("read", |words| words.is_empty().then_some(Request::Read)),
+    ];
 
     /// A third of the operations are reads. The receiver of a payment is the number of its
     /// operation. Half of the payments spend the coin with the same number. The others spend the

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Workload, key_name, scattered};
+use super::{Draw, Spelling, Workload, key_name, scattered};
 use crate::Api;
 
 /// Clients read, write and compare-and-set single keys.
@@ -93,6 +93,20 @@ impl LinKv {
 
 impl Workload for LinKv {
     const NAME: &'static str = "lin-kv";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
+        ("read", |words| match *words {
+            [key] => Some(Request::Read { key }),
+            _ => None,
+        }),
+        ("write", |words| match *words {
+            [key, value] => Some(Request::Write { key, value }),
+            _ => None,
+        }),
+        ("cas", |words| match *words {
+            [key, from, to] => Some(Request::Cas { key, from, to }),
+            _ => None,
+        }),
+    ];
 
     /// Of five operations, two are reads, two are writes, and one is a compare-and-set, on average.
     /// A compare-and-set expects the value of one of the last few writes to its key, so that some

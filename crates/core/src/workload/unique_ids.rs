@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::value::RawValue;
 
-use super::{Draw, Workload};
+use super::{Draw, Spelling, Workload};
 use crate::Api;
 
 /// Clients ask for ids; no two may be equal.
@@ -155,6 +155,8 @@ impl Api for UniqueIds {
 
 impl Workload for UniqueIds {
     const NAME: &'static str = "unique-ids";
+    const SCENARIO_REQUESTS: &'static [Spelling<Request>] =
+        &[("generate", |words| words.is_empty().then_some(Request::Generate))];
 
     fn generate(_: Draw) -> Request {
         Request::Generate

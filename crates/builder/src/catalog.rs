@@ -1,0 +1,269 @@
+//! The built-in nodes, as the folders in `nodes/` describe them: see `nodes/README.md`.
+
+use anyhow::{Context, Result, anyhow, bail};
+use serde::Deserialize;
+
+use crate::patch::{BUG_LINES_MAX, Patch};
+
+/// A built-in node, or a copy of one with a patch.
+#[derive(Clone, Debug)]
+pub struct Node {
+    /// `broadcast`; a copy is `broadcast/no-retry`.
+    pub name: String,
+    /// Whether it is correct, and why it is there.
+    pub kind: Kind,
+    /// The workload that it serves.
+    pub workload: String,
+    /// One line: how the node works, or what the patch changes.
+    pub summary: String,
+    /// The paper or report from which the algorithm or the bug comes.
+    pub source: String,
+    /// The ids of the findings that show its bug; one of them must appear.
+    pub breaks: Vec<String>,
+    /// The name of the node without the patch.
+    pub original: String,
+    /// The patch, if this is a copy.
+    pub patch: Option<Patch>,
+    /// Whether its original is only a model for the explorer.
+    is_model: bool,
+    order: u32,
+    /// The paths of its type, and of the functions for the explorer.
+    pub(crate) paths: Paths,
+    /// The rest of the description, which the engines read.
+    settings: toml::Table,
+}
+
+/// Whether a node is correct, and why it is there.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// An algorithm as published.
+    Reference,
+    /// A common design that cannot be correct.
+    Broken,
+    /// Another design that is correct, too.
+    Variant,
+    /// An algorithm that does too little for a workload, such as a single decision. It is explored,
+    /// and not simulated.
+    Model,
+    /// A copy with one planted bug.
+    #[serde(skip)]
+    Bug,
+}
+
+/// Paths in Rust's syntax.
+#[derive(Clone, Debug)]
+pub(crate) struct Paths {
+    pub(crate) node: String,
+    pub(crate) judge: Option<String>,
+    pub(crate) sketch: Option<String>,
+}
+
+/// A `node.toml`.
+#[derive(Deserialize)]
+struct Description {
+    order: u32,
+    kind: Kind,
+    #[serde(rename = "type")]
+    path: String,
+    workload: String,
+    summary: String,
+    source: String,
+    #[serde(default)]
+    breaks: Vec<String>,
+    #[serde(flatten)]
+    settings: toml::Table,
+}
+
+/// The folders with patches, the kind of their copies, and the header with the summary.
+const PATCHES: [(&str, Kind, &str); 2] =
+    [("variants", Kind::Variant, "idea"), ("bugs", Kind::Bug, "mistake")];
+
+/// The headers that a patch may have, besides its summary.
+const HEADERS: [&str; 9] =
+    ["breaks", "engine", "explore", "guide", "node", "sample", "scenario", "source", "unnoticed"];
+
+/// All nodes in reading order, then all copies by name.
+///
+/// # Errors
+/// When a description or a patch cannot be read.
+pub fn all() -> Result<Vec<Node>> {
+    let files = || splitbrain_sources::files().filter_map(|(path, _)| path.strip_prefix("nodes/"));
+    let names = files().filter_map(|path| path.strip_suffix("/node.toml"));
+    let mut nodes = names.map(original).collect::<Result<Vec<_>>>()?;
+    nodes.sort_by_key(|node| node.order);
+    let known = |name: &str| {
+        let node = nodes.iter().find(|node| node.name == name);
+        node.cloned().with_context(|| format!("there is no nodes/{name}/node.toml"))
+    };
+    let mut copies = Vec::new();
+    for path in files().filter_map(|path| path.strip_suffix(".patch")) {
+        let [node, _, name] = path.split('/').collect::<Vec<_>>()[..] else {
+            bail!("nodes/{path}.patch: a patch belongs into bugs/ or variants/");
+        };
+        let copy = copy(node, name, &known)?;
+        copies.push(copy.with_context(|| format!("nodes/{path}.patch is in the wrong folder"))?);
+    }
+    copies.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok([nodes, copies].concat())
+}
+
+/// The node or copy with this name.
+///
+/// # Errors
+/// When its description or its patch cannot be read.
+pub fn find(name: &str) -> Result<Option<Node>> {
+    match name.split_once('/') {
+        Some((node, name)) => copy(node, name, &original),
+        None if splitbrain_sources::text(&description_of(name)).is_none() => Ok(None),
+        None => original(name).map(Some),
+    }
+}
+
+fn description_of(name: &str) -> String {
+    format!("nodes/{name}/node.toml")
+}
+
+fn original(name: &str) -> Result<Node> {
+    let file = description_of(name);
+    let text = splitbrain_sources::text(&file).with_context(|| format!("there is no {file}"))?;
+    Node::described(name, text).context(file)
+}
+
+fn copy(node: &str, name: &str, original: &dyn Fn(&str) -> Result<Node>) -> Result<Option<Node>> {
+    for (folder, kind, summary) in PATCHES {
+        let file = format!("nodes/{node}/{folder}/{name}.patch");
+        let Some(text) = splitbrain_sources::text(&file) else { continue };
+        let patched =
+            Patch::parse(text, BUG_LINES_MAX).map_err(|why| anyhow!(why)).and_then(|it| {
+                let original = original(it.header("node").unwrap_or(node))?;
+                Node { name: format!("{node}/{name}"), kind, ..original }.patched(it, summary)
+            });
+        return patched.map(Some).context(file);
+    }
+    Ok(None)
+}
+
+impl Node {
+    /// The value of a header of its patch.
+    pub fn header(&self, key: &str) -> Option<&str> {
+        self.patch.as_ref()?.header(key).ok()
+    }
+
+    /// Whether this engine finds its planted bug: `sim`, `explore` or `scenario`.
+    pub fn is_found_by(&self, engine: &str) -> bool {
+        self.header("engine").is_some_and(|engines| engines.split(' ').any(|it| it == engine))
+    }
+
+    /// Whether it is meant for the simulator.
+    pub fn is_simulated(&self) -> bool {
+        !self.is_model && (self.kind != Kind::Bug || self.is_found_by("sim"))
+    }
+
+    /// The settings for the engines, as JSON.
+    pub fn settings(&self) -> String {
+        serde_json::to_string(&self.settings).expect("the keys of a table are texts")
+    }
+
+    fn described(name: &str, text: &str) -> Result<Self> {
+        let Description { order, kind, path, workload, summary, source, breaks, mut settings } =
+            toml::from_str(text)?;
+        let mut function = |key: &str| {
+            let path = settings.get_mut("explore")?.as_table_mut()?.remove(key)?;
+            Some(path.as_str().map_or_else(|| path.to_string(), String::from))
+        };
+        let paths = Paths { node: path, judge: function("judge"), sketch: function("sketch") };
+        Ok(Self {
+            name: name.into(),
+            kind,
+            workload,
+            summary,
+            source,
+            breaks,
+            original: name.into(),
+            patch: None,
+            is_model: kind == Kind::Model,
+            order,
+            paths,
+            settings,
+        })
+    }
+
+    /// Takes over what the headers of the patch say.
+    fn patched(mut self, patch: Patch, summary: &str) -> Result<Self> {
+        let is_known = |key: &str| key == summary || HEADERS.contains(&key);
+        if let Some((key, _)) = patch.headers.iter().find(|(key, _)| !is_known(key)) {
+            bail!("no header {key:?}; there are {summary}, {}", HEADERS.join(", "));
+        }
+        let header = |key| patch.header(key).map_err(|why| anyhow!(why));
+        (self.summary, self.source) = (header(summary)?.into(), header("source")?.into());
+        if self.kind == Kind::Bug {
+            self.breaks = header("breaks")?.split_whitespace().map(String::from).collect();
+            let is_engine = |engine: &&str| ["sim", "explore", "scenario"].contains(engine);
+            if let Some(other) = header("engine")?.split(' ').find(|it| !is_engine(it)) {
+                bail!("no engine {other:?}; there are sim, explore and scenario");
+            }
+        }
+        let changes = format!("explore = {}", patch.header("explore").unwrap_or("{}"));
+        let changes: toml::Table = changes.parse().context("the header `explore`")?;
+        let changes = changes["explore"].as_table().context("the header `explore` is no table")?;
+        let explore = self.settings.entry("explore").or_insert(toml::Table::new().into());
+        let explore = explore.as_table_mut().context("`explore` is no table")?;
+        explore.extend(changes.clone());
+        if self.kind == Kind::Variant || !header("engine")?.contains("explore") {
+            // Nobody has checked that the small cluster is large enough for this copy.
+            explore.remove("complete");
+        }
+        self.patch = Some(patch);
+        Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DESCRIPTION: &str = "order = 1\nkind = \"reference\"\ntype = \"a::A\"\nworkload = \"w\"\n\
+        summary = \"s\"\nsource = \"p\"\ntolerates = [\"liars\"]\n\
+        [explore]\nnodes = 2\ncrashes = 1\nsketch = \"b::show\"\n";
+
+    fn patched(headers: &str) -> Result<Node> {
+        let text = format!("# mistake: m\n# source: q\n# breaks: X Y\n{headers}--- a.rs\n@@\n-a\n");
+        let patch = Patch::parse(&text, 1).unwrap();
+        Node { kind: Kind::Bug, ..Node::described("a", DESCRIPTION)? }.patched(patch, "mistake")
+    }
+
+    #[test]
+    fn a_copy_has_the_settings_of_its_original_with_the_changes_of_its_patch() {
+        let copy = patched("# engine: sim explore\n# explore: { nodes = 4 }\n").unwrap();
+        assert_eq!(copy.settings(), r#"{"explore":{"crashes":1,"nodes":4},"tolerates":["liars"]}"#);
+        assert_eq!((copy.paths.sketch.as_deref(), &*copy.summary), (Some("b::show"), "m"));
+        assert!(copy.is_simulated() && copy.is_found_by("explore"));
+        assert!(!patched("# engine: scenario\n").unwrap().is_simulated());
+    }
+
+    #[test]
+    fn a_wrong_header_is_refused() {
+        for (headers, why) in [
+            ("", "`# engine: ...` is missing"),
+            ("# engine: sin\n", "no engine \"sin\""),
+            ("# engine: sim\n# explor: {}\n", "no header \"explor\""),
+            ("# engine: sim\n# explore: 4\n", "is no table"),
+        ] {
+            let error = patched(headers).unwrap_err().to_string();
+            assert!(error.contains(why), "{headers}: {error}");
+        }
+    }
+
+    #[test]
+    fn each_name_finds_its_own_node() {
+        let all = all().unwrap();
+        for (at, node) in all.iter().enumerate() {
+            assert!(all[..at].iter().all(|other| other.name != node.name), "{} twice", node.name);
+            assert_eq!(find(&node.name).unwrap().unwrap().settings(), node.settings());
+        }
+        for name in ["", "/", "..", "echo/", "echo/../echo", "echo/bugs"] {
+            assert!(find(name).unwrap().is_none(), "{name}");
+        }
+    }
+}

@@ -1,0 +1,259 @@
+//! One node as one program: its main function, the call of the compiler, and its place in the
+//! cache.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::atomic::AtomicBool;
+
+use anyhow::{Context, Result, bail};
+
+use crate::cache::{self, Temporary};
+use crate::catalog::Node;
+use crate::library::{Library, Progress, Speed};
+use crate::process::{self, Patience, UNHEARD};
+use crate::sources::{ALGORITHMS, Sources};
+use crate::workspace::{self, RELEASE};
+
+/// A program that can be compiled.
+#[derive(Clone, Debug)]
+pub struct Program {
+    /// What it is, without a slash. Of two programs with one label, only the newer one is kept.
+    pub label: String,
+    /// Its modules.
+    pub sources: Sources,
+    /// The text of its `main.rs`.
+    pub main: String,
+    /// The packages that it uses besides those of every node.
+    pub packages: Vec<&'static str>,
+    /// How much its own code is optimised.
+    pub optimisation: Optimisation,
+    /// How fast its library must be.
+    pub speed: Speed,
+    /// Whether a file has a patch. Its lines are then not those of the repository, so stories name
+    /// files without their folders.
+    pub is_patched: bool,
+}
+
+/// How much the compiler optimises a node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Optimisation {
+    /// For a few runs.
+    None = 0,
+    /// For some hundred runs.
+    Some = 1,
+    /// For long jobs.
+    Full = 3,
+}
+
+/// The packages that the sources of every node may use.
+const PACKAGES: [&str; 4] = ["litemap", "serde", "splitbrain-core", "splitbrain-judges"];
+
+/// The main function with all commands. A node takes the place of `NODE`.
+const COMMANDS: &str = "
+fn main() -> std::process::ExitCode {
+    let program = (NODE)(NAME, SETTINGS).map(|program| splitbrain_runner::Program {
+        sources: Some(FINGERPRINT.into()),
+        stop: || Ok(Box::leak(Box::new(splitbrain_interrupt::Interrupt::on_signals()?)).flag()),
+        ..program
+    });
+    splitbrain_runner::main(program, QUEUE)
+}
+";
+
+impl Node {
+    /// A function in Rust that makes the node, from a name and settings.
+    pub fn constructor(&self) -> String {
+        let function = |path: &Option<String>| {
+            path.as_ref().map_or_else(|| "None".into(), |path| format!("Some({path})"))
+        };
+        let (judge, sketch) = (function(&self.paths.judge), function(&self.paths.sketch));
+        format!(
+            "|name: &str, settings: &str| splitbrain_runner::built_in::<{}>(name, settings, \
+             &splitbrain_runner::Code {{ judge: {judge}, sketch: {sketch} }})",
+            self.paths.node
+        )
+    }
+}
+
+impl Program {
+    /// The node with the commands `sim`, `replay`, `explore`, `play`, `campaign` and `merge`.
+    ///
+    /// # Errors
+    /// When its sources are incomplete, or its patch does not apply.
+    pub fn with_commands(node: &Node) -> Result<Self> {
+        Self::commands(node, "", "None")
+    }
+
+    /// The same, with campaigns that can get their work from a queue.
+    ///
+    /// # Errors
+    /// When its sources are incomplete, or its patch does not apply.
+    pub fn with_queue(node: &Node) -> Result<Self> {
+        let mut program = Self::commands(node, "+queue", "Some(splitbrain_queue::NATS)")?;
+        program.packages.push("splitbrain-queue");
+        Ok(program)
+    }
+
+    /// The node as a program that speaks Maelstrom's protocol on stdin and stdout.
+    ///
+    /// # Errors
+    /// When its sources are incomplete, or its patch does not apply.
+    pub fn for_maelstrom(node: &Node) -> Result<Self> {
+        let call = format!("splitbrain_maelstrom::guest::exercise::<{}>()", node.paths.node);
+        let main = format!("fn main() -> std::process::ExitCode {{ {call} }}\n");
+        let program = Self::new(node, "+maelstrom", Sources::of(node)?, &main);
+        Ok(Self { packages: vec!["splitbrain-maelstrom"], speed: Speed::Full, ..program })
+    }
+
+    /// The node with these sources and this main function. `purpose` is a part of the label.
+    pub fn new(node: &Node, purpose: &str, sources: Sources, main: &str) -> Self {
+        Self {
+            label: format!("{}{purpose}", node.name.replace('/', "+")),
+            main: sources.declarations() + main,
+            sources,
+            packages: vec!["splitbrain-runner"],
+            optimisation: Optimisation::Some,
+            speed: Speed::Any,
+            is_patched: node.patch.is_some(),
+        }
+    }
+
+    fn commands(node: &Node, purpose: &str, queue: &str) -> Result<Self> {
+        let sources = Sources::of(node)?;
+        let texts = [
+            ("NAME", &node.name),
+            ("SETTINGS", &node.settings()),
+            ("FINGERPRINT", &sources.fingerprint(node)),
+        ];
+        let constants = texts.map(|(name, text)| format!("const {name}: &str = {text:?};\n"));
+        let main = COMMANDS.replace("QUEUE", queue).replace("NODE", &node.constructor());
+        let mut program = Self::new(node, purpose, sources, &(constants.concat() + &main));
+        program.packages.push("splitbrain-interrupt");
+        Ok(program)
+    }
+
+    /// The same program, as fast as it can be. It takes longer to compile.
+    #[must_use]
+    pub fn for_long_jobs(self) -> Self {
+        // A debug build of splitbrain is for tests, whose jobs are never long.
+        let is_debug = self.profile() == "dev";
+        let optimisation = if is_debug { self.optimisation } else { Optimisation::Full };
+        Self { optimisation, speed: Speed::Full, ..self }
+    }
+
+    /// The file of the program, if it has been compiled before.
+    pub fn cached(&self) -> Option<PathBuf> {
+        let file = self.file().ok().filter(|file| file.is_file())?;
+        if let (None, Ok(root)) = (workspace::checkout(), cache::of_this_version()) {
+            cache::note_use(&root);
+        }
+        Some(file)
+    }
+
+    /// The library that the program needs; `None` if the user stopped its compilation.
+    ///
+    /// # Errors
+    /// When cargo cannot build it.
+    pub fn library(&self, stop: &AtomicBool, progress: Progress<'_>) -> Result<Option<Library>> {
+        let is_rare =
+            |package: &&str| ["splitbrain-maelstrom", "splitbrain-queue"].contains(package);
+        let more: Vec<&str> = self.packages.iter().copied().filter(is_rare).collect();
+        Library::find(self.speed, &more, stop, progress)
+    }
+
+    /// Compiles the program, unless it is in the cache. Returns its file; `None` if the user
+    /// stopped it.
+    ///
+    /// # Errors
+    /// When it does not compile, or the cache cannot be written.
+    pub fn compile(&self, library: &Library, stop: &AtomicBool) -> Result<Option<PathBuf>> {
+        let file = self.file()?;
+        let folder = file.parent().context("a program is in a folder")?;
+        let unwritable = || cache::unwritable(folder);
+        let lock = fs::create_dir_all(folder).and_then(|()| cache::lock(&folder.join(LOCK), stop));
+        let Some(_lock) = lock.with_context(unwritable)? else { return Ok(None) };
+        if file.is_file() {
+            return Ok(Some(file)); // another process has compiled it in the meantime
+        }
+        clear(folder);
+        let work = Temporary::new(&folder.join("work")).with_context(unwritable)?;
+        let mut rustc = library.rustc();
+        self.prepare(&mut rustc, library, &work.0)?;
+        rustc.args(self.flags()).args(["--cap-lints=allow", "-o", "program"]);
+        let ended = process::run(&mut rustc, stop, Patience::default(), UNHEARD)?;
+        let Some(status) = ended.status else { return Ok(None) };
+        if !status.success() {
+            let (folder, errors) = (folder.display(), ended.errors.trim_end());
+            bail!("{} could not be compiled in {folder} ({status}):\n{errors}", self.label);
+        }
+        let made = work.0.join("program");
+        let kept =
+            File::open(&made).and_then(|it| it.sync_all()).and_then(|()| fs::rename(made, &file));
+        kept.with_context(unwritable)?;
+        Ok(Some(file))
+    }
+
+    /// Writes the sources into a folder, and hands them and the library to a compiler.
+    ///
+    /// # Errors
+    /// When the folder cannot be written, or the library lacks a package.
+    pub fn prepare(&self, rustc: &mut Command, library: &Library, folder: &Path) -> Result<()> {
+        let write = |name: &str, text: &str| -> io::Result<()> {
+            let file = folder.join(name);
+            fs::create_dir_all(file.parent().unwrap_or(folder))?;
+            fs::write(file, text)
+        };
+        let mut files = self.sources.files.iter().map(|(name, text)| (name.as_str(), text));
+        let written = files.try_for_each(|(name, text)| write(name, text));
+        written
+            .and_then(|()| write("main.rs", &self.main))
+            .with_context(|| cache::unwritable(folder))?;
+        let shown = if self.is_patched { "/splitbrain" } else { ALGORITHMS };
+        rustc.current_dir(folder).arg(folder.join("main.rs"));
+        rustc.args(["--edition=2024", "--crate-name=node"]);
+        rustc.arg(format!("--remap-path-prefix={}={shown}", folder.display()));
+        library.link(rustc, &[&PACKAGES[..], &self.packages].concat())
+    }
+
+    fn flags(&self) -> Vec<String> {
+        let mut flags = vec![
+            format!("-Copt-level={}", self.optimisation as u8),
+            format!("-Cdebug-assertions={}", self.profile() == "dev"),
+            "-Cstrip=symbols".into(),
+        ];
+        if self.optimisation != Optimisation::Full {
+            // Otherwise the parts of the program are optimised together once more.
+            flags.push("-Clto=off".into());
+        }
+        flags
+    }
+
+    /// The cargo profile of its library.
+    fn profile(&self) -> &'static str {
+        self.speed.profile(workspace::checkout().map_or(RELEASE, |checkout| checkout.profile))
+    }
+
+    /// The place of the program in the cache.
+    fn file(&self) -> Result<PathBuf> {
+        let root = workspace::checkout().map_or_else(cache::of_this_version, |it| Ok(it.target))?;
+        let folder = format!("{}.{}{}", self.label, self.profile(), self.optimisation as u8);
+        let files = self.sources.files.iter().flat_map(|(name, text)| [name, text]);
+        let flags = self.flags();
+        let hash = cache::hash(files.chain([&self.main]).chain(&flags).map(String::as_str));
+        Ok(root.join("programs").join(folder).join(hash))
+    }
+}
+
+/// The file that a process locks while it compiles in the folder of a program.
+const LOCK: &str = "lock";
+
+/// Removes earlier versions of a program, and what a killed compiler has left.
+fn clear(folder: &Path) {
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        if entry.file_name() != LOCK {
+            let _ = fs::remove_file(entry.path()).or_else(|_| fs::remove_dir_all(entry.path()));
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! The commands for one built-in node: `sim`, `explore`, `campaign` and `node`.
+//!
+//! IDEA        The crate `runner` has these commands. They run in this process if the node is
+//!             linked into it. Otherwise the node's own program takes over, with the same options.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, bail, ensure};
+use splitbrain_builder::{Kind, Node, Sources, Speed};
+use splitbrain_explore::{Bounds, Case};
+use splitbrain_interrupt::Interrupt;
+use splitbrain_judges::show::visible::plural;
+use splitbrain_lab::write_out;
+use splitbrain_runner::campaign::Queue;
+use splitbrain_runner::columns::entry;
+use splitbrain_runner::{Command, Program, Settings, Typed};
+
+use crate::missing::linked;
+use crate::node_library::NodeLibrary;
+use crate::{catalog, compiled};
+
+#[cfg(feature = "queue")]
+const QUEUE: Option<Queue> = Some(splitbrain_queue::NATS);
+#[cfg(not(feature = "queue"))]
+const QUEUE: Option<Queue> = None;
+
+/// From this number of clusters on, full optimisation saves more time than it takes.
+const LONG_JOB: u64 = 10_000;
+
+/// The workloads whose judges `cargo splitbrain` lacks.
+const TRANSACTIONS: [&str; 3] = ["kafka", "txn-list-append", "txn-rw-register"];
+
+/// What a command does with a node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Job {
+    /// Some hundred simulated runs.
+    Short,
+    /// Some steps of the explorer.
+    Steps,
+    /// A search of the explorer. It calls few handlers, so the node itself need not be fast.
+    Search,
+    /// Very many simulated runs.
+    Long,
+    /// The same, with work from a queue.
+    Queued,
+}
+
+/// `splitbrain sim` and `splitbrain campaign`.
+pub(crate) fn simulate(name: &str, words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
+    let job = match Command::parse(words)? {
+        Command::Sim(sim) if sim.clusters.count() < LONG_JOB => Job::Short,
+        Command::Campaign(campaign) if campaign.queue.is_some() => Job::Queued,
+        _ => Job::Long,
+    };
+    if splitbrain_builder::find(name)?.is_some() {
+        catalog::simulated(name)?;
+    }
+    run(name, job, words, library)
+}
+
+/// `splitbrain explore`.
+pub(crate) fn explore(
+    name: Option<&str>,
+    words: &[String],
+    library: &dyn NodeLibrary,
+) -> Result<u8> {
+    let Command::Explore(options) = Command::parse(words)? else { unreachable!("it is named") };
+    match (name, options.around()?) {
+        (Some(name), Some(run)) if name != run.program => {
+            bail!("that run is one of {}, not of {name}", run.program)
+        }
+        (Some(name), _) => run(name, Job::Search, words, library),
+        (None, Some(around)) => run(&around.program, Job::Search, words, library),
+        (None, None) => {
+            ensure!(options.around_seed.is_none(), "--around-seed needs the name of a node");
+            list_explored(library)
+        }
+    }
+}
+
+/// Runs the command in these words for a node.
+pub(crate) fn run(name: &str, job: Job, words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
+    if let Some(program) = in_this_process(name, job, library)? {
+        return Ok(Command::parse(words)?.run(&program, QUEUE)?);
+    }
+    compiled::hand_over(command(name, job)?.args(words))
+}
+
+/// The command that starts the node's own program, which is compiled now if necessary.
+pub(crate) fn command(name: &str, job: Job) -> Result<std::process::Command> {
+    let node = catalog::find(name)?;
+    let mut program = match job {
+        Job::Queued => splitbrain_builder::Program::with_queue(&node)?,
+        _ => splitbrain_builder::Program::with_commands(&node)?,
+    };
+    let fastest = program.clone().for_long_jobs();
+    if job == Job::Search || TRANSACTIONS.contains(&&*node.workload) {
+        program.speed = Speed::Full;
+    }
+    if matches!(job, Job::Long | Job::Queued) || fastest.cached().is_some() {
+        program = fastest;
+    }
+    Ok(compiled::command(&compiled::file(&node, &program)?))
+}
+
+/// A program without a node, which Ctrl-C ends early.
+pub(crate) fn program(name: &str) -> Program {
+    let stop = || Ok(Box::leak(Box::new(Interrupt::on_signals()?)).flag());
+    Program { stop, ..Program::new(Typed::built_in(name)) }
+}
+
+/// The node, if it is linked into this program in the form that the job needs.
+fn in_this_process(name: &str, job: Job, library: &dyn NodeLibrary) -> Result<Option<Program>> {
+    let built_in = splitbrain_builder::find(name)?;
+    let is_too_slow = job == Job::Long && cfg!(not(feature = "whole")) && built_in.is_some();
+    if is_too_slow || job == Job::Queued && QUEUE.is_none() {
+        return Ok(None);
+    }
+    let mut program = program(name);
+    if let Some(node) = &built_in {
+        program.sources = Some(Sources::of(node)?.fingerprint(node));
+    }
+    if !matches!(job, Job::Steps | Job::Search) {
+        program.subject = linked(library.subject(name))?;
+        return Ok(program.subject.is_some().then_some(program));
+    }
+    let mut explored = linked(library.explored())?.unwrap_or_default().into_iter();
+    let case = match explored.find(|(case, _)| case.name() == name) {
+        Some((case, _)) => {
+            program.is_complete = true;
+            Some(case)
+        }
+        None => linked(library.case(name))?.flatten(),
+    };
+    let subject = library.subject(name).ok();
+    Ok(case.map(|case| Program { case: Some(case), subject, ..program }))
+}
+
+/// Lists the nodes whose small clusters show all their planted bugs, and these bugs.
+fn list_explored(library: &dyn NodeLibrary) -> Result<u8> {
+    let of_a_case = |(case, mistake): (Box<dyn Case>, Option<&str>)| {
+        entry(
+            case.name(),
+            &mistake.map_or_else(|| scope(case.size(), &case.bounds()), String::from),
+        )
+    };
+    let text: String = match linked(library.explored())? {
+        Some(linked) => linked.into_iter().map(of_a_case).collect(),
+        None => {
+            let mut all = splitbrain_builder::all()?;
+            all.sort_by_key(|node| (node.patch.is_some(), node.is_simulated()));
+            all.iter().map(explored_entry).collect::<Result<_>>()?
+        }
+    };
+    write_out(&(text + "\nEvery node of 'splitbrain list' can be explored, too.\n"))?;
+    Ok(0)
+}
+
+/// The lines of a built-in node in that list, if it belongs there.
+fn explored_entry(node: &Node) -> Result<String> {
+    let cluster = Settings::from_json(&node.settings()).context(node.name.clone())?.explore;
+    Ok(match node.kind {
+        _ if !cluster.complete => String::new(),
+        Kind::Bug => entry(&node.name, &node.summary),
+        _ => entry(&node.name, &scope(cluster.size(), &cluster.bounds())),
+    })
+}
+
+fn scope((nodes, clients, operations): (u16, usize, usize), bounds: &Bounds) -> String {
+    let nodes = plural(nodes.into(), "node");
+    let clients = plural(clients as u64, "client");
+    format!("{nodes}, {clients}, {}; {bounds}", plural(operations as u64, "operation"))
+}
+
+/// `splitbrain node`: the node as a program that speaks Maelstrom's protocol.
+pub(crate) fn speak(name: &str, disk: Option<&Path>, library: &dyn NodeLibrary) -> Result<u8> {
+    if linked(library.serve(name, disk))?.is_some() {
+        return Ok(0);
+    }
+    let mut program = for_maelstrom(name)?;
+    program.env_remove(DISK).envs(disk.map(|disk| (DISK, disk)));
+    compiled::hand_over(&mut program)
+}
+
+/// The environment variable with the folder in which such a program keeps its disk.
+pub(crate) const DISK: &str = "SPLITBRAIN_DISK";
+
+/// The command that starts a built-in node as such a program, which is compiled now if necessary.
+pub(crate) fn for_maelstrom(name: &str) -> Result<std::process::Command> {
+    let node = catalog::find(name)?;
+    let file = compiled::file(&node, &splitbrain_builder::Program::for_maelstrom(&node)?)?;
+    Ok(compiled::command(&file))
+}

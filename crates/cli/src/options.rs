@@ -1,0 +1,10 @@
+//! The options of the commands. Every build of the program has them all, so it can show the help
+//! and refuse a misspelled option at once, even if it lacks the command itself.
+
+pub(crate) mod chaos;
+pub(crate) mod check;
+pub(crate) mod credentials;
+pub(crate) mod serve;
+pub(crate) mod table;
+pub(crate) mod test;
+mod values;

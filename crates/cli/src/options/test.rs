@@ -1,0 +1,152 @@
+//! The options of `splitbrain test`.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use splitbrain_core::workload::Topology;
+use splitbrain_core::{FaultKind, Ratio};
+use splitbrain_judges::consistency::Model;
+use splitbrain_runner::{consistency_model, nearest};
+
+use super::values::{Concurrency, Distribution};
+
+/// The options of a test: Maelstrom's, under Maelstrom's names.
+#[derive(Args, Clone, Debug)]
+#[command(after_help = "Examples:\n  \
+    splitbrain test -w echo --bin ./echo.py --time-limit 5\n  \
+    splitbrain test -w broadcast --bin demos/python/broadcast.py --nemesis partition\n  \
+    splitbrain test -w lin-kv --bin ruby --concurrency 4n raft.rb\n  \
+    splitbrain test -w broadcast --bin demos/python/broadcast_lossy.py --lockstep --nemesis partition\n  \
+    splitbrain test --exercise broadcast --bin demos/python/broadcast.py")]
+pub(crate) struct Test {
+    /// The workload: echo, unique-ids, broadcast, chat, g-set, g-counter, pn-counter, lin-kv,
+    /// kafka, txn-list-append, txn-rw-register, bank, ledger, dht, contracts
+    #[arg(short, long, default_value = "lin-kv")]
+    pub(crate) workload: String,
+    /// Test the program with this exercise of the course: its simulated clusters, limits and medals
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["workload", "lockstep"])]
+    pub(crate) exercise: Option<String>,
+    /// Also try for the last medal, proven or tested
+    #[arg(long, requires = "exercise")]
+    pub(crate) prove: bool,
+    /// The program that runs a node
+    #[arg(long, value_name = "PROGRAM")]
+    pub(crate) bin: PathBuf,
+    /// Arguments for the program; put options of the program after --
+    #[arg(value_name = "ARGS")]
+    pub(crate) args: Vec<OsString>,
+    /// Number of nodes; this option names them n0, n1, ... [if neither this option nor --nodes is
+    /// given: five nodes, n1 to n5]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=200))]
+    pub(crate) node_count: Option<u16>,
+    /// Names of the nodes, separated by commas; ignored with --node-count
+    #[arg(short, long, alias = "node", value_delimiter = ',', value_name = "NAMES")]
+    pub(crate) nodes: Vec<String>,
+    /// Number of repetitions, each with the next seed; the first failure ends them
+    #[arg(long, default_value_t = 1, value_name = "N", conflicts_with_all = ["lockstep", "exercise"])]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) test_count: u64,
+    /// Seconds with requests
+    #[arg(long, default_value = "60", value_parser = span_of_seconds, value_name = "SECONDS")]
+    pub(crate) time_limit: Duration,
+    /// Requests per second, from all clients together
+    #[arg(long, default_value = "5", value_parser = decimal, value_name = "PER_SECOND")]
+    pub(crate) rate: Ratio,
+    /// Number of clients; 4n means four per node
+    #[arg(long, default_value = "1n", value_name = "N")]
+    pub(crate) concurrency: Concurrency,
+    /// Number of keys in use at a time (txn-list-append, txn-rw-register, kafka)
+    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    pub(crate) key_count: Option<u16>,
+    /// Maximum number of operations in a transaction [default: 4]
+    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    pub(crate) max_txn_length: Option<u16>,
+    /// Maximum number of writes per key; for kafka, of messages per log
+    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) max_writes_per_key: Option<u32>,
+    /// Mean latency between nodes, in milliseconds
+    #[arg(long, default_value_t = 0, value_name = "MILLIS")]
+    pub(crate) latency: u64,
+    /// Distribution of latencies: constant, uniform, exponential
+    #[arg(long, default_value = "constant", value_name = "SHAPE")]
+    pub(crate) latency_dist: Distribution,
+    /// The faults to inject, separated by commas: partition, kill, pause
+    #[arg(long, value_delimiter = ',', value_parser = nemesis, value_name = "FAULTS")]
+    pub(crate) nemesis: Vec<FaultKind>,
+    /// Mean time between changes of the faults, in seconds
+    #[arg(long, default_value = "10", value_parser = span_of_seconds, value_name = "SECONDS")]
+    pub(crate) nemesis_interval: Duration,
+    /// Topology for broadcast: line, grid, tree, tree3, tree4, total
+    #[arg(long, default_value = "grid", value_name = "SHAPE")]
+    pub(crate) topology: Topology,
+    /// The share of requests that must succeed: total, or a number from 0 to 1
+    #[arg(long, value_parser = availability, value_name = "SHARE")]
+    pub(crate) availability: Option<Ratio>,
+    /// The consistency models that transactions must satisfy: strict-serializable, read-committed,
+    /// ...
+    #[arg(long, value_delimiter = ',', value_parser = consistency_model, value_name = "MODELS")]
+    pub(crate) consistency_models: Vec<Model>,
+    /// The seed of requests, faults and latencies
+    #[arg(long, default_value_t = 0)]
+    pub(crate) seed: u64,
+    /// Show the nodes' stderr
+    #[arg(long)]
+    pub(crate) log_stderr: bool,
+    /// Print each message when it is sent
+    #[arg(long)]
+    pub(crate) log_net_send: bool,
+    /// Print each message when it arrives
+    #[arg(long)]
+    pub(crate) log_net_recv: bool,
+    /// Run the program in simulated clusters, in virtual time; the program must support lockstep
+    #[arg(long)]
+    pub(crate) lockstep: bool,
+    /// Number of simulated clusters, with --lockstep
+    #[arg(long, default_value_t = 20, value_name = "N", requires = "lockstep")]
+    pub(crate) worlds: u64,
+    /// Print the verdict as JSON
+    #[arg(long)]
+    pub(crate) json: bool,
+}
+
+/// A decimal number as a fraction: `2.5` is 25/10.
+fn decimal(text: &str) -> Result<Ratio, String> {
+    let bad = || format!("{text:?} is not a number such as 5 or 0.5");
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+    let digits = format!("{whole}{fraction}");
+    let plain = !digits.is_empty() && digits.bytes().all(|digit| digit.is_ascii_digit());
+    if !plain || fraction.len() > 6 {
+        return Err(bad());
+    }
+    let of = 10_u32.pow(u32::try_from(fraction.len()).map_err(|_| bad())?);
+    Ok(Ratio(digits.parse().map_err(|_| bad())?, of))
+}
+
+fn span_of_seconds(text: &str) -> Result<Duration, String> {
+    let Ratio(seconds, of) = decimal(text)?;
+    let span = Duration::from_secs(u64::from(seconds)) / of;
+    if span.is_zero() { Err("must be more than 0".into()) } else { Ok(span) }
+}
+
+fn availability(text: &str) -> Result<Ratio, String> {
+    let share = if text == "total" { Ratio(1, 1) } else { decimal(text)? };
+    if share.0 > share.1 { Err("must be total, or from 0 to 1".into()) } else { Ok(share) }
+}
+
+/// Parses the name of a fault. Maelstrom calls a crash a kill.
+fn nemesis(name: &str) -> Result<FaultKind, String> {
+    match name {
+        "partition" => Ok(FaultKind::Partition),
+        "kill" | "crash" => Ok(FaultKind::Crash),
+        "pause" => Ok(FaultKind::Pause),
+        other => Err(match nearest(other, ["partition", "kill", "pause"]) {
+            Some(near) => format!("did you mean {near:?}?"),
+            None => "one of partition, kill, pause".into(),
+        }),
+    }
+}

@@ -1,0 +1,36 @@
+//! The values of options whose types only the whole program has. A smaller program takes them as
+//! texts, and the whole program checks them when it takes over.
+
+#[cfg(not(feature = "whole"))]
+pub(crate) use texts::*;
+#[cfg(feature = "whole")]
+pub(crate) use typed::*;
+
+#[cfg(feature = "whole")]
+mod typed {
+    use splitbrain_check::object::ASSUMPTIONS;
+    pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
+    use splitbrain_runner::nearest;
+    pub(crate) use splitbrain_serve::chaos::Trouble;
+    pub(crate) use splitbrain_serve::{Role, peer};
+
+    pub(crate) type Peer = (splitbrain_core::NodeId, std::net::SocketAddr);
+
+    pub(crate) fn assumption(name: &str) -> Result<String, String> {
+        match nearest(name, ASSUMPTIONS) {
+            Some(known) if known == name => Ok(name.into()),
+            Some(near) => Err(format!("did you mean {near:?}?")),
+            None => Err(format!("one of {}", ASSUMPTIONS.join(", "))),
+        }
+    }
+}
+
+#[cfg(not(feature = "whole"))]
+mod texts {
+    pub(crate) use {String as Concurrency, String as Distribution, String as Peer};
+    pub(crate) use {String as Role, String as Trouble, text as assumption, text as peer};
+
+    pub(crate) fn text(text: &str) -> Result<String, std::convert::Infallible> {
+        text.parse()
+    }
+}

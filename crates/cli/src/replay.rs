@@ -1,0 +1,89 @@
+//! `splitbrain replay`: finds the program that can repeat a saved run.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+use anyhow::{Result, bail};
+use splitbrain_course::commands as course;
+use splitbrain_formats::kept::{Kept, is_of_a_program};
+use splitbrain_judges::show::visible::wrapped;
+use splitbrain_lab::{Session, same_as_text, transcript, whole_story, write_out};
+use splitbrain_runner::columns::COLUMNS;
+use splitbrain_runner::replay::{Replay, Saved};
+use splitbrain_runner::{Command, explore, read_recipe};
+use splitbrain_sim::Recipe;
+
+use crate::node_library::NodeLibrary;
+use crate::nodes::{self, Job};
+
+/// Replays a kept run, event by event.
+pub(crate) fn replay(words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
+    let Command::Replay(options) = Command::parse(words)? else { unreachable!("it is named") };
+    let (file, folder) = match options.saved()? {
+        Saved::Events(folder) => return retell(&folder, &options),
+        Saved::Schedule(file) => {
+            return nodes::run(&explore::node_of(&file)?, Job::Steps, words, library);
+        }
+        Saved::Recipe(file, _) if is_recording(&file) => return recording(&file, &options),
+        Saved::Recipe(file, folder) => (file, folder),
+    };
+    let recipe = read_recipe(&file)?;
+    let of_an_exercise = match &options.out {
+        Some(out) if course::rerun(&recipe, out)? => {
+            Some(u8::from(!Kept::read(out)?.findings.is_empty()))
+        }
+        Some(_) => None,
+        None => course::replay(&recipe, &file, options.events, options.json)?,
+    };
+    match of_an_exercise {
+        Some(status) => Ok(status),
+        None if is_of_a_program(&recipe) => in_lockstep(&recipe, folder.as_deref(), &options),
+        None => nodes::run(&recipe.program, Job::Short, words, library),
+    }
+}
+
+/// Shows a kept run that has no recipe, because the explorer found it or real processes ran.
+fn retell(folder: &Path, options: &Replay) -> Result<u8> {
+    let (session, events) = (Session::here(options.json), options.events);
+    let kept = Kept::read(folder)?;
+    if session.json {
+        bail!("{} has no recipe to run again; its verdict.json is JSON", folder.display());
+    }
+    write_out(&transcript(&kept.evidence(), events, session.style))?;
+    if !kept.findings.is_empty() {
+        write_out(&same_as_text(&kept.evidence(), session.style))?;
+    }
+    for finding in &kept.findings {
+        let text = wrapped(&format!("{}: {}", finding.id, finding.sentence), COLUMNS, 9);
+        write_out(&format!("\n{}\n", text.join("\n")))?;
+    }
+    write_out(&whole_story(&kept.evidence(), session.style))?;
+    Ok(u8::from(!kept.findings.is_empty()))
+}
+
+/// Whether a server has made this file. Its beginning is the same in all versions.
+fn is_recording(file: &Path) -> bool {
+    const BEGIN: &[u8] = b"splitbrain recording ";
+    let mut begin = [0; BEGIN.len()];
+    File::open(file).and_then(|mut file| file.read_exact(&mut begin)).is_ok() && begin == BEGIN
+}
+
+fn recording(file: &Path, options: &Replay) -> Result<u8> {
+    if options.shrink || options.found {
+        bail!("a recording of a real server cannot be shrunk");
+    }
+    whole!(crate::serve::replay(file, options.events, options.json, options.out.as_deref()), file)
+}
+
+/// Repeats the run of a program in another language.
+fn in_lockstep(recipe: &Recipe, folder: Option<&Path>, options: &Replay) -> Result<u8> {
+    whole!(
+        {
+            let mut program = nodes::program(&recipe.program);
+            program.subject = Some(crate::test::lockstep_subject(recipe)?);
+            Ok(options.repeat(recipe, folder, &program)?)
+        },
+        (recipe, folder, options)
+    )
+}

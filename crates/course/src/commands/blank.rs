@@ -1,0 +1,88 @@
+//! A blank page for an exercise: the signatures of the handlers, and nothing else.
+//!
+//! IDEA        The skeleton of the exercise names the workload and the node. The rest of the page
+//!             is the same for all exercises. So a new exercise has a blank page at once.
+//! RULES       The page compiles without a warning. Its node answers nobody, so it fails.
+
+use splitbrain_core::SharedSort;
+
+use crate::Folder;
+
+/// The blank page of an exercise; `None` if the skeleton has no node.
+pub(super) fn page(folder: &Folder) -> Option<String> {
+    let lines = || folder.skeleton.lines();
+    let title = lines().next()?.strip_prefix("//! ")?;
+    let node = lines().find_map(|line| line.strip_prefix("impl Node for ")?.strip_suffix(" {"))?;
+    let api =
+        lines().find_map(|line| line.trim().strip_prefix("type Api = ")?.strip_suffix(';'))?;
+    let (workload, _) = lines()
+        .find_map(|line| line.strip_prefix("use splitbrain::workload::"))?
+        .split_once("::")?;
+    // `echo::Echo` needs the module itself, because the node is called `Echo`, too.
+    let mut used = [if api.contains("::") { "self" } else { api }, "Request"];
+    used.shared_sort_by_key(|name| (*name != "self", *name));
+    Some(
+        PAGE.replace("TITLE", title)
+            .replace("WORKLOAD", workload)
+            .replace("USED", &used.join(", "))
+            .replace("NODE_TYPE", node)
+            .replace("API", api),
+    )
+}
+
+const PAGE: &str = "\
+//! TITLE
+//!
+//! README.md in this folder describes the task, and NODE.md in the lab folder the functions that a
+//! node can use. The requests of the clients and the answers to them are in
+//! .splitbrain/library/crates/core/src/workload/WORKLOAD.rs
+
+use splitbrain::workload::WORKLOAD::{USED};
+use splitbrain::{Context, Node, NodeId, RequestId};
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct NODE_TYPE {}
+
+impl Node for NODE_TYPE {
+    type Api = API;
+    type Message = ();
+    type Timer = ();
+    type Disk = ();
+
+    fn start(_cx: &mut Context<Self>) -> Self {
+        Self {}
+    }
+
+    fn on_request(&mut self, _cx: &mut Context<Self>, _id: RequestId, _request: Request) {}
+
+    fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, _message: ()) {}
+
+    fn on_timer(&mut self, _cx: &mut Context<Self>, _timer: ()) {}
+}
+
+fn main() -> std::process::ExitCode {
+    splitbrain::exercise::<NODE_TYPE>()
+}
+";
+
+#[cfg(test)]
+mod tests {
+    use crate::exercises;
+
+    use super::*;
+
+    /// `cargo xtask course` compiles all of these pages.
+    #[test]
+    fn every_exercise_has_a_blank_page() {
+        for folder in exercises() {
+            let page = page(folder).unwrap();
+            for part in ["TITLE", "WORKLOAD", "USED", "NODE_TYPE", "API"] {
+                assert!(!page.contains(part), "{}: {part} is left\n{page}", folder.name);
+            }
+            assert!(!page.contains("TODO"), "{}", folder.name);
+        }
+        let echo = page(&exercises()[0]).unwrap();
+        assert!(echo.contains("workload::echo::{self, Request};"), "{echo}");
+        assert!(echo.contains("type Api = echo::Echo;"), "{echo}");
+    }
+}

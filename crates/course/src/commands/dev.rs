@@ -1,0 +1,126 @@
+//! `splitbrain dev`: checks exercises before learners get them.
+//!
+//! RULES       Each rule has one place, a test or a tool, and `cargo xtask ci` runs them all.
+//!             `check` runs the rules about exercises, for the exercises that an author is working
+//!             on.
+//! READ NEXT   dev/slips.rs → dev/mutate.rs
+
+mod mutate;
+mod slips;
+
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result};
+use clap::{Args, Subcommand};
+use splitbrain_builder::workspace::{self, Workspace};
+use splitbrain_lab::{write_err, write_out};
+
+use super::lab;
+use crate::{Folder, exercises};
+
+#[derive(Args, Debug)]
+pub struct Dev {
+    #[command(subcommand)]
+    what: What,
+}
+
+#[derive(Subcommand, Debug)]
+enum What {
+    /// Check exercises: format, skeletons, solutions, medals, planted bugs and texts
+    #[command(after_help = "Example: splitbrain dev check broadcast")]
+    Check {
+        /// The exercises [default: all]
+        exercises: Vec<String>,
+    },
+    /// Make small changes to a solution, and check that the exercise notices each
+    #[command(after_help = "Example: splitbrain dev mutate abd\n\n\
+        This takes some minutes for each exercise. A change that the exercise need not\n\
+        notice is listed in course/NAME/unnoticed.toml, with the reason.")]
+    Mutate {
+        /// The exercises [default: all]
+        exercises: Vec<String>,
+    },
+}
+
+/// A rule, and the program that checks it.
+struct Rule {
+    says: &'static str,
+    program: &'static [&'static str],
+}
+
+const RULES: [Rule; 4] = [
+    Rule {
+        says: "solutions, skeletons and bugs are formatted",
+        program: &["cargo", "xtask", "course", "--format"],
+    },
+    Rule {
+        says: "solutions have no clippy warnings",
+        program: &[
+            "cargo",
+            "clippy",
+            "--package",
+            "splitbrain-course",
+            "--all-targets",
+            "--",
+            "-D",
+            "warnings",
+        ],
+    },
+    Rule {
+        says: "skeletons fail as declared, solutions win all medals, by one thread or two, \
+               and do what measured.toml says; planted bugs have their declared findings; texts \
+               are short, words are in the glossary, findings have their hints",
+        program: &["cargo", "test", "--quiet", "--package", "splitbrain-course"],
+    },
+    Rule {
+        says: "a learner gets from a fresh folder to a medal: everything builds without a warning, \
+               each usual mistake leads to a helpful message",
+        program: &["cargo", "xtask", "course"],
+    },
+];
+
+/// Runs a command for authors of exercises.
+pub fn dev(options: &Dev) -> Result<u8> {
+    match &options.what {
+        What::Check { exercises } => check(exercises),
+        What::Mutate { exercises } => Ok(u8::from(!mutate::mutate(&named(exercises)?)?)),
+    }
+}
+
+/// The checkout of splitbrain, with the sources of the exercises.
+fn sources() -> Result<Workspace> {
+    workspace::checkout().context(
+        "exercises are written in a clone of splitbrain: run the program that was built there",
+    )
+}
+
+/// The exercises with these names, or all exercises if there are no names.
+fn named(names: &[String]) -> Result<Vec<&'static Folder>> {
+    if names.is_empty() {
+        return Ok(exercises().iter().collect());
+    }
+    names.iter().map(|name| lab::find(name)).collect()
+}
+
+fn check(exercises: &[String]) -> Result<u8> {
+    named(exercises)?;
+    let folder = sources()?.root;
+    let mut broken = 0;
+    for Rule { says, program } in RULES {
+        let mut command = Command::new(program[0]);
+        command.args(&program[1..]).current_dir(&folder).stdin(Stdio::null());
+        if !exercises.is_empty() {
+            command.env("SPLITBRAIN_BUGS", exercises.join(","));
+        }
+        let output = command.output().with_context(|| format!("{} cannot start", program[0]))?;
+        let holds = output.status.success();
+        write_out(&format!("{} {says}\n", if holds { '✓' } else { '✗' }))?;
+        if !holds {
+            broken += 1;
+            write_err(&format!("  {}\n", program.join(" ")))?;
+            write_err(&String::from_utf8_lossy(&output.stdout))?;
+            write_err(&String::from_utf8_lossy(&output.stderr))?;
+        }
+    }
+    Ok(u8::from(broken > 0))
+}

@@ -1,0 +1,437 @@
+//! Exercises of another person: `grade` and `verify` build and run them apart from everything else.
+//!
+//! PROBLEM     Their code is compiled and run on this machine, and its results are printed here.
+//! IDEA        The exercises are copied into a lab folder of our own, with our build instructions.
+//!             What is started there is confined to that folder: see confine.rs.
+//! RULES       No link in a folder of another person is followed: it may lead to a file of the
+//!             person who grades. Whatever their program writes is read like any other input, with
+//!             a limit on its size, and printed without control characters.
+//! CAVEATS     Their program judges itself. A report that contradicts itself is refused, but a
+//!             program can also write a consistent one: see docs/grading.md.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use splitbrain_builder::process::MEMORY_MAX;
+use splitbrain_builder::workspace;
+use splitbrain_core::caught;
+use splitbrain_formats::kept::Kept;
+use splitbrain_judges::show::visible::shown;
+use splitbrain_lab::exercise::{Exercise, Graded, Measured, Medal, Standing};
+use splitbrain_lab::{runs, write_err};
+
+use super::confine::{Confinement, Rights};
+use super::init;
+use super::lab::{Lab, State};
+use crate::exercises;
+
+/// The exercises of another person.
+pub(super) struct Foreign {
+    /// A lab folder of our own, with a copy of the exercises. It is deleted at the end.
+    pub(super) lab: Lab,
+    /// The folder that gets the failing runs, if they are kept.
+    runs: Option<PathBuf>,
+    /// The folder of the compiler.
+    toolchain: PathBuf,
+    confinement: Confinement,
+}
+
+/// The maximum time for one exercise, and for its compilation. Our own solutions need a minute at
+/// most.
+pub(super) const TIME: Duration = Duration::from_secs(15 * 60);
+/// The maximum size of a text that is read from another person, in bytes.
+const TEXT_MAX: u64 = 16 << 20;
+/// The maximum size of a lab folder, in bytes.
+const FOLDER_MAX: u64 = 256 << 20;
+/// The maximum memory of the compiler, in bytes.
+const COMPILER_MEMORY_MAX: u64 = 8 << 30;
+
+impl Foreign {
+    /// Makes a lab folder, which `fill` fills with exercises. Their failing runs go to `runs`.
+    pub(super) fn new(
+        runs: Option<PathBuf>,
+        fill: impl FnOnce(&Path) -> Result<()>,
+    ) -> Result<Self> {
+        let workspace = workspace::program()?;
+        let toolchain = workspace.toolchain()?;
+        let root = workspace.target.join(format!("foreign-{}", std::process::id()));
+        if root.exists() {
+            fs::remove_dir_all(&root)?;
+        }
+        fs::create_dir_all(&root).with_context(|| format!("{} cannot be made", root.display()))?;
+        // Made at once, so that the folder is deleted if something goes wrong from here on.
+        let mut foreign = Self {
+            lab: Lab { root, state: State::default() },
+            runs,
+            toolchain,
+            confinement: Confinement::find(),
+        };
+        fill(&foreign.lab.root)?;
+        foreign.lab = init::make(&foreign.lab.root)?;
+        Ok(foreign)
+    }
+
+    /// A copy of a lab folder, with all that is needed to build the exercises.
+    pub(super) fn copy_of(theirs: &Path) -> Result<Self> {
+        let foreign = Self::new(Some(theirs.join(runs::RUNS)), |ours| {
+            let mut room = FOLDER_MAX;
+            for name in ["Cargo.toml", "Cargo.lock", "exercises"] {
+                if theirs.join(name).exists() {
+                    copy(&theirs.join(name), &ours.join(name), &mut room)?;
+                }
+            }
+            let manifest = fs::read_to_string(ours.join("Cargo.toml")).unwrap_or_default();
+            if init::adds_packages(&manifest)? {
+                // The added packages may be anywhere in the folder.
+                for entry in fs::read_dir(theirs)? {
+                    let (name, path) = entry.map(|entry| (entry.file_name(), entry.path()))?;
+                    let is_made =
+                        [".git", ".splitbrain", "target"].iter().any(|made| name == *made);
+                    if !is_made && !path.is_symlink() {
+                        copy(&path, &ours.join(name), &mut room)?;
+                    }
+                }
+            }
+            Ok(())
+        })?;
+        for exercise in exercises() {
+            // An exercise without a file has no solution, not even the skeleton.
+            if !theirs.join(Lab::source(exercise)).exists() {
+                fs::remove_file(foreign.lab.root.join(Lab::source(exercise)))?;
+            }
+        }
+        Ok(foreign)
+    }
+
+    /// Says which code runs now, and how it is confined.
+    pub(super) fn announce(&self, what: &str) -> Result<()> {
+        let Self { confinement, .. } = self;
+        let how = match (confinement.protects_files(), confinement.protects_network()) {
+            (true, true) => {
+                "It is confined: no files but its own, no network, limited memory and time."
+            }
+            (true, false) => {
+                "It can read no files but its own. This system cannot keep it from the network."
+            }
+            (false, true) => {
+                "It cannot use the network. This system cannot keep it from your files."
+            }
+            (false, false) => "It is not confined here: it can use your files and the network.",
+        };
+        let problem = confinement.problem.iter().map(|why| format!("{}\n", why.trim_end()));
+        let problem: String = problem.collect();
+        write_err(&format!("Compiling and running the code of {what}.\n{how}\n{problem}"))?;
+        Ok(())
+    }
+
+    /// A command of the toolchain, which may read these files, too.
+    pub(super) fn tool(&self, name: &str, reads: Vec<PathBuf>) -> Command {
+        let tool = self.toolchain.join("bin").join(name);
+        let installed = [Some(self.toolchain.clone()), linker()];
+        let installed = installed.iter().flatten().flat_map(|prefix| installed_in(prefix));
+        let rights = Rights {
+            reads: installed.chain(reads).collect(),
+            programs: true,
+            memory: COMPILER_MEMORY_MAX,
+            file_size: 1 << 30,
+            ..self.rights(&self.lab.root)
+        };
+        // Some distributions have cargo and rustc in different folders.
+        let tool = if tool.is_file() { &tool } else { Path::new(name) };
+        let mut command = self.confinement.command(tool, &rights);
+        // The linker may be started through ccache, whose cache is outside of the folder.
+        command.env("CCACHE_DISABLE", "1");
+        command
+    }
+
+    /// The command that builds with cargo, for exercises with packages that the other person has
+    /// added. Build scripts and macros of these packages are confined, too.
+    pub(super) fn cargo(&self) -> Result<Command> {
+        let workspace = workspace::program()?;
+        // Only this step may use the network. It runs no code of the packages, and starts in a
+        // folder of ours, so that no settings of the other person count. If it fails, the build
+        // will name the packages that are missing.
+        let mut fetch = Command::new("cargo");
+        fetch.current_dir(&workspace.root).args(["fetch", "--quiet", "--manifest-path"]);
+        fetch.arg(self.lab.root.join("Cargo.toml"));
+        workspace::forget_this_package(&mut fetch);
+        let _ = fetch.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
+        let home = match std::env::var_os("CARGO_HOME") {
+            Some(home) => PathBuf::from(home),
+            None => etcetera::home_dir().context("there is no home folder")?.join(".cargo"),
+        };
+        let settings = self.lab.root.ancestors().map(|folder| folder.join(".cargo/config.toml"));
+        // Not the whole folder: it also has the user's password for the registry.
+        let reads = ["registry", "git", "config.toml"].iter().map(|name| home.join(name));
+        let mut cargo = self.tool("cargo", reads.chain(settings).collect());
+        cargo.env("CARGO_HOME", home).env("CARGO_NET_OFFLINE", "true");
+        let rustc = self.toolchain.join("bin/rustc");
+        if rustc.is_file() {
+            cargo.env("RUSTC", rustc);
+        }
+        Ok(cargo)
+    }
+
+    /// The command that runs the program with this name in this folder.
+    pub(super) fn program(&self, name: &str, folder: &Path) -> Command {
+        // A user without rights may not see the folders above this one, so that only a relative
+        // path works.
+        self.confinement.command(&Path::new(".").join(name), &self.rights(folder))
+    }
+
+    fn rights(&self, folder: &Path) -> Rights {
+        let processors = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+        Rights {
+            folder: folder.into(),
+            reads: Vec::new(),
+            programs: false,
+            // A program that takes MEMORY_MAX is ended with an explanation. This limit is for a
+            // program that allocates much at once.
+            memory: 2 * MEMORY_MAX,
+            file_size: 64 << 20,
+            processor_s: TIME.as_secs() * processors as u64,
+        }
+    }
+
+    /// Checks the report of a program that ran in this folder, and keeps its failing run.
+    ///
+    /// # Errors
+    /// When the report contradicts itself or the exercise.
+    pub(super) fn accept(
+        &self,
+        graded: &mut Graded,
+        asked: &Exercise,
+        folder: &Path,
+    ) -> Result<()> {
+        if let Some(why) = contradiction(graded, asked) {
+            bail!("its report cannot be true: {why}");
+        }
+        let run = graded.run.take();
+        let name = run.as_deref().and_then(|run| Path::new(run).file_name());
+        if let (Some(name), Some(runs)) = (name, &self.runs) {
+            match keep(&folder.join(runs::RUNS).join(name), runs, &asked.name) {
+                Ok(kept) => graded.run = Some(kept),
+                Err(why) => graded.screen += &format!("  the run cannot be kept: {why:#}\n"),
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Foreign {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.lab.root);
+    }
+}
+
+/// The folder in which the linker was installed.
+fn linker() -> Option<PathBuf> {
+    let path = std::env::var_os("PATH")?;
+    let cc =
+        std::env::split_paths(&path).map(|folder| folder.join("cc")).find(|cc| cc.is_file())?;
+    cc.canonicalize().ok()?.parent()?.parent().map(Path::to_owned)
+}
+
+/// The folders of programs and libraries that were installed in this one. It may be somebody's home
+/// folder, which has other files, too.
+fn installed_in(prefix: &Path) -> [PathBuf; 4] {
+    ["bin", "lib", "lib64", "libexec"].map(|name| prefix.join(name))
+}
+
+/// Copies a file or a folder, without the links in it and without anything that already exists.
+fn copy(from: &Path, to: &Path, room: &mut u64) -> Result<()> {
+    let about = from.symlink_metadata()?;
+    ensure!(!about.is_symlink(), "{} is a link: it is not followed", from.display());
+    if about.is_dir() {
+        fs::create_dir_all(to)?;
+        for entry in fs::read_dir(from)? {
+            let entry = entry?;
+            if !entry.file_type()?.is_symlink() {
+                copy(&entry.path(), &to.join(entry.file_name()), room)?;
+            }
+        }
+    } else if about.is_file() && !to.exists() {
+        // An empty file needs room, too.
+        *room = room.checked_sub(about.len() + 4096).with_context(|| {
+            format!("the folder has more than {} MB of files", FOLDER_MAX >> 20)
+        })?;
+        fs::copy(from, to).with_context(|| format!("{} cannot be copied", from.display()))?;
+    }
+    Ok(())
+}
+
+/// The text of a file of another person, beneath a folder. Nothing on the way to it may be a link.
+pub(super) fn text(folder: &Path, file: &Path) -> Result<String> {
+    let mut path = folder.to_owned();
+    for part in file {
+        path.push(part);
+        ensure!(!path.is_symlink(), "{} is a link: it is not followed", path.display());
+    }
+    let about = path.metadata().with_context(|| format!("{} cannot be read", path.display()))?;
+    ensure!(about.is_file(), "{} is no file", path.display());
+    ensure!(about.len() <= TEXT_MAX, "{} has more than {} MB", path.display(), TEXT_MAX >> 20);
+    fs::read_to_string(&path).with_context(|| format!("{} cannot be read", path.display()))
+}
+
+/// The reason why an honest program cannot have written this report.
+fn contradiction(graded: &Graded, asked: &Exercise) -> Option<&'static str> {
+    let won = |medal| graded.standing(medal) == Standing::Won;
+    let worlds = asked.worlds.seeds.end - asked.worlds.seeds.start;
+    let is_digest =
+        graded.digest.len() == 16 && graded.digest.bytes().all(|b| b.is_ascii_hexdigit());
+    let is_within_limits = graded.limits.iter().all(Measured::holds);
+    if graded.exercise != asked.name || !is_digest {
+        Some("it names another exercise, or its digest is malformed")
+    } else if !graded.limits.iter().map(|measured| &measured.limit).eq(&asked.limits) {
+        Some("it has other limits than the exercise")
+    } else if won(Medal::Correct) && graded.worlds != worlds {
+        Some("it claims a medal, but not all clusters were run")
+    } else if won(Medal::Efficient) && !(won(Medal::Correct) && is_within_limits) {
+        Some("it claims a medal, but a cost is above its limit")
+    } else if won(Medal::Proven)
+        && !(won(Medal::Efficient)
+            && graded.finding.is_none()
+            && graded.proofs.len() == asked.proofs.len())
+    {
+        Some("it claims a medal, but a proof is missing")
+    } else {
+        None
+    }
+}
+
+/// Copies a failing run to the other runs of a lab folder. Returns its name in that folder. The
+/// pictures are drawn anew, because those of another person may contain scripts.
+fn keep(run: &Path, to: &Path, name: &str) -> Result<String> {
+    let there = |file: &str| run.join(file).exists().then(|| text(run, file.as_ref())).transpose();
+    let (recipe, found) = (there("recipe.json")?, there("recipe-found.json")?);
+    let (verdict, history) = (text(run, "verdict.json".as_ref())?, there("history.jsonl")?);
+    let kept = Kept::read(run)?;
+    let made = to.parent().context("runs are kept in .splitbrain/runs")?;
+    for folder in [made, to] {
+        ensure!(!folder.is_symlink(), "{} is a link: it is not followed", folder.display());
+    }
+    let folder = runs::new_folder(to, name)?;
+    let keep = runs::Keep {
+        recipe: recipe.as_deref(),
+        recipe_found: found.as_deref(),
+        verdict: &verdict,
+        history: history.as_deref(),
+        evidence: Some(kept.evidence()),
+    };
+    match caught(|| runs::write(&folder, &keep)) {
+        Ok(written) => written?,
+        Err(why) => bail!("it cannot be drawn: {why}"),
+    }
+    let lab = made.parent().unwrap_or(made);
+    Ok(folder.strip_prefix(lab).unwrap_or(&folder).display().to_string())
+}
+
+/// The text without control characters, except line ends and colours.
+pub(super) fn printable(text: &str) -> String {
+    let mut out = String::new();
+    for (at, piece) in text.split("\x1b[").enumerate() {
+        // A colour is numbers and an m.
+        let end = piece.find(|c: char| !c.is_ascii_digit() && c != ';').filter(|_| at > 0);
+        let rest = match end {
+            Some(end) if piece[end..].starts_with('m') => {
+                out += &format!("\x1b[{}", &piece[..=end]);
+                &piece[end + 1..]
+            }
+            _ => piece,
+        };
+        let lines: Vec<String> = rest.split('\n').map(|line| shown(line, usize::MAX)).collect();
+        out += &lines.join("\n");
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use splitbrain_core::Validity;
+    use splitbrain_lab::exercise::{Limit, Thousandths};
+
+    use super::*;
+
+    /// The report of a node that has won every medal of the first exercise.
+    fn won(asked: &Exercise) -> Graded {
+        let measured =
+            |limit: &Limit| Measured { limit: limit.clone(), measured: Some(Thousandths(0)) };
+        Graded {
+            exercise: asked.name.clone(),
+            verdict: Validity::Valid,
+            medals: Medal::ALL.into_iter().map(|medal| (medal, Standing::Won)).collect(),
+            finding: None,
+            seed: None,
+            worlds: asked.worlds.seeds.end - asked.worlds.seeds.start,
+            digest: "0123456789abcdef".into(),
+            limits: asked.limits.iter().map(measured).collect(),
+            proofs: asked.proofs.iter().map(|_| "holds".into()).collect(),
+            exceeded_in_proof: None,
+            story: Vec::new(),
+            run: None,
+            screen: String::new(),
+        }
+    }
+
+    #[test]
+    fn a_report_that_contradicts_itself_is_refused() {
+        let asked = &exercises()[0].exercise;
+        assert_eq!(contradiction(&won(asked), asked), None);
+        type Change = fn(&mut Graded);
+        let forgeries: [Change; 8] = [
+            |graded| graded.exercise.push('x'),
+            |graded| graded.digest = "\u{1b}[2J".into(),
+            |graded| graded.worlds = 1,
+            |graded| graded.limits.clear(),
+            |graded| graded.limits[0].measured = Some(Thousandths(u64::MAX)),
+            |graded| graded.proofs.clear(),
+            |graded| graded.finding = Some("ECHO-WRONG".into()),
+            |graded| _ = graded.medals.remove(&Medal::Efficient),
+        ];
+        for (number, forge) in forgeries.iter().enumerate() {
+            let mut graded = won(asked);
+            forge(&mut graded);
+            assert!(contradiction(&graded, asked).is_some(), "forgery {number}");
+        }
+        let mut honest = won(asked);
+        honest.medals.clear();
+        honest.worlds = 7;
+        assert_eq!(contradiction(&honest, asked), None, "it claims nothing");
+    }
+
+    #[test]
+    fn only_colours_and_lines_reach_the_terminal() {
+        let said = "\x1b[1;31merror\x1b[0m: a\n\x1b[2J\x1b]52;c;aGk=\x07\u{202e}b\r\n";
+        let printed = printable(said);
+        assert!(printed.starts_with("\x1b[1;31merror\x1b[0m: a\n2J\\u{1b}]52;"), "{printed:?}");
+        assert_eq!(printed.matches('\x1b').count(), 2);
+        assert!(!printed.contains(['\x07', '\r', '\u{202e}']), "{printed:?}");
+    }
+
+    #[test]
+    fn links_are_not_followed() {
+        let root = std::env::temp_dir().join("splitbrain-links-of-the-unit-test");
+        let _ = fs::remove_dir_all(&root);
+        let (theirs, ours) = (root.join("theirs"), root.join("ours"));
+        fs::create_dir_all(theirs.join("folder")).unwrap();
+        fs::write(root.join("secret"), "swordfish").unwrap();
+        fs::write(theirs.join("folder/own"), "own").unwrap();
+        symlink("../../secret", theirs.join("folder/link")).unwrap();
+        symlink("folder", theirs.join("short")).unwrap();
+        let mut room = 5_000;
+        copy(&theirs, &ours, &mut room).unwrap();
+        assert_eq!(fs::read_to_string(ours.join("folder/own")).unwrap(), "own");
+        assert!(!ours.join("folder/link").exists() && !ours.join("short").exists());
+        assert_eq!(text(&theirs, "folder/own".as_ref()).unwrap(), "own");
+        assert!(text(&theirs, "folder/link".as_ref()).is_err());
+        assert!(text(&theirs, "short/own".as_ref()).is_err());
+        let error = copy(&theirs, &root.join("again"), &mut room).unwrap_err();
+        assert!(error.to_string().contains("256 MB"), "{error}");
+        fs::remove_dir_all(root).unwrap();
+    }
+}

@@ -1,0 +1,307 @@
+//! The texts of the course apart from verdicts: lists, hints, known mistakes. Nothing is printed
+//! here.
+
+use std::fmt::Write as _;
+use std::ops::RangeInclusive;
+use std::path::Path;
+
+use splitbrain_judges::show::visible::{count, plural, shown, wrapped};
+use splitbrain_lab::exercise::{Graded, Measure, Medal, Standing, Without};
+use splitbrain_lab::{Colour, Style, runs};
+
+use super::difference::hunks;
+use super::fold::row;
+use super::judge::{Outcome, Refused, Step};
+use super::lab::{Lab, Tried, problem};
+use crate::{Folder, exercises};
+
+/// The list of exercises with their medals.
+pub(super) fn list(lab: &Lab) -> String {
+    let mut text = String::new();
+    for folder in exercises() {
+        let sign = if folder.name == lab.state.current { '>' } else { ' ' };
+        _ = writeln!(text, "{sign} {}", entry(lab, folder));
+    }
+    text + LEGEND
+}
+
+/// One line about an exercise.
+pub(super) fn entry(lab: &Lab, folder: &Folder) -> String {
+    let won = |medal: &Medal| if lab.has(folder, *medal) { '*' } else { '.' };
+    let medals: String = Medal::ALL.iter().map(won).collect();
+    let Folder { name, settings, .. } = folder;
+    format!("{medals}  {name:<20} {:>3} min  {}", settings.minutes, settings.title)
+}
+
+/// What the stars of a list mean.
+pub(super) const LEGEND: &str = "\n  *.. correct   .*. efficient   ..* proven or tested\n";
+
+/// The width of the progress bar.
+const BAR: usize = 20;
+
+/// `Progress: [####>---------------] 2/8   exercises/broadcast/broadcast.rs`
+pub(super) fn bar(lab: &Lab) -> String {
+    let all = exercises().len();
+    let done = exercises().iter().filter(|folder| lab.has(folder, Medal::Correct)).count();
+    let filled = (BAR * done).checked_div(all).unwrap_or(0);
+    let mut bar = "#".repeat(filled);
+    if filled < BAR {
+        bar.push('>');
+        bar += &"-".repeat(BAR - filled - 1);
+    }
+    let source = lab.current().map(|folder| Lab::source(folder).display().to_string());
+    format!("Progress: [{bar}] {done}/{all}   {}\n", source.unwrap_or_default())
+}
+
+/// The text about the current step.
+pub(super) fn step(name: &str, step: Step) -> String {
+    match step {
+        Step::Building => format!("building {name} ..."),
+        Step::Preparing(done, of, elapsed) => {
+            let seconds = elapsed.as_secs();
+            format!("first build: {done} of {of} crates, {seconds} s; later builds take seconds")
+        }
+        Step::Running(done, worlds) if done < worlds => {
+            format!("{name}: {done} of {worlds} clusters ...")
+        }
+        Step::Running(..) => format!("{name}: judging ..."),
+        Step::Exploring(done, most) => {
+            let (done, most) = (count(done), count(most));
+            format!("{name}: every run of a small cluster: {done} states, at most {most} ...")
+        }
+        Step::Shrinking => format!("{name}: a simulated cluster fails; shrinking it ..."),
+    }
+}
+
+/// The line below a verdict in a folder that cannot be written to.
+pub(super) fn not_kept(why: &anyhow::Error) -> String {
+    let cause = why.root_cause();
+    let kind = cause.downcast_ref::<std::io::Error>().map(|why| why.kind().to_string());
+    let why = kind.unwrap_or_else(|| cause.to_string());
+    format!("  Medals, hints and runs are not kept: {why}\n")
+}
+
+/// The reason why a program cannot be tested for the last medal now.
+pub(super) fn no_proof(outcome: Option<&Outcome>) -> String {
+    let Some(outcome) = outcome else { return "there is no verdict yet\n".into() };
+    let standing = |medal| match outcome {
+        Outcome::Graded(graded) => graded.standing(medal),
+        Outcome::Refused(_) | Outcome::Failed(_) | Outcome::Stopped => Standing::Open,
+    };
+    match (standing(Medal::Efficient), standing(Medal::Proven)) {
+        (Standing::Won, Standing::Won) => "this program has all medals\n".into(),
+        (Standing::Won, _) => "this program missed the last medal; change it first\n".into(),
+        _ => "the last medal comes after 'correct' and 'efficient'\n".into(),
+    }
+}
+
+/// The commands that are useful after a verdict, for learners who do not use `watch`. `Lab::note`
+/// has recorded the result, or could not do so.
+pub(super) fn next(graded: &Graded, noted: &anyhow::Result<()>) -> String {
+    let name = &graded.exercise;
+    if noted.is_err() {
+        let explain =
+            |id| format!("\n  splitbrain explain {id}  the meaning, the causes and the fix\n");
+        return problem(graded).map_or_else(String::new, explain);
+    }
+    let mut steps = Vec::new();
+    if let Some(run) = &graded.run {
+        let run = runs::short(Path::new(run));
+        let run = run.file_name().and_then(|name| name.to_str()).unwrap_or(runs::LATEST);
+        steps.push((format!("splitbrain replay {run}"), "all events, and the causes in full"));
+    }
+    match problem(graded) {
+        Some(id) => steps.extend([
+            (format!("splitbrain hint {name}"), "the next hint"),
+            (format!("splitbrain explain {id}"), "the meaning, the causes and the fix"),
+        ]),
+        None => steps.push((
+            "splitbrain".into(),
+            "test again after each save; press n for the next exercise",
+        )),
+    }
+    let mut text = String::from("\n");
+    let room = steps.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
+    for (command, what) in steps {
+        _ = writeln!(text, "  {command:<room$}  {what}");
+    }
+    text
+}
+
+/// The results of repeating the failing run, each time without one of the things that went wrong.
+pub(super) fn what_if(
+    tried: &[Without],
+    finding: &str,
+    faults_found: usize,
+    columns: usize,
+) -> String {
+    if tried.is_empty() {
+        return "this run has no faults: your node fails without them\n".into();
+    }
+    let mut text = String::from("Which faults are necessary for the failure?\n");
+    for Without { what, finding: left } in tried {
+        let said = match left.as_deref() {
+            None => "passes: necessary".to_owned(),
+            Some(same) if same == finding => "still fails: not necessary".into(),
+            Some(other) => format!("fails with {other}"),
+        };
+        text += &row(&format!("without {what}"), &said, 50, columns);
+    }
+    let others = faults_found.saturating_sub(tried.len());
+    if others > 0 {
+        let faults = plural(others as u64, "other fault");
+        _ = writeln!(text, "  The {faults} of this simulated cluster did not matter.");
+    }
+    text
+}
+
+/// The differences between the learner's solution and ours, line by line.
+pub(super) fn difference(yours: &str, ours: &str, style: Style) -> String {
+    let mut text = String::new();
+    for hunk in hunks(yours, ours) {
+        text += "...\n";
+        for (sign, line) in hunk {
+            let line = shown(line, 100);
+            _ = match (style.colour, sign) {
+                (Colour::Ansi, '-') => writeln!(text, "\x1b[31m-{line}\x1b[0m"),
+                (Colour::Ansi, '+') => writeln!(text, "\x1b[32m+{line}\x1b[0m"),
+                _ => writeln!(text, "{sign}{line}"),
+            };
+        }
+    }
+    if text.is_empty() {
+        text += "your solution is the same as ours\n";
+    }
+    text
+}
+
+/// The first error of the compiler, complete.
+pub(super) fn refused(refused: &Refused) -> String {
+    let mut text = refused.errors.first().cloned().unwrap_or_default();
+    let more = refused.errors.len().saturating_sub(1);
+    if more > 0 {
+        _ = writeln!(text, "and {more} more; the first is often the cause of the others");
+    }
+    text
+}
+
+/// The number of hints for each finding.
+pub(super) const HINTS: usize = 3;
+
+/// These hints for the last finding, by their numbers from 1.
+pub(super) fn hint(
+    folder: &Folder,
+    tried: &Tried,
+    shown: RangeInclusive<usize>,
+    columns: usize,
+) -> String {
+    let Some(finding) = &tried.finding else {
+        return format!(
+            "{} has no recorded failure; to test it, run 'splitbrain check {}'\n",
+            folder.name, folder.name
+        );
+    };
+    let Some(hint) = folder.hints(finding) else {
+        return format!(
+            "there are no hints for {finding} here; 'splitbrain explain {finding}' describes it\n"
+        );
+    };
+    let last = *shown.end();
+    let mut text = format!("Hint {last} of {HINTS} for {finding}\n");
+    let levels = [&hint.question, &hint.pointer, &hint.recipe];
+    for (level, said) in (1..).zip(levels).filter(|(level, _)| shown.contains(level)) {
+        for (at, line) in wrapped(said, columns.saturating_sub(6), 40).iter().enumerate() {
+            let number = if at == 0 { format!("{level}.") } else { "  ".into() };
+            _ = writeln!(text, "  {number} {line}");
+        }
+        if level == 2 && !tried.story.is_empty() {
+            text += "     In your run:\n";
+            let room = columns.saturating_sub(8);
+            for line in tried.story.iter().flat_map(|line| wrapped(line, room, 6)) {
+                _ = writeln!(text, "       {line}");
+            }
+        }
+    }
+    text += match HINTS.saturating_sub(last) {
+        0 => "  This is the last hint.\n",
+        1 => "  The next hint is the change to make.\n",
+        _ => "  The next hint names the place to look at.\n",
+    };
+    text
+}
+
+/// The page on a measured cost, with the exercises that limit it.
+pub(super) fn measure(wanted: Measure) -> String {
+    let head = format!("{}: {}. {MEASURED}", wanted.id(), wanted.meaning());
+    let mut text = head + "\n";
+    for folder in exercises() {
+        let limits = folder.settings.derivations();
+        for (_, at_most, why) in limits.filter(|(measure, ..)| *measure == wanted) {
+            _ = write!(text, "\n- {}: at most {at_most}. {why}", folder.name);
+        }
+    }
+    text + "\n"
+}
+
+const MEASURED: &str = "It is measured over all simulated clusters of an exercise, including those with faults. A node over the limit may be correct, but costs more than necessary.";
+
+/// The keys of `watch` with their meanings. The last line of the screen shows those that are useful
+/// at the moment.
+const KEYS: [(char, &str); 15] = [
+    ('h', "the next hint"),
+    ('s', "the run, step by step"),
+    ('w', "leave out one fault"),
+    ('v', "the run as a page"),
+    ('r', "run again"),
+    ('b', "planted bugs"),
+    ('d', "compare with our solution"),
+    ('e', "all compiler errors"),
+    ('m', "try for the last medal"),
+    ('?', "these keys"),
+    ('n', "the next exercise"),
+    ('l', "all exercises"),
+    ('c', "test solved ones again"),
+    ('x', "restore the first version"),
+    ('q', "quit"),
+];
+
+/// The keys of `watch` in as many columns as there is room for.
+pub(super) fn keys(columns: usize) -> String {
+    const WIDTH: usize = 30;
+    let beside = (columns.saturating_sub(2) / WIDTH).clamp(1, 3);
+    let rows = KEYS.len().div_ceil(beside);
+    let mut text = String::new();
+    for row in 0..rows {
+        let line: String = (KEYS.iter().skip(row).step_by(rows))
+            .map(|(key, does)| format!("{:<WIDTH$}", format!("{key}  {does}")))
+            .collect();
+        _ = writeln!(text, "  {}", line.trim_end());
+    }
+    text + "  In another terminal, 'splitbrain explain ID' describes a finding or a limit.\n"
+}
+
+/// The bugs that are planted in our solution of this exercise.
+pub(super) fn board(folder: &Folder, tried: &Tried, columns: usize) -> String {
+    let mut text = format!(
+        "Bugs that were planted in our solution of {}, with the findings that reveal them:\n",
+        folder.name
+    );
+    for bug in folder.bugs {
+        let finding = tried.finding.as_deref();
+        let yours = bug.breaks.iter().find(|shows| Some(**shows) == finding);
+        let sign = if yours.is_some() { '?' } else { '-' };
+        let shows = yours.or(bug.breaks.first()).copied().unwrap_or_default();
+        text += &row(&format!("{sign} {shows}"), bug.mistake, 30, columns);
+    }
+    if tried.finding.is_some() {
+        text += "A bug with a question mark has the same finding as your code.\n";
+    } else if tried.medals.contains(&Medal::Correct) {
+        _ = writeln!(
+            text,
+            "So far, your code has shown none of these {} findings.",
+            folder.bugs.len()
+        );
+    }
+    _ = writeln!(text, "The same list: {}", Lab::wrong_ways(folder).display());
+    text
+}

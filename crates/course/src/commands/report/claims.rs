@@ -1,0 +1,157 @@
+//! The claims of a report, in a form that a program can check.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result, bail, ensure};
+use serde::{Deserialize, Serialize};
+use splitbrain_core::Fingerprint;
+use splitbrain_lab::exercise::{Graded, Measured, Medal, Standing};
+
+use super::{Lab, commit, sources};
+use crate::Folder;
+
+const FORMAT: &str = "splitbrain-report";
+const VERSION: u32 = 1;
+
+/// All claims of a report.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Claims {
+    format: String,
+    format_version: u32,
+    /// The version of splitbrain.
+    pub(super) version: String,
+    /// The fingerprint of splitbrain's sources, or the commit of its clone.
+    pub(super) splitbrain_commit: Option<String>,
+    /// The commit of the learner's folder.
+    pub(super) commit: Option<String>,
+    pub(super) exercises: Vec<Claim>,
+}
+
+/// The claim about one exercise.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Claim {
+    pub(super) exercise: String,
+    /// The fingerprint of the learner's file.
+    pub(super) source: String,
+    pub(super) medals: Vec<Medal>,
+    /// The number of worlds that the node survived for the first medal.
+    pub(super) worlds: u64,
+    /// The digest of the runs: equal for equal nodes, on every machine.
+    pub(super) digest: String,
+    pub(super) limits: Vec<Measured>,
+}
+
+impl Claim {
+    pub(super) fn new(lab: &Lab, folder: &Folder, graded: &Graded) -> Result<Self> {
+        let won = |medal: &Medal| graded.standing(*medal) == Standing::Won;
+        Ok(Self {
+            exercise: folder.name.into(),
+            source: fingerprint(&lab.root.join(Lab::source(folder)))?,
+            medals: Medal::ALL.into_iter().filter(won).collect(),
+            worlds: graded.worlds,
+            digest: graded.digest.clone(),
+            limits: graded.limits.clone(),
+        })
+    }
+}
+
+/// The fingerprint of a file. Line endings do not count, because git may change them.
+pub(super) fn fingerprint(file: &Path) -> Result<String> {
+    let text = fs::read_to_string(file)
+        .with_context(|| format!("{} cannot be read", file.display()))?
+        .replace("\r\n", "\n");
+    Ok(format!("{:016x}", Fingerprint::of(&text).0))
+}
+
+impl Claims {
+    pub(super) fn new(lab: &Path, exercises: Vec<Claim>) -> Self {
+        Self {
+            format: FORMAT.into(),
+            format_version: VERSION,
+            version: env!("CARGO_PKG_VERSION").into(),
+            splitbrain_commit: Some(sources()),
+            commit: commit(lab),
+            exercises,
+        }
+    }
+
+    pub(super) fn to_json(&self) -> String {
+        serde_json::to_string_pretty(self).unwrap_or_default()
+    }
+
+    /// Reads the claims out of a report.
+    pub(super) fn read(page: &str) -> Result<Self> {
+        let text = page
+            .split_once("<pre id=\"claims\">")
+            .and_then(|(_, rest)| rest.split_once("</pre>"))
+            .context("the page has no claims: it was not made by 'splitbrain report'")?
+            .0;
+        // In the reverse order of escaping: the ampersand comes last.
+        let escapes =
+            [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&#39;", "'"), ("&amp;", "&")];
+        let text = escapes.iter().fold(text.to_owned(), |text, (to, from)| text.replace(to, from));
+        let claims: Self = serde_json::from_str(&text).context("its claims cannot be read")?;
+        ensure!(claims.format == FORMAT, "its claims are no {FORMAT}");
+        if claims.format_version != VERSION {
+            bail!("its claims have format {}, and only {VERSION} is known", claims.format_version);
+        }
+        let names: BTreeSet<&str> = claims.exercises.iter().map(|claim| &*claim.exercise).collect();
+        ensure!(!names.is_empty(), "it claims nothing");
+        ensure!(names.len() == claims.exercises.len(), "it claims an exercise twice");
+        Ok(claims)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_judges::show::place::escaped;
+
+    use super::*;
+
+    #[test]
+    fn claims_come_back_from_a_page() {
+        let claim = Claim {
+            exercise: "a <b> & \"c\"".into(),
+            source: "0".into(),
+            medals: vec![Medal::Correct],
+            worlds: 200,
+            digest: "1".into(),
+            limits: Vec::new(),
+        };
+        let claims = Claims::new(Path::new("/"), vec![claim]);
+        let page = format!("<pre id=\"claims\">{}</pre>", escaped(&claims.to_json()));
+        assert_eq!(Claims::read(&page).unwrap(), claims);
+        assert!(Claims::read("<html>").is_err());
+    }
+
+    /// The claims of a report, as release 0.1.0 wrote them.
+    const FIRST_RELEASE: &str = r#"{
+  "format": "splitbrain-report",
+  "format_version": 1,
+  "version": "0.1.0",
+  "splitbrain_commit": "4b22073",
+  "commit": null,
+  "exercises": [
+    {
+      "exercise": "echo",
+      "source": "0123456789abcdef",
+      "medals": ["correct", "efficient", "proven"],
+      "worlds": 200,
+      "digest": "d28a4b8a05a3a72d",
+      "limits": [
+        { "limit": { "measure": "messages-per-operation", "at_most": 0 }, "measured": 0 }
+      ]
+    }
+  ]
+}"#;
+
+    #[test]
+    fn a_report_of_the_first_release_keeps_its_medals() {
+        let page = format!("<pre id=\"claims\">{}</pre>", escaped(FIRST_RELEASE));
+        let claims = Claims::read(&page).unwrap();
+        assert_eq!(claims.exercises[0].medals, Medal::ALL);
+        assert!(claims.exercises[0].limits.iter().all(Measured::holds));
+    }
+}

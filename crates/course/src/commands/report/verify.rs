@@ -1,0 +1,143 @@
+//! `splitbrain verify`: checks the claims of a report by running its worlds again.
+//!
+//! RULES       Only the files of the exercises are copied, into a lab folder of our own. So the
+//!             report has no influence on how they are built and graded. There they are confined,
+//!             because they are programs of another person: see foreign.rs.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::atomic::AtomicBool;
+
+use anyhow::{Context, Result, bail, ensure};
+use clap::Args;
+use splitbrain_interrupt::Interrupt;
+use splitbrain_judges::show::visible::{plural, shown};
+use splitbrain_lab::exercise::{Medal, Standing};
+use splitbrain_lab::{Session, write_out};
+
+use super::claims::{Claim, Claims, fingerprint};
+use super::{PAGE, sources};
+use crate::commands::foreign::{self, Foreign, printable};
+use crate::commands::judge::{Job, Outcome};
+use crate::commands::lab::{self, Lab};
+use crate::commands::{Meter, text_and_status};
+
+#[derive(Args, Debug)]
+pub struct Verify {
+    /// A lab folder with a report, or the address of a git repository that contains such a folder
+    #[arg(value_name = "FOLDER|GIT-URL")]
+    from: String,
+}
+
+/// The folder for the clone of a repository, relative to the current folder.
+const PLACE: &str = ".splitbrain/verify";
+
+/// Runs the exercises of a report again, and says whether its claims are true.
+pub fn verify(options: &Verify) -> Result<u8> {
+    let place = Path::new(PLACE);
+    let folder = fetched(&options.from, place)?;
+    let page = folder.join(PAGE);
+    if !page.exists() {
+        bail!("{} has no {PAGE}; 'splitbrain report' makes one there", options.from);
+    }
+    let text = foreign::text(&folder, PAGE.as_ref())?;
+    let claims = Claims::read(&text).with_context(|| page.display().to_string())?;
+    let ours = Some(sources());
+    let same = claims.version == env!("CARGO_PKG_VERSION") && claims.splitbrain_commit == ours;
+    let foreign = Foreign::new(None, |lab| copy(&folder, &claims, lab))?;
+    let count = plural(claims.exercises.len() as u64, "exercise");
+    foreign.announce(&format!("{count} of {}", options.from))?;
+    let stop = Interrupt::on_signals()?;
+    let mut refuted = 0;
+    for claim in &claims.exercises {
+        let said = match checked(&foreign, claim, same, stop.flag()) {
+            Ok(said) => format!("✓ {:<20} {said}\n", claim.exercise),
+            Err(_) if stop.flag().load(std::sync::atomic::Ordering::Relaxed) => {
+                return Ok(splitbrain_runner::COULD_NOT_RUN);
+            }
+            Err(why) => {
+                refuted += 1;
+                format!("✗ {:<20} {why:#}\n", claim.exercise)
+            }
+        };
+        write_out(&said)?;
+    }
+    let verdict = match refuted {
+        0 => format!("confirmed in {}\n", options.from),
+        _ => format!("refuted: {refuted} of {} claims\n", claims.exercises.len()),
+    };
+    write_out(&format!("\n{verdict}"))?;
+    if !same {
+        write_out(&format!(
+            "The report was made with splitbrain {} ({}), this is {} ({}): medals were compared, and \
+             not the runs.\n",
+            shown(&claims.version, 40),
+            shown(claims.splitbrain_commit.as_deref().unwrap_or("unknown"), 40),
+            env!("CARGO_PKG_VERSION"),
+            ours.as_deref().unwrap_or_default(),
+        ))?;
+    }
+    Ok(u8::from(refuted > 0))
+}
+
+/// The folder, or a fresh clone of the repository.
+fn fetched(from: &str, place: &Path) -> Result<PathBuf> {
+    if Path::new(from).join(PAGE).is_file() {
+        return Ok(from.into());
+    }
+    let is_address = from.contains("://") || from.contains('@') || from.ends_with(".git");
+    if !is_address {
+        bail!("{from} has no {PAGE}: 'splitbrain report' makes one in a lab folder");
+    }
+    let clone = place.join("clone");
+    if clone.exists() {
+        fs::remove_dir_all(&clone)?;
+    }
+    fs::create_dir_all(place)?;
+    let mut git = Command::new("git");
+    git.args(["clone", "--quiet", "--depth", "1", "--"]).arg(from).arg(&clone);
+    let status = git.status().context("git cannot be started")?;
+    ensure!(status.success(), "git cannot clone {from}");
+    Ok(clone)
+}
+
+/// Copies the files of the claimed exercises into a lab folder.
+fn copy(from: &Path, claims: &Claims, lab: &Path) -> Result<()> {
+    for claim in &claims.exercises {
+        let source = Lab::source(lab::find(&claim.exercise)?);
+        ensure!(from.join(&source).exists(), "{} is claimed but missing", source.display());
+        let (text, to) = (foreign::text(from, &source)?, lab.join(&source));
+        fs::create_dir_all(to.parent().unwrap_or(lab))?;
+        fs::write(&to, text).with_context(|| format!("{} cannot be written", to.display()))?;
+    }
+    Ok(())
+}
+
+/// Checks a claim. Returns the result as text, or an error if the claim is false.
+fn checked(foreign: &Foreign, claim: &Claim, same: bool, stop: &AtomicBool) -> Result<String> {
+    let (lab, folder) = (&foreign.lab, lab::find(&claim.exercise)?);
+    let source = fingerprint(&lab.root.join(Lab::source(folder)))?;
+    ensure!(source == claim.source, "its file was changed after the report was made");
+    let session = Session::here(false);
+    let (exercise, meter) = (folder.exercise.clone(), Meter { on: session.progress });
+    let style = session.style;
+    let job = Job { lab, folder, exercise, prove: true, style, foreign: Some(foreign) };
+    let outcome = job.run(stop, &|step| meter.show(folder.name, step))?;
+    meter.clear();
+    let Outcome::Graded(graded) = &outcome else {
+        bail!("{}", printable(&text_and_status(&outcome).0))
+    };
+    let is_won = |medal: &&Medal| graded.standing(**medal) == Standing::Won;
+    if let Some(medal) = claim.medals.iter().find(|medal| !is_won(medal)) {
+        let why = shown(graded.finding.as_deref().unwrap_or("a limit is exceeded"), 40);
+        bail!("{medal} is claimed but not earned: {why}");
+    }
+    if same {
+        ensure!(graded.digest == claim.digest, "its runs differ from those of the report");
+        ensure!(graded.limits == claim.limits, "its costs differ from those in the report");
+    }
+    let medals: Vec<&str> =
+        claim.medals.iter().map(|medal| folder.exercise.name_of(*medal)).collect();
+    Ok(format!("{}; {} clusters, {}", medals.join(", "), graded.worlds, graded.digest))
+}

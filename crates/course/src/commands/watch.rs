@@ -1,0 +1,585 @@
+//! `splitbrain watch`: shows a verdict after each save.
+//!
+//! IDEA        One loop waits for keys, for a saved file and for the running job. If the learner
+//!             saves while a job is running, the job is stopped and a new one starts. So the screen
+//!             is always about the file on disk.
+//! RULES       The file is read ten times a second, and its text is compared. This also works with
+//!             editors that save by renaming, with network drives and with containers. Without a
+//!             terminal there are no keys, and each verdict is printed when it is ready. The last
+//!             line shows what the learner can do next.
+//! READ NEXT   watch/keys.rs → watch/view.rs → watch/steps.rs
+
+mod keys;
+mod steps;
+mod view;
+
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use splitbrain_formats::kept::Kept;
+use splitbrain_interrupt::Interrupt;
+use splitbrain_judges::show::visible::width;
+use splitbrain_lab::exercise::{Graded, Medal, Standing};
+use splitbrain_lab::{Style, write_out};
+use splitbrain_runner::columns::COLUMNS;
+use splitbrain_sim::Choice;
+
+use super::fold::fold;
+use super::judge::{Job, Outcome, Step};
+use super::lab::{Lab, Record};
+use super::{
+    blank_page, desk, give_hints, page_columns, pages, reset_exercise, style, text_and_status,
+};
+use crate::{Folder, exercises};
+use keys::{Key, Keyboard, Size};
+use steps::Steps;
+use view::{List, Next, Text, View};
+
+/// An event for the loop.
+enum Event {
+    Key(Key),
+    Step(u64, &'static str, Step),
+    /// A solved exercise was graded again.
+    Checked(u64, Box<Graded>),
+    Done(u64, Result<Outcome>),
+}
+
+/// How often the file is read.
+const PACE: Duration = Duration::from_millis(100);
+/// Clears the screen and the lines that have scrolled out of it.
+const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
+
+/// Opens the page of a run. Returns its address, and whether there is a browser.
+pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
+
+/// Watches the current exercise until the learner quits. `serve_pages` serves the pages about all
+/// runs in the folder of one run.
+pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> Result<u8> {
+    let mut lab = Lab::here()?;
+    if let Some(name) = name {
+        lab.state.current = super::lab::find(name)?.name.into();
+    }
+    let not_kept = lab.save().err().map(|why| pages::not_kept(&why));
+    std::env::set_current_dir(&lab.root).context("the lab folder cannot be entered")?;
+    let (sender, receiver) = channel();
+    let keyboard = Keyboard::open(sender.clone());
+    let mut watch = Watch {
+        folder: lab.current()?,
+        lab,
+        style: style(),
+        sender,
+        size: keyboard.as_ref().map(Keyboard::size),
+        keyboard,
+        job: 0,
+        doing: None,
+        stop: Arc::new(AtomicBool::new(true)),
+        seen: None,
+        judged: None,
+        outcome: None,
+        not_kept,
+        hint: 0,
+        below: String::new(),
+        view: None,
+        unconfirmed: None,
+        serve_pages,
+        open_page: None,
+    };
+    let interrupt = Interrupt::on_signals()?;
+    watch.start(Asked::Usual)?;
+    let ended = watch.follow(&receiver, interrupt.flag());
+    watch.end(&receiver);
+    desk::clear();
+    ended
+}
+
+/// The question before a reset.
+const RESET: &str =
+    "Start again? Your version is kept beside it.  y:yes  b:with-a-blank-page  n:no ";
+
+/// The maximum time that a job may take to end its processes.
+const ENDING_MAX: Duration = Duration::from_secs(2);
+
+/// The question that a job must answer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Asked {
+    /// Whether the program is correct and efficient.
+    Usual,
+    /// Whether it is proven, too.
+    Proof,
+    /// Whether all solved exercises still pass, and then the usual question.
+    All,
+}
+
+struct Watch {
+    lab: Lab,
+    folder: &'static Folder,
+    style: Style,
+    sender: Sender<Event>,
+    keyboard: Option<Keyboard>,
+    /// The size of the terminal when the screen was last drawn.
+    size: Option<Size>,
+    /// The number of the running job. Messages from older jobs are ignored.
+    job: u64,
+    /// The exercise and the current step of the job; `None` if no job is running.
+    doing: Option<(&'static str, Step)>,
+    stop: Arc<AtomicBool>,
+    /// The text of the file when the last job was started.
+    seen: Option<String>,
+    /// The text of the file that the outcome is about.
+    judged: Option<String>,
+    outcome: Option<Outcome>,
+    /// The line that says what cannot be kept, if the folder cannot be written to.
+    not_kept: Option<String>,
+    /// The number of the hint that was shown last; 0 if there is none.
+    hint: usize,
+    /// The text below the verdict, which the learner has requested with a key.
+    below: String,
+    /// The view that fills the screen in place of the verdict.
+    view: Option<View>,
+    serve_pages: fn(&Path) -> Result<OpenPage>,
+    /// Set once the learner has asked for the page of a run.
+    open_page: Option<OpenPage>,
+    /// The key whose action waits for a `y`.
+    unconfirmed: Option<Key>,
+}
+
+impl Watch {
+    fn follow(&mut self, receiver: &Receiver<Event>, interrupted: &AtomicBool) -> Result<u8> {
+        loop {
+            match receiver.recv_timeout(PACE) {
+                Ok(Event::Key(key)) => {
+                    let goes_on = self.on_key(key)?;
+                    if !goes_on {
+                        return Ok(0);
+                    }
+                    if let Some(keyboard) = &self.keyboard {
+                        keyboard.go_on();
+                    }
+                }
+                Ok(Event::Step(job, name, step)) if job == self.job => {
+                    self.on_step(name, step)?;
+                }
+                Ok(Event::Checked(job, graded)) if job == self.job => {
+                    self.on_checked(&graded);
+                }
+                Ok(Event::Done(job, outcome)) if job == self.job => self.on_done(outcome?)?,
+                Ok(Event::Step(..) | Event::Checked(..) | Event::Done(..))
+                | Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => return Ok(0),
+            }
+            if interrupted.load(Ordering::Relaxed) {
+                return Ok(0);
+            }
+            if self.is_saved() {
+                self.start(Asked::Usual)?;
+            }
+            let size = self.keyboard.as_ref().map(Keyboard::size);
+            if size != self.size {
+                self.size = size;
+                self.draw()?;
+            }
+        }
+    }
+
+    /// Ends the running job, and waits until its processes are gone. A compiler that is still
+    /// running would block the folder.
+    fn end(&self, receiver: &Receiver<Event>) {
+        self.stop.store(true, Ordering::Relaxed);
+        if self.keyboard.is_some() {
+            let _ = write_out("\n"); // so that the shell's prompt gets a line of its own
+        }
+        if self.doing.is_none() {
+            return;
+        }
+        while let Ok(event) = receiver.recv_timeout(ENDING_MAX) {
+            if matches!(event, Event::Done(job, _) if job == self.job) {
+                return;
+            }
+        }
+    }
+
+    /// Whether the file has changed since the last job was started.
+    fn is_saved(&self) -> bool {
+        let text = fs::read_to_string(self.lab.root.join(Lab::source(self.folder))).ok();
+        text.is_some() && text != self.seen
+    }
+
+    /// Ends the running job, if there is one, and starts another.
+    fn start(&mut self, asked: Asked) -> Result<()> {
+        self.stop.store(true, Ordering::Relaxed);
+        self.stop = Arc::new(AtomicBool::new(false));
+        self.job += 1;
+        self.below.clear();
+        (self.view, self.unconfirmed) = (None, None);
+        self.seen = fs::read_to_string(self.lab.root.join(Lab::source(self.folder))).ok();
+        let (number, stop, sender) = (self.job, self.stop.clone(), self.sender.clone());
+        let (folder, style, lab) = (self.folder, self.style, self.lab.clone());
+        #[expect(clippy::disallowed_methods, reason = "the loop must get keys while a job runs")]
+        std::thread::spawn(move || {
+            let run = |folder: &'static Folder, prove| {
+                let exercise = folder.exercise.clone();
+                let job = Job { lab: &lab, folder, exercise, prove, style, foreign: None };
+                job.run(&stop, &|step| _ = sender.send(Event::Step(number, folder.name, step)))
+            };
+            let all = || -> Result<Outcome> {
+                let done = exercises().iter().filter(|it| lab.has(it, Medal::Correct));
+                for folder in done.filter(|_| asked == Asked::All) {
+                    if let Outcome::Graded(graded) = run(folder, true)? {
+                        let _ = sender.send(Event::Checked(number, graded));
+                    }
+                }
+                run(folder, asked == Asked::Proof)
+            };
+            let _ = sender.send(Event::Done(number, all()));
+        });
+        self.on_step(folder.name, Step::Building)
+    }
+
+    /// Shows the current step in the last line.
+    fn on_step(&mut self, name: &'static str, step: Step) -> Result<()> {
+        self.doing = Some((name, step));
+        let Some(size) = self.size.filter(|_| self.view.is_none()) else { return Ok(()) };
+        let text = self.doing_text(name, step);
+        // This text, or the keys that it replaces, may take several lines.
+        if size.columns < COLUMNS || text.chars().count() >= size.columns {
+            return self.draw();
+        }
+        Ok(write_out(&format!("\r\x1b[2K{text}"))?)
+    }
+
+    /// The current step, and whether the verdict above is about an earlier version of the file.
+    fn doing_text(&self, name: &str, step: Step) -> String {
+        let is_old = self.outcome.is_some() && self.judged != self.seen;
+        pages::step(name, step) + if is_old { "  (above: the version before)" } else { "" }
+    }
+
+    /// Records the result of an exercise that was graded again. Lost medals are removed.
+    fn on_checked(&mut self, graded: &Graded) {
+        self.keep(|lab| lab.note(graded, Record::Verify));
+        let passes = graded.standing(Medal::Correct) == Standing::Won;
+        let sign = if passes { "passes" } else { "FAILS " };
+        self.below += &format!("  {sign} {}\n", graded.exercise);
+    }
+
+    fn on_done(&mut self, outcome: Outcome) -> Result<()> {
+        self.doing = None;
+        match &outcome {
+            Outcome::Stopped => return Ok(()),
+            Outcome::Graded(graded) => self.keep(|lab| lab.note(graded, Record::Experiment)),
+            Outcome::Refused(_) | Outcome::Failed(_) => {}
+        }
+        self.outcome = Some(outcome);
+        self.judged.clone_from(&self.seen);
+        self.draw()
+    }
+
+    /// Changes the learner's progress. If it cannot be saved, a line on the screen says so.
+    fn keep(&mut self, change: impl FnOnce(&mut Lab) -> Result<()>) {
+        self.not_kept = change(&mut self.lab).err().map(|why| pages::not_kept(&why));
+    }
+
+    /// Draws the whole screen.
+    fn draw(&self) -> Result<()> {
+        let Some(size) = self.size else { return Ok(write_out(&self.verdict(None, ""))?) };
+        let text = match (&self.view, self.unconfirmed) {
+            (Some(view), _) => view.draw(&self.lab, size, self.style),
+            (None, Some(_)) => self.verdict(Some(size), &view::keys_of(RESET, self.style)),
+            (None, None) => {
+                let doing = self.doing.map(|(name, step)| self.doing_text(name, step));
+                self.verdict(Some(size), &doing.unwrap_or_else(|| self.prompt(size)))
+            }
+        };
+        Ok(write_out(&format!("{CLEAR}{text}"))?)
+    }
+
+    /// The last verdict as text.
+    fn verdict_text(&self) -> String {
+        let unknown = || format!("{}: no verdict yet\n", self.folder.name);
+        let text = self.outcome.as_ref().map_or_else(unknown, |outcome| text_and_status(outcome).0);
+        text + self.not_kept.as_deref().unwrap_or_default()
+    }
+
+    /// The verdict, the requested text, the learner's progress, and the last line of the screen.
+    fn verdict(&self, size: Option<Size>, last: &str) -> String {
+        let below =
+            if self.below.is_empty() { self.next_exercise_text() } else { self.below.clone() };
+        let gap = if below.is_empty() { "" } else { "\n" };
+        let below = format!("{gap}{below}\n{}{last}", pages::bar(&self.lab));
+        let Some(size) = size else { return self.verdict_text() + &below };
+        let (text, below) = (fold(&self.verdict_text(), size.columns), fold(&below, size.columns));
+        // If there is no room for everything, the end of the verdict is cut off, and its beginning
+        // with the finding stays.
+        let left = size.rows.saturating_sub(below.lines().count()).max(2);
+        if text.lines().count() <= left {
+            return text + &below;
+        }
+        let lines: Vec<&str> = text.lines().take(left - 1).collect();
+        format!("{}\n  ... (space: the whole verdict)\n{below}", lines.join("\n"))
+    }
+
+    /// The next steps for a learner who has solved the exercise.
+    fn next_exercise_text(&self) -> String {
+        let is_done = self.lab.has(self.folder, Medal::Correct);
+        if !is_done || !self.passes() {
+            return String::new();
+        }
+        let next = match self.lab.next(self.folder) {
+            Some(next) => format!("n goes to the next exercise: {}.", next.name),
+            None => {
+                "This was the last exercise: 'splitbrain report' writes a page about it.".into()
+            }
+        };
+        if !self.lab.has(self.folder, Medal::Efficient) {
+            return format!("  The medal 'efficient' needs a cost within each limit.\n  {next}\n");
+        }
+        let may_prove = self.can_prove() && !self.lab.has(self.folder, Medal::Proven);
+        let now = if may_prove { "m tries for the last medal" } else { "Experiment if you like" };
+        let ours = Lab::solution(self.folder);
+        format!("  Our solution: {} (d shows the differences)\n  {now}. {next}\n", ours.display())
+    }
+
+    /// Whether the last verdict has no finding.
+    fn passes(&self) -> bool {
+        matches!(&self.outcome, Some(Outcome::Graded(graded)) if graded.finding.is_none())
+    }
+
+    /// The keys that are useful now.
+    fn prompt(&self, size: Size) -> String {
+        let (passes, mut keys) = (self.passes(), Vec::new());
+        let is_done = self.lab.has(self.folder, Medal::Correct);
+        if is_done && self.lab.next(self.folder).is_some() {
+            keys.push("n:next");
+        }
+        if self.can_prove() {
+            keys.push("m:prove");
+        }
+        match &self.outcome {
+            Some(Outcome::Refused(refused)) if refused.errors.len() > 1 => keys.push("e:errors"),
+            Some(Outcome::Graded(graded)) if graded.run.is_some() => {
+                keys.extend(["h:hint", "s:step", "w:what-if", "v:view"]);
+            }
+            Some(Outcome::Graded(graded)) if super::lab::problem(graded).is_some() => {
+                keys.push("h:hint");
+            }
+            Some(Outcome::Failed(_)) => keys.push("r:again"),
+            _ => {}
+        }
+        if passes && is_done {
+            keys.push("d:diff");
+        }
+        let end = if self.below.is_empty() { "q:quit" } else { "q:return" };
+        keys.extend(["b:bugs", "l:list", "c:check", "x:reset", end, "?:keys"]);
+        // `?` shows all keys, so some of them may be missing here.
+        for rare in ["c:check", "x:reset", "b:bugs"] {
+            if width(&keys.join(" ")) + 1 >= size.columns.max(COLUMNS) {
+                keys.retain(|key| *key != rare);
+            }
+        }
+        let wide = keys.join("  ") + " ";
+        let line = if width(&wide) < size.columns { wide } else { keys.join(" ") + " " };
+        view::keys_of(&line, self.style)
+    }
+
+    /// Whether the current program can be tested for the medal *proven*, and was not tested yet.
+    fn can_prove(&self) -> bool {
+        let Some(Outcome::Graded(graded)) = &self.outcome else { return false };
+        graded.standing(Medal::Efficient) == Standing::Won
+            && graded.standing(Medal::Proven) == Standing::Open
+    }
+
+    /// Does the action of a key. Returns whether the loop goes on.
+    fn on_key(&mut self, key: Key) -> Result<bool> {
+        let size = self.size.unwrap_or(Size { rows: 24, columns: 80 });
+        if key == Key::Quit {
+            return Ok(false);
+        }
+        if let Some(view) = &mut self.view {
+            match view.on_key(key, size) {
+                Next::Stay => {}
+                Next::Back => self.view = None,
+                Next::GoTo(folder) => return self.go_to(folder).map(|()| true),
+                Next::Page(letter) => {
+                    self.view = None;
+                    self.show(letter, size);
+                }
+                Next::Choose(choice) => self.choose(choice)?,
+            }
+            return self.draw().map(|()| true);
+        }
+        if self.unconfirmed.take().is_some() {
+            let done = match key {
+                Key::Char('y') => reset_exercise(&self.lab, self.folder),
+                Key::Char('b') => blank_page(&self.lab, self.folder),
+                _ => Ok(String::new()),
+            };
+            self.below = done.unwrap_or_else(|why| format!("{why:#}\n"));
+            return self.draw().map(|()| true);
+        }
+        match key {
+            Key::Char('q') if self.below.is_empty() => return Ok(false),
+            Key::Char('q') => self.below.clear(),
+            Key::Char('r') => return self.start(Asked::Usual).map(|()| true),
+            Key::Char('m') if self.can_prove() => {
+                return self.start(Asked::Proof).map(|()| true);
+            }
+            Key::Char('m') => self.below = pages::no_proof(self.outcome.as_ref()),
+            Key::Char('c') => return self.start(Asked::All).map(|()| true),
+            Key::Char('x') => self.unconfirmed = Some(key),
+            Key::Char('n') => match self.lab.next(self.folder) {
+                Some(next) if self.lab.has(self.folder, Medal::Correct) => {
+                    return self.go_to(next).map(|()| true);
+                }
+                Some(_) => self.below = "solve this exercise first: it is not correct yet\n".into(),
+                None => self.below = "this was the last exercise\n".into(),
+            },
+            Key::PageDown | Key::Down => {
+                self.view = Some(View::Text(Text::new(self.folder.name, &self.verdict_text(), "")));
+            }
+            Key::Char(letter) => self.show(letter, size),
+            _ => self.below.clear(),
+        }
+        self.draw()?;
+        Ok(true)
+    }
+
+    /// Shows the page that belongs to the key `letter`. If there is no such page, shows the reason
+    /// below the verdict.
+    fn show(&mut self, letter: char, size: Size) {
+        let page = self.page(letter, size);
+        self.below = page.unwrap_or_else(|why| format!("{why:#}\n"));
+    }
+
+    /// The page that belongs to the key `letter`. A short page is returned, to be shown below the
+    /// verdict. A long one replaces the verdict.
+    fn page(&mut self, letter: char, size: Size) -> Result<String> {
+        let kept = || -> Result<Kept> {
+            let run = self.lab.tried(self.folder).run.context("there is no failing run")?;
+            Kept::read(Path::new(&run))
+        };
+        let (title, text) = match letter {
+            'h' if matches!(self.outcome, Some(Outcome::Refused(_))) => (
+                "hints",
+                "your program does not compile: there are hints only for verdicts\n".into(),
+            ),
+            'h' => ("hints", self.next_hint()),
+            'b' => ("planted bugs", {
+                pages::board(self.folder, &self.lab.tried(self.folder), page_columns())
+            }),
+            'e' => match &self.outcome {
+                Some(Outcome::Refused(refused)) => ("errors", refused.errors.join("\n")),
+                Some(_) => ("errors", "it compiles\n".into()),
+                None => ("errors", "it was not built yet\n".into()),
+            },
+            'l' => {
+                self.view = Some(View::List(List::new(self.folder)));
+                return Ok(String::new());
+            }
+            's' => {
+                let mut steps = Steps::new(self.folder.name, kept()?, self.style);
+                if self.outcome.is_some() && self.judged != self.seen {
+                    steps.note("this is a run of the version before your last save".into());
+                }
+                self.view = Some(View::Steps(Box::new(steps)));
+                return Ok(String::new());
+            }
+            'v' => {
+                let run = kept()?.folder;
+                let open = match &mut self.open_page {
+                    Some(open) => open,
+                    none => none.insert((self.serve_pages)(&run)?),
+                };
+                let (page, is_open) = open(&run);
+                let done = if is_open { " is open in your browser" } else { "" };
+                ("view", format!("A page about this run{done}: {page}\n"))
+            }
+            'w' => ("what if", self.what_if(&kept()?)?),
+            '?' => ("keys", pages::keys(page_columns())),
+            'd' => ("your solution (-) and ours (+)", self.difference()?),
+            _ => return Ok(String::new()),
+        };
+        // Two lines of the verdict, a blank one, progress and the keys stay on the screen.
+        if fold(&text, size.columns).lines().count() + 6 > size.rows {
+            let more = if letter == 'h' { "h:next-hint" } else { "" };
+            self.view = Some(View::Text(Text::new(title, &text, more)));
+            return Ok(String::new());
+        }
+        Ok(text)
+    }
+
+    /// The hint after the one that was shown last. After the last hint, the first one is shown
+    /// again.
+    fn next_hint(&mut self) -> String {
+        let given = self.lab.tried(self.folder).hints;
+        let last = if self.hint == 0 { given } else { self.hint.min(given) };
+        self.hint = last % pages::HINTS + 1;
+        give_hints(&mut self.lab, self.folder, self.hint..=self.hint)
+    }
+
+    /// Runs the rest of the current run again, with a choice at the current step.
+    fn choose(&mut self, choice: Choice) -> Result<()> {
+        let Some(View::Steps(mut steps)) = self.view.take() else { return Ok(()) };
+        write_out("\r\x1b[2Krunning the rest again ...")?;
+        self.view = Some(View::Steps(match self.changed(&steps, choice) {
+            Ok(run) => Box::new(steps.go_on_with(run, choice, self.style)),
+            Err(why) => {
+                steps.note(format!("{why:#}"));
+                steps
+            }
+        }));
+        Ok(())
+    }
+
+    /// The run with a choice at the current step.
+    fn changed(&self, steps: &Steps, choice: Choice) -> Result<Kept> {
+        let (kept, event) = steps.now().context("there is nothing to change")?;
+        let recipe = kept.recipe.as_ref().context("a run of the explorer cannot be changed")?;
+        let changed = choice.apply(recipe, &kept.trace, event).map_err(anyhow::Error::msg)?;
+        let (lab, folder, style) = (&self.lab, self.folder, self.style);
+        let exercise = folder.exercise.clone();
+        let job = Job { lab, folder, exercise, prove: false, style, foreign: None };
+        let run = job.rerun(&changed, &AtomicBool::new(false))?;
+        let before = |run: &Kept| run.trace.events.get(..=event.index()).map(<[_]>::to_vec);
+        ensure!(
+            before(&run) == before(kept),
+            "your program has changed since this run: return, and press s again"
+        );
+        Ok(run)
+    }
+
+    fn what_if(&self, kept: &Kept) -> Result<String> {
+        if kept.recipe.is_none() {
+            return Ok("the explorer found this run: it has no fault that can be left out\n".into());
+        }
+        write_out("\r\x1b[2Krepeating the run, each time without one fault ...")?;
+        let (folder, exercise) = (self.folder, self.folder.exercise.clone());
+        let (lab, style) = (&self.lab, self.style);
+        let job = Job { lab, folder, exercise, prove: false, style, foreign: None };
+        let tried = job.what_if(kept, &AtomicBool::new(false))?;
+        let finding = kept.findings.first().map_or("", |finding| &finding.id);
+        Ok(pages::what_if(&tried, finding, kept.faults_found, page_columns()))
+    }
+
+    fn difference(&self) -> Result<String> {
+        if !self.lab.has(self.folder, Medal::Correct) {
+            return Ok("our solution is shown when yours is correct\n".into());
+        }
+        let yours = fs::read_to_string(self.lab.root.join(Lab::source(self.folder)))?;
+        Ok(pages::difference(&yours, self.folder.solution, self.style))
+    }
+
+    /// Switches to another exercise.
+    fn go_to(&mut self, folder: &'static Folder) -> Result<()> {
+        self.keep(|lab| {
+            lab.state.current = folder.name.into();
+            lab.save()
+        });
+        (self.folder, self.outcome, self.hint) = (folder, None, 0);
+        write_out(CLEAR)?;
+        self.start(Asked::Usual)
+    }
+}

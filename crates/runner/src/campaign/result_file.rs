@@ -1,0 +1,270 @@
+//! Result files: one for each unit of a campaign.
+//!
+//! PROBLEM     Workers are killed, disks are full, and people copy files by hand. A damaged file
+//!             must not change the verdict unnoticed.
+//! IDEA        The name says which campaign and which seeds a file is for, so a folder can be
+//!             sorted without reading the files. Each file has a checksum, and appears in one step.
+//! RULES       The content depends only on the node, the settings and the seeds. The elapsed time
+//!             is beside it, and is never compared.
+
+use std::cmp::Reverse;
+use std::fs::{self, File};
+use std::io::{Read, Write as _};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use serde::{Deserialize, Serialize};
+use splitbrain_core::{Fingerprint, SharedSort};
+use splitbrain_lab::write_err;
+use splitbrain_sim::Subject;
+
+use super::tally::Tally;
+use super::units::is_unit;
+use crate::clusters::Clusters;
+use crate::error::{Context, Result, bail};
+
+const FORMAT: &str = "splitbrain-campaign";
+const VERSION: u32 = 1;
+/// The verdict of the campaign, in the same folder.
+pub(super) const VERDICT: &str = "verdict.json";
+/// A result has some kilobytes.
+const BYTES_MAX: u64 = 16 << 20;
+
+/// Marks the results of a user's own program.
+const OWN: &str = "program ";
+
+/// What a campaign tests. Only results of the same campaign can be added.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Campaign {
+    pub(super) node: String,
+    pub(super) workload: String,
+    /// The options that change the worlds.
+    pub(super) options: String,
+    /// The fingerprint of splitbrain's sources, or [`OWN`] and that of a user's program.
+    pub(super) program: String,
+}
+
+impl Campaign {
+    /// `sources` is the fingerprint of splitbrain's sources, if the node is built in.
+    pub(super) fn of(
+        subject: &dyn Subject,
+        clusters: &Clusters,
+        sources: Option<&str>,
+    ) -> Result<Self> {
+        let program = match sources {
+            Some(sources) => sources.into(),
+            None => {
+                let bytes = std::env::current_exe().and_then(fs::read);
+                let bytes = bytes.context("the file of this program cannot be read")?;
+                format!("{OWN}{:016x}", Fingerprint::of(&bytes).0)
+            }
+        };
+        let (node, workload) = (subject.name().into(), subject.workload().into());
+        Ok(Self { node, workload, options: clusters.words(), program })
+    }
+
+    /// Whether the node is in a user's own program.
+    pub(super) fn is_own(&self) -> bool {
+        self.program.starts_with(OWN)
+    }
+
+    /// A short name for file names.
+    pub(super) fn key(&self) -> String {
+        format!("{:016x}", Fingerprint::of(self).0)
+    }
+
+    /// The difference between the two campaigns, as text.
+    fn difference(&self, other: &Self) -> String {
+        let options = |campaign: &Self| match &*campaign.options {
+            "" => "no options".to_owned(),
+            options => format!("the options {options}"),
+        };
+        if self.node != other.node {
+            format!("it is for the node {}, and not for {}", other.node, self.node)
+        } else if self.options != other.options {
+            format!("it was made with {}, and not with {}", options(other), options(self))
+        } else if self.is_own() || other.is_own() {
+            "it was made by another build of the program, whose runs may differ".into()
+        } else {
+            "it was made by another version of splitbrain, whose runs may differ".into()
+        }
+    }
+}
+
+/// The part of a file that is compared.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Content {
+    pub(super) campaign: Campaign,
+    pub(super) seeds: Range<u64>,
+    /// All seeds of the campaign. They show what is missing.
+    pub(super) wanted: Range<u64>,
+    pub(super) tally: Tally,
+}
+
+impl Content {
+    pub(super) fn checksum(&self) -> Result<String> {
+        Ok(format!("{:016x}", Fingerprint::of(&serde_json::to_string(self)?).0))
+    }
+
+    /// The text of the file.
+    pub(super) fn to_text(&self, elapsed: Duration) -> Result<String> {
+        let whole = Whole {
+            format: FORMAT.into(),
+            version: VERSION,
+            checksum: self.checksum()?,
+            content: self,
+            elapsed_ms: u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX),
+        };
+        Ok(format!("{}\n", serde_json::to_string(&whole)?))
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Whole<C> {
+    format: String,
+    version: u32,
+    checksum: String,
+    content: C,
+    /// The time on all cores together.
+    elapsed_ms: u64,
+}
+
+/// A result file, by its name. Files are ordered by their first seed, and larger units come first.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Named {
+    first: u64,
+    end: Reverse<u64>,
+    key: String,
+    pub(super) path: PathBuf,
+}
+
+impl Named {
+    /// The file for these seeds in this folder.
+    pub(super) fn new(folder: &Path, campaign: &Campaign, seeds: &Range<u64>) -> Self {
+        let (Range { start: first, end }, key) = (seeds.clone(), campaign.key());
+        let path = folder.join(format!("{first}-{end}-{key}.json"));
+        Self { first, end: Reverse(end), key, path }
+    }
+
+    fn of(path: PathBuf) -> Option<Self> {
+        let name = path.file_name()?.to_str()?.strip_suffix(".json")?;
+        let mut parts = name.split('-');
+        let (first, end) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+        let key = parts.next().filter(|key| key.len() == 16)?.to_owned();
+        let is_ours = parts.next().is_none() && is_unit(&(first..end));
+        is_ours.then_some(Self { first, end: Reverse(end), key, path })
+    }
+
+    pub(super) fn seeds(&self) -> Range<u64> {
+        self.first..self.end.0
+    }
+
+    /// Reads the file. Fails if the result belongs to another campaign than `campaign`.
+    pub(super) fn read(&self, campaign: Option<&Campaign>) -> Result<Content> {
+        let content = self.content().context(self.path.display())?;
+        if let Some(campaign) = campaign.filter(|campaign| **campaign != content.campaign) {
+            bail!("{}: {}", self.path.display(), campaign.difference(&content.campaign));
+        }
+        Ok(content)
+    }
+
+    fn content(&self) -> Result<Content> {
+        #[derive(Deserialize)]
+        struct Head {
+            format: String,
+            version: u32,
+        }
+        let mut text = Vec::new();
+        File::open(&self.path)?.take(BYTES_MAX + 1).read_to_end(&mut text)?;
+        if text.len() as u64 > BYTES_MAX {
+            bail!("this is no result: it has more than 16 MiB");
+        }
+        let damaged = |error: serde_json::Error| match error.is_eof() {
+            true => format!("the file is damaged: its end is missing"),
+            false => format!("the file is damaged: {error}"),
+        };
+        let head: Head = serde_json::from_slice(&text).map_err(damaged)?;
+        if head.format != FORMAT {
+            bail!("this is no result: its format is {:?}", head.format);
+        }
+        if head.version != VERSION {
+            bail!(
+                "the file has the format version {}, and this program reads {VERSION}",
+                head.version
+            );
+        }
+        let whole: Whole<Content> = serde_json::from_slice(&text).map_err(damaged)?;
+        let content = whole.content;
+        if content.checksum()? != whole.checksum {
+            bail!("the file is damaged: its checksum is wrong");
+        }
+        let is_named = content.seeds == self.seeds() && content.campaign.key() == self.key;
+        if !is_named {
+            bail!("the name of this file belongs to another result");
+        }
+        Ok(content)
+    }
+}
+
+/// Writes a file in one step, because another process may read it.
+#[expect(clippy::disallowed_methods, reason = "two workers must not use the same temporary name")]
+pub(super) fn write(path: &Path, text: &str) -> Result<()> {
+    // In containers, all workers may have the same process id.
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_nanos());
+    let new = path.with_file_name(format!(".{}-{now}.new", std::process::id()));
+    let written = File::create(&new).and_then(|mut file| {
+        file.write_all(text.as_bytes())?;
+        file.sync_all()?;
+        fs::rename(&new, path)
+    });
+    if written.is_err() {
+        let _ = fs::remove_file(&new);
+    }
+    written.context(format_args!("{} cannot be written", path.display()))
+}
+
+/// The result files of a folder. Every other file is an error, because it may be a result that was
+/// renamed.
+pub(super) fn list(folder: &Path) -> Result<Vec<Named>> {
+    let cannot = format!("{} cannot be read", folder.display());
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder).context(&cannot)? {
+        let path = entry.context(&cannot)?.path();
+        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+        if name.starts_with('.') || name == VERDICT {
+            continue;
+        }
+        if path.is_dir() {
+            bail!("{} is a folder: if it has results, name it in the command, too", path.display());
+        }
+        match Named::of(path.clone()) {
+            Some(file) => files.push(file),
+            None => bail!("{} is no result of 'splitbrain campaign'", path.display()),
+        }
+    }
+    files.shared_sort();
+    Ok(files)
+}
+
+/// The folder for the second of two different results for the same seeds, which can only come from
+/// a queue.
+pub(super) fn other_results(out: &Path) -> PathBuf {
+    let name = out.file_name().unwrap_or_default().to_string_lossy();
+    out.with_file_name(format!("{name}-different"))
+}
+
+/// Whether the file contains a valid result, so that its seeds need not run again.
+pub(super) fn has_result(file: &Named) -> bool {
+    if !file.path.exists() {
+        return false;
+    }
+    let read = file.read(None);
+    if let Err(why) = &read {
+        let _ = write_err(&format!("{why}. Its seeds run again.\n"));
+    }
+    read.is_ok()
+}

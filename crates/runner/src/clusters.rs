@@ -1,0 +1,263 @@
+//! The options for simulated clusters, which `sim` and `campaign` have in common.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use splitbrain_core::{FaultKind, SharedSort};
+use splitbrain_judges::consistency::Model;
+use splitbrain_lab::Plan;
+use splitbrain_sim::{Config, Latency, Variety};
+
+use crate::error::Result;
+use crate::nearest::nearest;
+use crate::options::{Given, Opt, THREADS};
+
+/// Which clusters run, and how they differ from the usual ones of the node.
+#[derive(Clone, Default, Debug)]
+pub struct Clusters {
+    /// One cluster runs for each seed.
+    pub seeds: Option<Range<u64>>,
+    /// How the clusters differ from one another, if they are not mixed.
+    pub variety: Option<Variety>,
+    /// The number of nodes in all clusters.
+    pub nodes: Option<u16>,
+    clients: Option<u16>,
+    operations: Option<u32>,
+    time_limit_s: Option<u64>,
+    latency_ms: Option<u64>,
+    faults: Option<Vec<FaultKind>>,
+    consistency_models: Vec<String>,
+    threads: Option<usize>,
+}
+
+pub(crate) const OPTIONS: &[Opt] = &[
+    Opt::value(
+        "seeds",
+        "FIRST..END",
+        "The seeds; each gives one simulated cluster [default: 0..200]",
+    ),
+    Opt::value("seed", "SEED", "Run this seed only"),
+    Opt::flag(
+        "swarm",
+        "Also vary the network, the kinds of faults, and the numbers of nodes, clients and operations",
+    ),
+    Opt::flag(
+        "adversary",
+        "Cut off, crash or pause each new leader, in place of faults at random times",
+    )
+    .excluding(&["swarm"]),
+    Opt::value(
+        "nodes",
+        "N",
+        "Number of nodes [default: the node's own; for most nodes 5, and for one seed in six another number from 1 to 7]",
+    ),
+    Opt::value(
+        "clients",
+        "N",
+        "Number of clients [default: the node's own; for most nodes three per node]",
+    ),
+    Opt::value(
+        "operations",
+        "N",
+        "Number of operations [default: the node's own; for most nodes 150]",
+    ),
+    Opt::value(
+        "time-limit",
+        "SECONDS",
+        "Simulated seconds with requests and faults [default: the node's own; for most nodes 5]",
+    ),
+    Opt::value(
+        "latency",
+        "MILLIS",
+        "Mean network latency in milliseconds; latencies are uniformly distributed, and client timeouts grow with them",
+    ),
+    Opt::value(
+        "faults",
+        "KINDS",
+        "The kinds of faults: partition, link (it loses or delays messages), crash, pause, slow (a node works slowly), disk, clock, churn (nodes are replaced), lie; or none",
+    ),
+    Opt::flag("calm", "The same as --faults none: a perfect network, and no faults")
+        .excluding(&["faults"]),
+    Opt::value(
+        "consistency-models",
+        "MODELS",
+        "The consistency models that transactions must satisfy, such as read-committed; they replace the node's own",
+    ),
+    THREADS,
+];
+
+impl Clusters {
+    pub(crate) fn read(given: &Given) -> Result<Self> {
+        let seed = given.number("seed", 0..=u64::MAX)?;
+        let faults = given.list("faults", fault_kind)?;
+        let faults = faults.map(|kinds| kinds.into_iter().flatten().collect());
+        let models = given.list("consistency-models", consistency_model)?.unwrap_or_default();
+        Ok(Self {
+            seeds: seed.map(|seed| seed..seed.saturating_add(1)).or(given.value("seeds", seeds)?),
+            variety: match (given.has("swarm"), given.has("adversary")) {
+                (true, _) => Some(Variety::Swarm),
+                (_, true) => Some(Variety::Adversary),
+                (false, false) => None,
+            },
+            nodes: given.number("nodes", 1..=1_000)?,
+            clients: given.number("clients", 1..=10_000)?,
+            operations: given.number("operations", 0..=1_000_000)?,
+            time_limit_s: given.number("time-limit", 1..=3_600)?,
+            latency_ms: given.number("latency", 0..=10_000)?,
+            faults: faults.or(given.has("calm").then(Vec::new)),
+            consistency_models: models.iter().map(|model| model.name().into()).collect(),
+            threads: given.number("threads", 0..=usize::MAX)?,
+        })
+    }
+
+    /// These clusters, with the choices of the program where the user has made none.
+    pub(crate) fn or(&self, program: &Self) -> Self {
+        Self {
+            seeds: self.seeds.clone().or(program.seeds.clone()),
+            variety: self.variety.or(program.variety),
+            nodes: self.nodes.or(program.nodes),
+            ..self.clone()
+        }
+    }
+
+    /// The number of clusters.
+    pub fn count(&self) -> u64 {
+        let Range { start, end } = self.seeds.clone().unwrap_or(Plan::standard(1).seeds);
+        end.saturating_sub(start)
+    }
+
+    /// The options that change the clusters, always in the same order.
+    pub(crate) fn words(&self) -> String {
+        let mut words = Vec::new();
+        let mut add = |name: &str, value: Option<String>| {
+            words.extend(value.map(|value| format!("--{name} {value}").trim_end().to_owned()));
+        };
+        let flag = |variety| (self.variety == Some(variety)).then(String::new);
+        add("swarm", flag(Variety::Swarm));
+        add("adversary", flag(Variety::Adversary));
+        add("nodes", self.nodes.map(|count| count.to_string()));
+        add("clients", self.clients.map(|count| count.to_string()));
+        add("operations", self.operations.map(|count| count.to_string()));
+        add("time-limit", self.time_limit_s.map(|seconds| seconds.to_string()));
+        add("latency", self.latency_ms.map(|millis| millis.to_string()));
+        let faults = self.faults.as_ref().map(|kinds| {
+            let mut names: Vec<&str> = kinds.iter().map(|kind| kind.name()).collect();
+            names.shared_sort();
+            names.dedup();
+            if names.is_empty() { "none".into() } else { names.join(",") }
+        });
+        add("faults", faults);
+        let models = self.consistency_models.join(",");
+        add("consistency-models", Some(models).filter(|models| !models.is_empty()));
+        words.join(" ")
+    }
+
+    /// Whether the user chooses settings that would otherwise differ from cluster to cluster.
+    const fn asks_for_settings(&self) -> bool {
+        self.clients.is_some()
+            || self.operations.is_some()
+            || self.time_limit_s.is_some()
+            || self.latency_ms.is_some()
+    }
+
+    /// The campaign for these options. `usual` contains the settings that apply
+    /// where the user has chosen nothing.
+    pub fn plan(&self, usual: Config) -> Plan {
+        let mut config = usual;
+        let is_any_size = config.nodes == Config::ANY_SIZE;
+        if is_any_size && (self.nodes.is_some() || self.clients.is_some()) {
+            config.nodes = Config::standard().nodes;
+        }
+        if let Some(nodes) = self.nodes {
+            config.clients = nodes.saturating_mul(config.clients / config.nodes);
+            config.nodes = nodes;
+        }
+        config.clients = self.clients.unwrap_or(config.clients);
+        config.operations = self.operations.unwrap_or(config.operations);
+        if let Some(seconds) = self.time_limit_s {
+            config.duration = Duration::from_secs(seconds);
+        }
+        config.consistency_models.clone_from(&self.consistency_models);
+        if let Some(millis) = self.latency_ms {
+            let mean = millis * 1_000_000;
+            config.links.latency = Latency::Uniform { low: mean / 10, high: mean * 2 - mean / 10 };
+            // In the worst temper, a message takes four times as long, and clients wait only a
+            // third of the time.
+            let patience = Duration::from_millis(millis) * 100;
+            config.grace = config.grace.max(patience * 15);
+            config.timeout = config.timeout.max(patience);
+        }
+        if let Some(kinds) = &self.faults {
+            config.faults = kinds.iter().copied().collect();
+            if config.faults.is_empty() {
+                config = config.calm();
+            }
+        }
+        let standard = Plan::standard(self.threads.unwrap_or_else(cores));
+        let mixed = if self.asks_for_settings() { Variety::Temper } else { Variety::Mixed };
+        Plan {
+            seeds: self.seeds.clone().unwrap_or(standard.seeds.clone()),
+            config,
+            variety: self.variety.unwrap_or(mixed),
+            ..standard
+        }
+    }
+}
+
+/// The number of threads that can run at once.
+pub fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
+}
+
+fn seeds(text: &str) -> Result<Range<u64>, String> {
+    let bad = || "takes FIRST..END, such as 0..10000".to_string();
+    let (first, end) = text.split_once("..").ok_or_else(bad)?;
+    let (first, end) = (first.parse().map_err(|_| bad())?, end.parse().map_err(|_| bad())?);
+    if first < end { Ok(first..end) } else { Err(bad()) }
+}
+
+/// The consistency model of this name.
+///
+/// # Errors
+/// When there is none. The text suggests a name, or lists all.
+pub fn consistency_model(name: &str) -> Result<Model, String> {
+    let names = Model::ALL.iter().map(|model| model.name());
+    name.parse().map_err(|all| match nearest(name, names) {
+        Some(near) => format!("did you mean {near:?}?"),
+        None => all,
+    })
+}
+
+fn fault_kind(name: &str) -> Result<Option<FaultKind>, String> {
+    if name == "none" {
+        return Ok(None);
+    }
+    let names = FaultKind::EVERY.map(FaultKind::name);
+    FaultKind::EVERY.into_iter().find(|kind| kind.name() == name).map(Some).ok_or_else(|| {
+        match nearest(name, names) {
+            Some(near) => format!("did you mean {near:?}?"),
+            None => format!("one of {}, none", names.join(", ")),
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::options::Usage;
+
+    #[test]
+    fn the_same_options_have_the_same_words() {
+        const USAGE: Usage = Usage { name: "", about: "", operand: None, groups: &[OPTIONS] };
+        let check = |typed: &str, expected: &str| {
+            let typed: Vec<String> = typed.split_whitespace().map(String::from).collect();
+            assert_eq!(Clusters::read(&USAGE.read(&typed).unwrap()).unwrap().words(), expected);
+        };
+        check("", "");
+        check("--seeds 5..9 --threads 3", "");
+        check("--faults partition,crash,crash --swarm", "--swarm --faults crash,partition");
+        check("--faults none --nodes 3", "--nodes 3 --faults none");
+        check("--calm", "--faults none");
+        check("--latency 5 --clients 2 --adversary", "--adversary --clients 2 --latency 5");
+    }
+}

@@ -1,0 +1,109 @@
+//! The steps of a counterexample as a file, and their replay.
+
+use std::fmt::Write as _;
+use std::io;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_core::Validity;
+use splitbrain_explore::{Bounds, Case, Counterexample, Replay};
+use splitbrain_judges::show::visible::wrapped;
+use splitbrain_lab::{Evidence, Session, transcript, write_out};
+use splitbrain_sim::Recipe;
+
+use super::around::Run;
+use crate::error::{Context, Result, bail};
+use crate::program::Program;
+use crate::saved::read_text;
+
+/// The file with the steps of a kept run.
+pub(crate) const SCHEDULE: &str = "schedule.json";
+const FORMAT: &str = "splitbrain-schedule";
+const VERSION: u32 = 1;
+
+/// The steps of a counterexample, as a file.
+#[derive(Serialize, Deserialize)]
+struct Schedule {
+    format: String,
+    version: u32,
+    program: String,
+    bounds: Bounds,
+    steps: Vec<String>,
+    /// The run around which the explorer searched. It determines the number of nodes and the
+    /// requests of clients.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    around: Option<Recipe>,
+}
+
+/// The name of the node whose steps are in this file.
+///
+/// # Errors
+/// When the file cannot be read, or has no steps.
+pub fn node_of(file: &Path) -> Result<String> {
+    Ok(read(file)?.program)
+}
+
+/// Replays the steps of a kept run, event by event.
+pub(crate) fn replay(file: &Path, events: usize, program: &Program) -> Result<u8> {
+    let schedule = read(file)?;
+    let run = schedule.around.map(|recipe| Run::of(recipe, program)).transpose()?;
+    let case = run.as_ref().map_or(program.case(), |run| Ok(&*run.case))?;
+    match case.replay(&schedule.bounds, &schedule.steps)? {
+        Replay::Fails(found) => {
+            let session = Session::here(false);
+            let mut text = format!("✗ {}  {}\n", case.name(), found.finding.id);
+            for line in wrapped(&found.finding.sentence, 77, 9) {
+                _ = writeln!(text, "  {line}");
+            }
+            text.push('\n');
+            text += &transcript(&evidence(&found), events, session.style);
+            write_out(&text)?;
+            Ok(Validity::Invalid.exit_status())
+        }
+        Replay::Holds => {
+            write_out(&format!("✓ {}  all steps are possible, no error\n", case.name()))?;
+            Ok(Validity::Valid.exit_status())
+        }
+        Replay::Diverges { at, step } => {
+            write_out(&format!("? {}  step {} is not possible: {step}\n", case.name(), at + 1))?;
+            Ok(Validity::Unknown.exit_status())
+        }
+    }
+}
+
+fn read(file: &Path) -> Result<Schedule> {
+    let schedule: Schedule = serde_json::from_str(&read_text(file)?).context(file.display())?;
+    if schedule.format != FORMAT || schedule.version != VERSION {
+        bail!("{}: not {FORMAT} version {VERSION}", file.display());
+    }
+    Ok(schedule)
+}
+
+/// Writes the steps of a counterexample into the folder of its run.
+pub(super) fn write(
+    folder: &Path,
+    case: &dyn Case,
+    bounds: &Bounds,
+    found: &Counterexample,
+    around: Option<&Recipe>,
+) -> io::Result<()> {
+    let schedule = Schedule {
+        format: FORMAT.into(),
+        version: VERSION,
+        program: case.name().into(),
+        bounds: bounds.clone(),
+        steps: found.steps.clone(),
+        around: around.cloned(),
+    };
+    std::fs::write(folder.join(SCHEDULE), serde_json::to_string_pretty(&schedule)? + "\n")
+}
+
+/// The evidence from which a story can be made.
+pub(super) fn evidence(found: &Counterexample) -> Evidence<'_> {
+    Evidence {
+        trace: &found.trace,
+        operations: &found.trace.operations,
+        findings: std::slice::from_ref(&found.finding),
+        faults: &found.faults,
+    }
+}

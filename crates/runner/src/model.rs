@@ -1,0 +1,238 @@
+//! A node for the explorer: a cluster that is small enough for a search of all its runs.
+
+use std::sync::OnceLock;
+
+use serde::Deserialize;
+use splitbrain_core::workload::{Draw, Topology, Workload};
+use splitbrain_core::{Described, History, Key, Node, NodeId, Request, Verdict, ms};
+use splitbrain_explore::{Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers};
+use splitbrain_judges::Judge;
+use splitbrain_lab::judging;
+
+use crate::error::Result;
+
+/// The cluster in which a node is explored: the table `[explore]` of a `node.toml`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct SmallCluster {
+    /// The number of nodes.
+    pub nodes: u16,
+    /// The requests of each client; by default, two clients get one each from the workload.
+    clients: Option<Vec<Vec<Ask>>>,
+    /// Whether the cluster is large enough to show every planted bug of the node.
+    pub complete: bool,
+    /// Whether histories are judged. If not, only the node's own assertions count.
+    judged: bool,
+    order: Order,
+    timers: Timers,
+    expiries: Budget,
+    losses: Budget,
+    duplicates: Budget,
+    crashes: Budget,
+    alike: Budget,
+    liars: Vec<NodeId>,
+    lies: Budget,
+    /// The maximum number of ticks of each clock, for a node that reads its clock.
+    ticks: Option<u16>,
+    skew: u16,
+}
+
+/// A request as scenarios spell it, after the node that gets it: `n1: write x=1`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(try_from = "String")]
+struct Ask(NodeId, String);
+
+/// The settings of the explorer that are functions.
+#[expect(missing_debug_implementations, reason = "functions have nothing to show")]
+pub struct Code<N: Node> {
+    /// The judge, in place of the node's own.
+    pub judge: Option<fn(&History<N::Api>) -> Verdict>,
+    /// Describes a node in a few characters, for scenarios.
+    pub sketch: Option<fn(&N) -> String>,
+}
+
+impl<N: Node> Code<N> {
+    /// No functions.
+    pub const NONE: Self = Self { judge: None, sketch: None };
+}
+
+/// The number of clients whose requests come from the workload.
+const DRAWN_CLIENTS: u16 = 2;
+
+/// The consistency models that the node of this program promises. The explorer takes its judge as a
+/// function, which cannot hold them.
+static PROMISES: OnceLock<Vec<String>> = OnceLock::new();
+
+/// The node `N` for the explorer. `promises` and `is_final` are those of its settings.
+///
+/// # Errors
+/// When the workload lacks one of the requests.
+///
+/// # Panics
+/// If another node of this program has made other promises.
+pub(crate) fn case<N: Shareable + Node<Api: Judge>>(
+    name: &str,
+    cluster: &SmallCluster,
+    (promises, is_final): (&[&str], bool),
+    code: &Code<N>,
+) -> Result<Box<dyn Case>> {
+    let own: fn(&History<N::Api>) -> Verdict = match promises {
+        _ if is_final => N::Api::judge_final,
+        [] => N::Api::judge,
+        _ => {
+            let known = PROMISES.get_or_init(|| promises.iter().map(|it| (*it).into()).collect());
+            assert_eq!(known, promises, "a program explores one node");
+            |history| (judging().judge)(history, PROMISES.get().map_or(&[], Vec::as_slice))
+        }
+    };
+    let judge = cluster.judged.then_some(code.judge.unwrap_or(own));
+    let (nodes, clients, bounds) = (cluster.nodes, cluster.requests::<N::Api>()?, cluster.bounds());
+    let sketch = code.sketch;
+    let model = move || Model::<N> {
+        clients: clients.clone(),
+        setup: Some(|node, nodes| N::Api::setup(node, nodes, Topology::Grid)),
+        bounds: bounds.clone(),
+        judge,
+        describe: Some(Described::all),
+        write: Some(judging().write),
+        sketch: sketch.or(Some(|_| "·".into())),
+        ..Model::new(nodes)
+    };
+    let read = |text: &str| splitbrain_judges::read(text.as_bytes()).map_err(|why| why.to_string());
+    let ask: fn(&str) -> Result<Request<N>, String> = request::<N::Api>;
+    Ok(splitbrain_explore::case(String::from(name).leak(), N::Api::NAME, model, read, ask))
+}
+
+impl SmallCluster {
+    /// The events that may happen.
+    pub fn bounds(&self) -> Bounds {
+        let Self { order, timers, expiries, losses, duplicates, crashes, alike, lies, .. } = *self;
+        Bounds {
+            order,
+            timers,
+            expiries,
+            losses,
+            duplicates,
+            crashes,
+            alike,
+            lies,
+            liars: self.liars.clone(),
+            clocks: self.ticks.map(|ticks| Clocks { tick: ms(10), ticks, skew: self.skew }),
+            ..Bounds::calm()
+        }
+    }
+
+    /// The number of nodes, of clients, and of the operations of all clients.
+    pub fn size(&self) -> (u16, usize, usize) {
+        match &self.clients {
+            Some(clients) => (self.nodes, clients.len(), clients.iter().map(Vec::len).sum()),
+            None => (self.nodes, DRAWN_CLIENTS.into(), DRAWN_CLIENTS.into()),
+        }
+    }
+
+    fn requests<W: Workload>(&self) -> Result<Vec<Script<W>>, String> {
+        let Some(clients) = &self.clients else {
+            let drawn = |client: u16| {
+                let request = W::generate(Draw::new(Key::new(0), client.into()));
+                vec![(NodeId(client % self.nodes.max(1)), request)]
+            };
+            return Ok((0..DRAWN_CLIENTS).map(drawn).collect());
+        };
+        let mut scripts = vec![Vec::new(); clients.len()];
+        for (script, asks) in scripts.iter_mut().zip(clients) {
+            for Ask(node, text) in asks {
+                script.push((*node, request::<W>(text)?));
+            }
+        }
+        Ok(scripts)
+    }
+}
+
+/// The requests of one client, each with the node that gets it.
+type Script<W> = Vec<(NodeId, <W as splitbrain_core::Api>::Request)>;
+
+impl Default for SmallCluster {
+    fn default() -> Self {
+        let Bounds { order, timers, expiries, losses, duplicates, crashes, alike, lies, .. } =
+            Bounds::calm();
+        Self {
+            nodes: 3,
+            clients: None,
+            complete: false,
+            judged: true,
+            order,
+            timers,
+            expiries,
+            losses,
+            duplicates,
+            crashes,
+            alike,
+            liars: Vec::new(),
+            lies,
+            ticks: None,
+            skew: 1,
+        }
+    }
+}
+
+impl TryFrom<String> for Ask {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let bad = || format!("{text:?} is not a node and a request, such as \"n1: write x=1\"");
+        let (node, request) = text.split_once(": ").ok_or_else(bad)?;
+        Ok(Self(node.parse().map_err(|_| bad())?, request.into()))
+    }
+}
+
+/// Reads a request as people write it and as diagrams show it: `write x=1`, `cas x: 1 2`, `add 3`.
+/// Every request can also be written as JSON.
+fn request<W: Workload>(text: &str) -> Result<W::Request, String> {
+    let wrong = |why: &dyn ToString| {
+        format!("{text:?} is not a request of {}: {}", W::NAME, why.to_string())
+    };
+    if text.starts_with('{') {
+        return serde_json::from_str(text).map_err(|why| wrong(&why));
+    }
+    let (verb, numbers) = words(text);
+    let known = W::SCENARIO_REQUESTS.iter().find(|(name, _)| *name == verb);
+    known.and_then(|(_, make)| make(&numbers?)).ok_or_else(|| {
+        let verbs: Vec<&str> = W::SCENARIO_REQUESTS.iter().map(|(name, _)| *name).collect();
+        wrong(&if verbs.is_empty() {
+            "use JSON".into()
+        } else {
+            format!("use {}", verbs.join(", "))
+        })
+    })
+}
+
+/// The first word of a request, and the numbers after it. A key stands for its number.
+fn words(text: &str) -> (&str, Option<Vec<u64>>) {
+    let mut words = text.split([' ', '=', ':', '→']).filter(|word| !word.is_empty());
+    let number = |word: &str| match word {
+        "x" => Some(0),
+        "y" => Some(1),
+        "z" => Some(2),
+        other => other.trim_start_matches('k').parse().ok(),
+    };
+    (words.next().unwrap_or_default(), words.map(number).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_core::workload::echo::Echo;
+    use splitbrain_core::workload::lin_kv::{LinKv, Request};
+
+    use super::*;
+
+    #[test]
+    fn a_request_is_words_or_json() {
+        let cas = Ok(Request::Cas { key: 1, from: 2, to: 3 });
+        assert_eq!(request::<LinKv>("cas y: 2→3"), cas);
+        assert_eq!(request::<LinKv>(r#"{"type": "cas", "key": 1, "from": 2, "to": 3}"#), cas);
+        let wrong = "\"wrte x=1\" is not a request of lin-kv: use read, write, cas";
+        assert_eq!(request::<LinKv>("wrte x=1"), Err(wrong.into()));
+        assert!(request::<LinKv>("write x").is_err());
+        assert!(request::<Echo>("echo 1").unwrap_err().ends_with("use JSON"));
+    }
+}

@@ -1,0 +1,183 @@
+//! What a node promises, and the clusters that it needs.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use splitbrain_core::{FaultKind, Node, ms};
+use splitbrain_judges::Judge;
+use splitbrain_lab::judging;
+use splitbrain_sim::{Config, FaultPlan, Hosted, Judging, Tolerance};
+
+use crate::clusters::consistency_model;
+use crate::error::Result;
+use crate::model::SmallCluster;
+
+/// Something that a node survives, though a correct node need not. A node is tested for it only if
+/// it declares it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Tolerates {
+    /// Every request is answered while a minority of the nodes is down for ever.
+    MinorityGone,
+    /// A node repairs its damaged disk with the help of the others.
+    DamagedDisk,
+    /// A leader that can reach the others stays the leader. Its role is `leader` or `primary`.
+    SteadyLeader,
+    /// Snapshots replace old requests, so a long history slows nothing down.
+    LongHistory,
+    /// Fewer than a third of the nodes may lie. The clusters then have four nodes.
+    Liars,
+}
+
+/// The settings of a node.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// The faults that it survives beyond the usual ones.
+    pub tolerance: Tolerance,
+    /// The consistency models that it promises; without any, those of its workload.
+    pub promises: Vec<&'static str>,
+    /// Whether it never reverses what a read has shown, even if its workload allows that.
+    pub is_final: bool,
+    /// Its usual clusters.
+    pub config: Config,
+    /// The cluster in which it is explored.
+    pub explore: SmallCluster,
+}
+
+/// The settings as a `node.toml` has them.
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct Described {
+    tolerates: Vec<Tolerates>,
+    promises: Vec<String>,
+    #[serde(rename = "final")]
+    is_final: bool,
+    clusters: Changes,
+    explore: SmallCluster,
+}
+
+/// What differs from the standard clusters. The names are those of `exercise.toml`.
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct Changes {
+    nodes: Option<u16>,
+    clients: Option<u16>,
+    operations: Option<u32>,
+    seconds: Option<u32>,
+    settle_seconds: Option<u32>,
+    faults: Option<BTreeSet<FaultKind>>,
+    fault_interval_ms: Option<u64>,
+    events_max: Option<u64>,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            tolerance: Tolerance::default(),
+            promises: Vec::new(),
+            is_final: false,
+            config: Config { nodes: Config::ANY_SIZE, ..Config::standard() },
+            explore: SmallCluster::default(),
+        }
+    }
+}
+
+impl Settings {
+    /// Reads the settings of a `node.toml`, converted to JSON.
+    ///
+    /// # Errors
+    /// When a key or a value is unknown.
+    pub fn from_json(text: &str) -> Result<Self> {
+        let Described { tolerates, promises, is_final, clusters, explore } =
+            serde_json::from_str(text)?;
+        let mut settings = Self { is_final, explore, ..Self::default() };
+        tolerates.into_iter().for_each(|what| settings.tolerate(what));
+        promises.iter().try_for_each(|model| settings.promise(model))?;
+        clusters.apply(&mut settings.config);
+        Ok(settings)
+    }
+
+    /// Declares that the node survives this.
+    pub fn tolerate(&mut self, what: Tolerates) {
+        match what {
+            Tolerates::MinorityGone => self.tolerance.minority_gone = true,
+            Tolerates::DamagedDisk => self.tolerance.damaged_disk = true,
+            Tolerates::SteadyLeader => self.tolerance.steady_leader = true,
+            Tolerates::LongHistory => self.tolerance.long_history = true,
+            Tolerates::Liars => {
+                // The smallest cluster that survives a liar.
+                (self.config.nodes, self.config.clients) = (4, 12);
+                self.config.faults =
+                    [FaultKind::Partition, FaultKind::Crash, FaultKind::Lie].into();
+                self.config.fault_interval = ms(400);
+                self.config.fault_plan = Some(FaultPlan::SameLiars);
+            }
+        }
+    }
+
+    /// Declares that the node keeps this consistency model.
+    ///
+    /// # Errors
+    /// When there is no such model.
+    pub fn promise(&mut self, model: &str) -> Result<()> {
+        let known = consistency_model(model);
+        let known = known.map_err(|why| format!("no consistency model {model:?}; {why}"))?;
+        self.promises.push(known.name());
+        Ok(())
+    }
+
+    /// The node `N` with these settings, for the simulator.
+    pub fn subject<N: Node<Api: Judge>>(&self, name: &str) -> Hosted<N> {
+        let mut judging = judging();
+        if self.is_final {
+            judging = Judging { judge: |history, _| N::Api::judge_final(history), ..judging };
+        }
+        Hosted::new(name, judging)
+            .promising(self.promises.clone().leak())
+            .tolerating(self.tolerance)
+            .living_in(Some(self.config.clone()))
+    }
+}
+
+impl Changes {
+    fn apply(self, config: &mut Config) {
+        let seconds = |seconds: u32| ms(u64::from(seconds) * 1_000);
+        config.nodes = self.nodes.unwrap_or(config.nodes);
+        config.clients = self.clients.unwrap_or(config.clients);
+        config.operations = self.operations.unwrap_or(config.operations);
+        config.duration = self.seconds.map_or(config.duration, seconds);
+        config.settle = self.settle_seconds.map_or(config.settle, seconds);
+        config.fault_interval = self.fault_interval_ms.map_or(config.fault_interval, ms);
+        config.events_max = self.events_max.unwrap_or(config.events_max);
+        if let Some(faults) = self.faults {
+            config.faults = faults;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_description_changes_what_its_tolerances_have_set() {
+        let text = r#"{"tolerates": ["liars", "long-history"], "clusters": {"clients": 5}}"#;
+        let Settings { config, tolerance, .. } = Settings::from_json(text).unwrap();
+        assert_eq!((config.nodes, config.clients), (4, 5));
+        assert_eq!(tolerance, Tolerance { long_history: true, ..Tolerance::default() });
+    }
+
+    #[test]
+    fn a_misspelled_description_is_refused() {
+        for (text, why) in [
+            (r#"{"tolerate": []}"#, "unknown field `tolerate`"),
+            (r#"{"tolerates": ["liar"]}"#, "unknown variant `liar`"),
+            (r#"{"promises": ["read-comitted"]}"#, "did you mean \"read-committed\"?"),
+            (r#"{"explore": {"clients": [["write x=1"]]}}"#, "such as \"n1: write x=1\""),
+        ] {
+            let error = Settings::from_json(text).unwrap_err().to_string();
+            assert!(error.contains(why), "{text}: {error}");
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! The values for the settings of a [`Test`](crate::Test).
+
+pub use splitbrain_core::FaultKind;
+pub use splitbrain_runner::Tolerates;
+pub use splitbrain_sim::{FaultPlan, Latency};

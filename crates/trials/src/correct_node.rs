@@ -1,0 +1,49 @@
+//! The trials of a node that no judge may accuse.
+
+use std::path::Path;
+
+use splitbrain_sim::{Variety, alike};
+
+use crate::node::{Tried, saved};
+
+pub(crate) fn serves(node: &Tried<'_>, workload: &str) -> Result<String, String> {
+    let served = node.subject().workload();
+    if served == workload {
+        Ok(served.into())
+    } else {
+        Err(format!("it serves {served}, not {workload}"))
+    }
+}
+
+pub(crate) fn lives(node: &Tried<'_>, seeds: u64) -> Result<String, String> {
+    for seed in 0..seeds {
+        // The first 50 clusters of `Variety::Mixed` are those of `Variety::Temper`.
+        for (variety, seed) in [
+            (Variety::Temper, seed),
+            (Variety::Mixed, seed + 50),
+            (Variety::Swarm, seed),
+            (Variety::Adversary, seed),
+        ] {
+            let found = node.findings(&node.cluster(variety, seed));
+            if !found.is_empty() {
+                return Err(format!("{found:?} with seed {seed} of {variety:?}"));
+            }
+        }
+    }
+    Ok(format!("{} clusters", 4 * seeds))
+}
+
+pub(crate) fn passes(node: &Tried<'_>, file: &Path) -> Result<String, String> {
+    let (found, file) = (node.findings(&saved(file)?), file.display());
+    if found.is_empty() { Ok(file.to_string()) } else { Err(format!("{found:?} in {file}")) }
+}
+
+/// A shrunk recipe may ask too much even of a correct node, such as answers without a majority. So
+/// only the findings of the bug count.
+pub(crate) fn lacks(node: &Tried<'_>, file: &Path, findings: &[String]) -> Result<String, String> {
+    let found = node.findings(&saved(file)?);
+    match found.iter().find(|found| findings.iter().any(|id| alike(found, id))) {
+        None => Ok(file.display().to_string()),
+        Some(id) => Err(format!("{id} without the bug, too, in {}", file.display())),
+    }
+}

@@ -1,0 +1,117 @@
+//! The trial of the stories: the story of a planted bug should show the handler that its patch has
+//! changed.
+//!
+//! IDEA        The saved recipe runs with the copy and with the correct node. Both runs are equal
+//!             up to the first step in which the patch has an effect: another state, message or
+//!             timer. The story of `replay` may show this very step, or another step of the same
+//!             handler.
+//! CAVEATS     A story can show the handler and still not explain the bug, and the other way round.
+
+use std::path::Path;
+
+use splitbrain_core::{EventId, EventKind, Trace};
+use splitbrain_lab::{Story, evidence};
+use splitbrain_sim::{Detail, add_state_changes};
+
+use crate::node::{Tried, saved};
+
+/// The story shows the first step that differs, or a message that this step has sent.
+pub const STEP: &str = "shows the step";
+/// The story shows another step of the same handler, or a message that such a step has sent.
+pub const HANDLER: &str = "shows the handler";
+
+/// What the story shows of the patch's effect. The driver decides whether all stories together show
+/// enough.
+pub(crate) fn shows_the_patch(
+    node: &Tried<'_>,
+    original: &Tried<'_>,
+    file: &Path,
+) -> Result<String, String> {
+    let recipe = saved(file)?;
+    let run = node.run(&recipe, Detail::Full);
+    let wrong = run.trace.as_ref().expect("it was asked for");
+    let mut right = original.run(&recipe, Detail::Full).trace.expect("it was asked for");
+    let has_changes = |trace: &Trace| trace.state_changes().next().is_some();
+    if has_changes(wrong) && !has_changes(&right) {
+        add_state_changes(original.subject(), &recipe, &mut right);
+    }
+    let Some((step, handler)) = first_difference(wrong, &right) else {
+        return Ok("shows nothing".into());
+    };
+    let story = Story::whole(&evidence(wrong, &run.verdict, &recipe));
+    let shown: Vec<_> = story.lines.iter().flat_map(|it| steps_shown(wrong, it.event)).collect();
+    let shows = if shown.iter().any(|(id, _)| *id == step) {
+        STEP
+    } else if shown.iter().any(|(_, name)| *name == handler) {
+        HANDLER
+    } else {
+        "shows nothing of"
+    };
+    Ok(format!("{shows} {handler}"))
+}
+
+/// Each event of a run as a text, with the changes of state that its handler has made. Indexes of
+/// texts and lines of code are left out, because they differ between a node and its copy.
+fn described(trace: &Trace) -> Vec<String> {
+    let describe = |kind| match kind {
+        EventKind::Send { to, message, .. } => format!("{to} {:?}", trace.message(message)),
+        EventKind::TimerSet { timer, expires_ns } => format!("{} {expires_ns}", trace.text(timer)),
+        EventKind::TimerFire { timer: text }
+        | EventKind::Crash { why: text, .. }
+        | EventKind::FaultBegin { text, .. }
+        | EventKind::Note { text }
+        | EventKind::Role { text }
+        | EventKind::Violated { text }
+        | EventKind::Reached { text }
+        | EventKind::Agree { fact: text, .. } => trace.text(text).into(),
+        other => format!("{other:?}"),
+    };
+    let events = trace.events.iter();
+    let mut texts: Vec<String> =
+        events.map(|it| format!("{} {} {}", it.at, it.lane, describe(it.kind))).collect();
+    for change in trace.state_changes() {
+        texts[change.event.index()] += &format!(" {change:?}");
+    }
+    texts
+}
+
+/// The step of a node that an event belongs to, and the name of this step's handler.
+fn step_of(trace: &Trace, mut id: EventId) -> Option<(EventId, &str)> {
+    loop {
+        let event = trace.events.get(id.index())?;
+        let name = match event.kind {
+            EventKind::Deliver { message, .. } => trace.message(message).0,
+            EventKind::TimerFire { timer } => trace.text(timer).split(['(', ' ']).next()?,
+            EventKind::Start => "start",
+            _ => "",
+        };
+        if !name.is_empty() {
+            return Some((id, name));
+        }
+        id = event.cause?;
+    }
+}
+
+/// The first step in which two runs differ.
+fn first_difference<'a>(wrong: &'a Trace, right: &'a Trace) -> Option<(EventId, &'a str)> {
+    let (one, other) = (described(wrong), described(right));
+    let equal = one.iter().zip(&other).take_while(|(one, other)| one == other).count();
+    let at = EventId(u32::try_from(equal).ok()?);
+    // If one run lacks an effect, its event at this position already belongs to a later step.
+    [wrong, right].into_iter().filter_map(|trace| step_of(trace, at)).min()
+}
+
+/// The steps that a line of a story shows: the step of its event, the step that has sent a
+/// delivered message, and the restart after a crash.
+fn steps_shown(trace: &Trace, id: EventId) -> impl Iterator<Item = (EventId, &str)> {
+    let event = trace.events[id.index()];
+    let other = match event.kind {
+        EventKind::Deliver { .. } => event.cause,
+        EventKind::Crash { .. } => (id.0..)
+            .zip(&trace.events[id.index()..])
+            .find(|(_, later)| later.lane == event.lane && later.kind == EventKind::Start)
+            .map(|(at, _)| EventId(at)),
+        _ => None,
+    };
+    [Some(id), other].into_iter().flatten().filter_map(|id| step_of(trace, id))
+}

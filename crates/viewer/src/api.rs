@@ -1,0 +1,176 @@
+//! The data of the pages, as JSON and as trace files: see docs/viewer.md.
+//!
+//! RULES       No answer contains a path of this machine. A request can only read runs that are in
+//!             the list of runs.
+
+use std::path::Path;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+use splitbrain_core::{EventId, MessageId, Trace};
+use splitbrain_formats::kept::Kept;
+use splitbrain_formats::run_formats::RunFormat;
+use splitbrain_lab::trace_file::{About, without_bodies};
+
+use crate::server::{Answer, Request};
+use crate::site::{Site, trace, written};
+use crate::{branches, rust_test};
+
+/// The beginning of all addresses of data.
+pub(crate) const ROOT: &str = "/api/v1/";
+
+/// The answer to a request for data.
+pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
+    let rest = request.path.strip_prefix(ROOT).unwrap_or_default();
+    let parts: Vec<&str> = rest.split('/').collect();
+    if let Some(content) = &request.content {
+        return change(site, &parts, content);
+    }
+    let answered = match parts[..] {
+        ["runs"] => return Answer::json(&list(site)),
+        ["programs"] => branches::programs(site).map(|programs| Answer::json(&programs)),
+        ["findings", id] => splitbrain_judges::explain(id)
+            .map(|page| Answer::json(&json!({ "id": id, "page": page })))
+            .with_context(|| format!("no finding {id:?}")),
+        ["runs", name, ref what @ ..] => match site.path(name) {
+            Some(path) => of_run(site, name, &path, what, &request.query),
+            None => Err(anyhow::anyhow!("no run {name:?}")),
+        },
+        _ => Err(anyhow::anyhow!("no such address")),
+    };
+    // The root cause has no paths; the context of an error may have some.
+    answered.unwrap_or_else(|why| Answer::error("404 Not Found", &why.root_cause().to_string()))
+}
+
+/// Makes a run, or keeps one. Nothing else can be changed from a page.
+fn change(site: &Site, parts: &[&str], content: &Value) -> Answer {
+    let run = |name: &str| site.path(name).with_context(|| format!("no run {name:?}"));
+    let made = match *parts {
+        ["runs"] => branches::start(site, content),
+        ["runs", name, "branches"] => {
+            run(name).and_then(|path| branches::branch(site, name, &path, content))
+        }
+        ["runs", name, "keep"] => run(name).and_then(|path| branches::keep(site, &path)),
+        _ => return Answer::error("405 Method Not Allowed", "nothing can be changed here"),
+    };
+    match made {
+        Ok(made) => Answer::created(&made),
+        Err(why) => Answer::error("422 Unprocessable Content", &why.root_cause().to_string()),
+    }
+}
+
+fn of_run(site: &Site, name: &str, path: &Path, what: &[&str], query: &str) -> Result<Answer> {
+    match what {
+        [] => {
+            let about = site.about(path)?;
+            let mut run = entry(site, name, path, &about);
+            run["about"] = json!(about);
+            run["can_change"] = json!(site.is_here() && path.join("recipe.json").is_file());
+            Ok(Answer::json(&run))
+        }
+        ["trace"] => {
+            let file = site.trace_file(path)?;
+            let is_short = query.split('&').any(|option| option == "bodies=no");
+            let file = if is_short { without_bodies(&file) } else { file };
+            Ok(Answer::scripted("application/octet-stream", file))
+        }
+        ["events", number] => {
+            let run = site.read(path)?;
+            let event = number.parse().ok().and_then(|number| event(&run, EventId(number)));
+            event.map(|event| Answer::json(&event)).context("no such event")
+        }
+        ["recipe"] => {
+            let recipe = std::fs::read(path.join("recipe.json")).ok();
+            Ok(Answer::scripted("application/json", recipe.context("this run has no recipe")?))
+        }
+        ["requests"] => Ok(Answer::json(&branches::requests(path))),
+        ["branches"] => {
+            let entry = |name: &str| {
+                let path = site.path(name).unwrap_or_default();
+                entry(site, name, &path, &site.about(&path).unwrap_or_default())
+            };
+            Ok(Answer::json(&branches::tree(site, name, entry)))
+        }
+        ["test"] => {
+            let run = site.read(path)?;
+            Ok(Answer::scripted("text/plain; charset=utf-8", rust_test::text(&run, site.lab)?))
+        }
+        ["export", format] => {
+            let format = if *format == "jsonl" { "events" } else { *format };
+            let format = RunFormat::named(format).context("no such format")?;
+            let (end, kind) = format.file();
+            let name = name.rsplit_once('.').map_or(name, |(name, _)| name);
+            let file = format.write(&*site.read(path)?)?;
+            Ok(Answer::scripted(kind, file).saved_as(format!("{name}.{end}")))
+        }
+        _ => Err(anyhow::anyhow!("no such address")),
+    }
+}
+
+/// All runs, newest first. A run that cannot be read has only its name.
+fn list(site: &Site) -> Value {
+    let entry = |name: String| {
+        let path = site.path_of(&name);
+        let about = site.about(&path).unwrap_or_default();
+        entry(site, &name, &path, &about)
+    };
+    json!({ "runs": site.names().into_iter().map(entry).collect::<Vec<_>>() })
+}
+
+/// The entry of a run in the list.
+fn entry(site: &Site, name: &str, path: &Path, about: &About) -> Value {
+    let since = |time: SystemTime| time.duration_since(UNIX_EPOCH).ok();
+    let kept = trace(path).ok().and_then(|file| written(&file)).and_then(since);
+    let finding = about.findings.first();
+    json!({
+        "name": name,
+        "kept_ms": kept.and_then(|time| u64::try_from(time.as_millis()).ok()),
+        "program": about.program,
+        "workload": about.workload,
+        "seed": about.seed,
+        "verdict": about.verdict,
+        "finding": finding.map(|it| json!({ "id": it.id, "sentence": it.sentence })),
+        "counts": (about.counts.lanes > 0).then_some(about.counts),
+        "replay": replay(site, name),
+    })
+}
+
+/// The command that replays a run of this folder.
+fn replay(site: &Site, name: &str) -> Option<String> {
+    let is_here = site.is_here() && site.file_name().is_none_or(|it| it != name);
+    let number: u32 = name.split('-').next()?.parse().ok()?;
+    is_here.then(|| format!("splitbrain replay {number}"))
+}
+
+/// An event with its texts in place of their numbers.
+fn event(run: &Kept, id: EventId) -> Option<Value> {
+    let trace = &run.trace;
+    let mut value = json!(trace.events.get(id.index())?);
+    for (field, value) in value.as_object_mut()? {
+        let number = value.as_u64().and_then(|number| u32::try_from(number).ok());
+        if let Some(words) = number.and_then(|number| words(trace, field, number)) {
+            *value = words;
+        }
+    }
+    value["number"] = json!(id);
+    Some(value)
+}
+
+/// The value behind the number in this field of an event; `None` if it is only a number.
+fn words(trace: &Trace, field: &str, number: u32) -> Option<Value> {
+    Some(match field {
+        "lane" | "from" | "to" => json!(trace.lane(u16::try_from(number).ok()?)),
+        "source" | "timer" | "why" | "text" | "rule" | "fact" => json!(trace.text(number)),
+        "message" => {
+            let (label, body) = trace.message(MessageId(number));
+            json!({ "number": number, "label": label, "body": body })
+        }
+        "operation" => {
+            let mut operation = json!(trace.operations.get(number as usize)?);
+            operation["number"] = json!(number);
+            operation
+        }
+        _ => return None,
+    })
+}

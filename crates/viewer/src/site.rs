@@ -1,0 +1,166 @@
+//! The runs that the server shows: those of a folder, and perhaps one from a file.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+
+use anyhow::{Context, Result, ensure};
+use splitbrain_formats::kept::{self, Kept};
+use splitbrain_lab::runs;
+use splitbrain_lab::trace_file::{self, About, MAGIC};
+
+use crate::branches::{self, BRANCH};
+use crate::lab::Lab;
+
+/// The runs that the server shows.
+pub(crate) struct Site {
+    /// The folder of all runs.
+    pub(crate) runs: PathBuf,
+    /// A run from a file that the user has named.
+    pub(crate) file: Option<PathBuf>,
+    /// The folder from which the scripts are read while somebody works on them.
+    pub(crate) scripts: Option<PathBuf>,
+    /// The run that was read last: a page asks for many of its events, one after the other.
+    pub(crate) last: Mutex<Option<Read>>,
+    /// The key that a page needs to change something. Nobody can guess it.
+    pub(crate) key: String,
+    /// The program that simulates runs: this one.
+    pub(crate) program: PathBuf,
+    /// The exercises whose nodes can be run.
+    pub(crate) lab: Lab,
+    /// Held while a run is simulated: one at a time.
+    pub(crate) simulating: Mutex<()>,
+}
+
+/// A run that was read, with its file and the time of the file.
+pub(crate) struct Read {
+    file: PathBuf,
+    written: Option<SystemTime>,
+    run: Arc<Kept>,
+}
+
+impl Site {
+    pub(crate) fn new(runs: PathBuf) -> Self {
+        Self {
+            runs,
+            file: None,
+            scripts: crate::web::folder(),
+            last: Mutex::new(None),
+            key: new_key(),
+            program: std::env::current_exe().unwrap_or_default(),
+            lab: Lab::NONE,
+            simulating: Mutex::new(()),
+        }
+    }
+
+    /// Whether the runs are those of the current folder.
+    pub(crate) fn is_here(&self) -> bool {
+        self.runs == Path::new(runs::RUNS)
+    }
+
+    /// The names of all runs, newest first. They need no escaping in a URL.
+    pub(crate) fn names(&self) -> Vec<String> {
+        let entries = std::fs::read_dir(&self.runs).into_iter().flatten().filter_map(Result::ok);
+        let kept = entries.filter(|entry| kept::trace_in(&entry.path()).is_some());
+        let mut names: Vec<String> =
+            kept.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+        names.retain(|name| is_plain(name) && name != runs::LATEST && !name.starts_with(BRANCH));
+        names.sort_unstable_by(|one, other| other.cmp(one));
+        if let Some(name) = self.file_name() {
+            names.retain(|known| *known != name);
+            names.insert(0, name);
+        }
+        names
+    }
+
+    /// The name of the run from a file.
+    pub(crate) fn file_name(&self) -> Option<String> {
+        Some(plain(&self.file.as_ref()?.file_name()?.to_string_lossy()))
+    }
+
+    /// The folder or the file of the run with this name.
+    pub(crate) fn path(&self, name: &str) -> Option<PathBuf> {
+        if name.starts_with(BRANCH) {
+            return branches::path(self, name);
+        }
+        self.names().iter().any(|known| known == name).then(|| self.path_of(name))
+    }
+
+    /// The same for a name from the list.
+    pub(crate) fn path_of(&self, name: &str) -> PathBuf {
+        let file = self.file.clone().filter(|_| self.file_name().is_some_and(|file| file == name));
+        file.unwrap_or_else(|| self.runs.join(name))
+    }
+
+    /// Reads a run, or returns it again if it was read last.
+    pub(crate) fn read(&self, path: &Path) -> Result<Arc<Kept>> {
+        let file = trace(path)?;
+        let written = written(&file);
+        let mut last = self.last.lock().map_err(|_| anyhow::anyhow!("the page has failed"))?;
+        if let Some(read) = last.as_ref().filter(|it| it.file == file && it.written == written) {
+            return Ok(Arc::clone(&read.run));
+        }
+        // Two long runs need not be in memory at once.
+        *last = None;
+        let run = Arc::new(Kept::open(path)?);
+        *last = Some(Read { file, written, run: Arc::clone(&run) });
+        Ok(run)
+    }
+
+    /// The run as a trace file.
+    pub(crate) fn trace_file(&self, path: &Path) -> Result<Vec<u8>> {
+        let bytes = kept::bytes(&trace(path)?)?;
+        if bytes.starts_with(MAGIC) {
+            return Ok(bytes);
+        }
+        let run = self.read(path)?;
+        let mut bytes = Vec::new();
+        trace_file::write(&run.about, &run.trace, &mut bytes)?;
+        Ok(bytes)
+    }
+
+    /// What is known about a run, without reading its events if that is possible.
+    pub(crate) fn about(&self, path: &Path) -> Result<About> {
+        match trace_file::about(File::open(trace(path)?)?) {
+            Some(about) => Ok(about),
+            None if path.is_dir() => kept::about_from_verdict(path),
+            None => Ok(self.read(path)?.about.clone()),
+        }
+    }
+}
+
+/// The time at which a run was written.
+pub(crate) fn written(file: &Path) -> Option<SystemTime> {
+    file.metadata().and_then(|metadata| metadata.modified()).ok()
+}
+
+/// The file with the events of the run in this folder, or in this file.
+pub(crate) fn trace(path: &Path) -> Result<PathBuf> {
+    if path.is_dir() {
+        return kept::trace_in(path).context("this run is gone");
+    }
+    ensure!(path.is_file(), "this run is gone");
+    Ok(path.into())
+}
+
+/// A text of 32 random digits. It is empty if the system has no random numbers; then no page can
+/// change anything.
+fn new_key() -> String {
+    let mut random = [0; 16];
+    let read = File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut random));
+    let digits = || random.iter().map(|byte| format!("{byte:02x}")).collect();
+    read.map_or_else(|_| String::new(), |()| digits())
+}
+
+/// Whether a URL can contain this name as it is.
+pub(crate) fn is_plain(name: &str) -> bool {
+    name == plain(name)
+}
+
+/// The text with a hyphen in place of each letter that a URL would have to escape.
+fn plain(text: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
+    text.chars().map(|c| if is_plain(c) { c } else { '-' }).collect()
+}

@@ -1,0 +1,199 @@
+//! The commands that serve pages, and the answer to each request.
+
+use std::fmt::Write as _;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result, anyhow, ensure};
+use clap::Args;
+use splitbrain_formats::{kept, picture};
+use splitbrain_judges::show::place::escaped;
+use splitbrain_judges::show::visible::shown;
+use splitbrain_lab::{runs, write_out};
+
+use crate::guide::{self, document};
+use crate::lab::Lab;
+use crate::server::{self, Answer, PATIENCE, Request, Rules};
+use crate::site::Site;
+use crate::{api, web};
+
+/// The options of `splitbrain view`.
+#[derive(Args, Debug)]
+pub struct View {
+    /// What to show: a run by its number, name or folder; a file with a run; or a chapter of the
+    /// guide, such as quorums [default: the newest run]
+    run: Option<String>,
+    /// The port; if it is in use, another one is chosen
+    #[arg(long, default_value_t = PORT)]
+    port: u16,
+}
+
+/// Opens the page of a run. Returns its address, and whether there is a browser.
+pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
+
+const PORT: u16 = 4100;
+
+/// Serves the pages until Ctrl-C.
+pub fn view(options: &View, lab: Lab) -> Result<u8> {
+    let (site, first) = chosen(options.run.as_deref())?;
+    let (listener, page) = listen(options.port, &first)?;
+    write_out(&format!("The guide, and the runs of this folder: {page}\nCtrl-C ends it.\n"))?;
+    open(&page);
+    serve(&listener, &Site { lab, ..site })?;
+    Ok(0)
+}
+
+/// Shows a kept run in the browser until Ctrl-C.
+pub fn show(folder: &Path, lab: Lab) -> Result<u8> {
+    view(&View { run: Some(folder.display().to_string()), port: PORT }, lab)
+}
+
+/// Serves all runs of the folder that contains this run, while the program does something else. The
+/// result opens the page of a run, and returns its address and whether there is a browser.
+pub fn beside(run: &Path, lab: Lab) -> Result<OpenPage> {
+    let (site, _) = chosen(Some(&run.display().to_string()))?;
+    let (listener, address) = listen(PORT, "runs/")?;
+    #[expect(clippy::disallowed_methods, reason = "the pages stay until the program ends")]
+    std::thread::spawn(move || serve(&listener, &Site { lab, ..site }));
+    Ok(Box::new(move |run| {
+        let name = run.file_name().unwrap_or_default().to_string_lossy();
+        let page = format!("{address}{name}");
+        let is_open = open(&page);
+        (page, is_open)
+    }))
+}
+
+fn serve(listener: &TcpListener, site: &Site) -> io::Result<()> {
+    let rules = Rules { patience: PATIENCE, key: &site.key };
+    server::serve(listener, rules, |request| answer(request, site))
+}
+
+/// A port on this machine, and the address of a page there.
+fn listen(port: u16, page: &str) -> Result<(TcpListener, String)> {
+    let on = |port| TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    let listener = on(port).or_else(|_| on(0)).context("no port is free")?;
+    let page = format!("http://{}/{page}", listener.local_addr()?);
+    Ok((listener, page))
+}
+
+/// Opens a page in the browser, if this machine has a display. Returns whether it did.
+fn open(page: &str) -> bool {
+    let set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+    let program = if cfg!(target_os = "macos") {
+        "open"
+    } else if set("DISPLAY") || set("WAYLAND_DISPLAY") {
+        "xdg-open"
+    } else {
+        return false;
+    };
+    let mut command = Command::new(program);
+    command.arg(page).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    command.spawn().is_ok()
+}
+
+/// The runs that the server shows, and the page that the user wants first.
+fn chosen(wanted: Option<&str>) -> Result<(Site, String)> {
+    let mut site = Site::new(runs::RUNS.into());
+    let Some(wanted) = wanted else {
+        let newest = site.names().into_iter().next();
+        return Ok((site, newest.map_or_else(String::new, |name| format!("runs/{name}"))));
+    };
+    if guide::is_chapter(wanted) && !Path::new(wanted).exists() {
+        return Ok((site, format!("guide/{wanted}")));
+    }
+    let found =
+        runs::find(&site.runs, wanted).map_err(|why| match guide::nearest_chapter(wanted) {
+            Some(near) => anyhow!("no run or chapter {wanted:?}; did you mean {near:?}?"),
+            None => why.into(),
+        })?;
+    if found.is_file() {
+        // The user should learn now that a file cannot be read, and not in the browser.
+        site.read(&found)?;
+        site.file = Some(found);
+        let name = site.file_name().context("a file has a name")?;
+        return Ok((site, format!("runs/{name}")));
+    }
+    ensure!(kept::trace_in(&found).is_some(), "{} has no run", found.display());
+    // The run may be in another folder. Then the other runs of that folder are shown, too.
+    let folder = found.canonicalize()?;
+    let name = folder.file_name().context("a run has a name")?.to_string_lossy().into_owned();
+    let is_here = |all: &Path| site.runs.canonicalize().is_ok_and(|here| here == all);
+    if let Some(all) = folder.parent().filter(|all| !is_here(all)) {
+        site = Site::new(PathBuf::from(all));
+    }
+    Ok((site, format!("runs/{name}")))
+}
+
+/// The answer to a request.
+fn answer(request: &Request, site: &Site) -> Answer {
+    let path = &*request.path;
+    if path.starts_with(api::ROOT) {
+        return api::answer(site, request);
+    }
+    let part = |start: &str| path.strip_prefix(start);
+    let found = match path {
+        "/" => web::page("runs.html", site),
+        "/text" => Some(Answer::page(&front(site))),
+        "/icon.svg" => Some(Answer::svg(ICON)),
+        _ => None,
+    };
+    found
+        .or_else(|| Some(Answer::svg(guide::figure(part("/guide/figures/")?)?)))
+        .or_else(|| Some(Answer::page(&guide::chapter(part("/guide/")?)?)))
+        .or_else(|| web::file(part("/web/")?, site.scripts.as_deref()))
+        .or_else(|| run(part("/runs/")?, site))
+        .unwrap_or_else(|| Answer::missing(&document("Not found", "<h1>Page not found</h1>")))
+}
+
+/// The start page without scripts: an introduction, and the list of kept runs.
+fn front(site: &Site) -> String {
+    let mut body = String::from(
+        "<h1>splitbrain</h1>\n<p>A laboratory for distributed systems. The <a href=\"/guide/preface\">preface</a> describes its purpose, and <a href=\"/guide/how-to-use\">how to use this guide</a> shows a first run. Then read a chapter, and do its exercise: <code>splitbrain init</code> creates a folder with all exercises.</p>\n",
+    );
+    let names = site.names();
+    if !names.is_empty() {
+        body += "<h2>Runs of this folder</h2>\n<p>The newest run comes first. Each page has a diagram and the decisive events.</p>\n<ul>\n";
+        for name in names.iter().take(RUNS_TOLD) {
+            _ = write!(body, "<li><a href=\"/runs/{name}\">{name}</a>");
+            let about = site.about(&site.path_of(name)).unwrap_or_default();
+            if let Some(finding) = about.findings.first() {
+                let id = escaped(&shown(&finding.id, 40));
+                let sentence = escaped(&shown(&finding.sentence, 160));
+                _ = write!(body, " <span class=\"finding\">{id}</span> {sentence}");
+            }
+            body += "</li>\n";
+        }
+        body += "</ul>\n";
+    }
+    document("splitbrain", &body)
+}
+
+/// The maximum number of runs in the list.
+const RUNS_TOLD: usize = 50;
+
+/// The page of a run. `NAME/text` is the page without scripts.
+fn run(name: &str, site: &Site) -> Option<Answer> {
+    let (name, is_text) = name.strip_suffix("/text").map_or((name, false), |name| (name, true));
+    let path = site.path(name)?;
+    let page = web::page("run.html", site).filter(|_| !is_text);
+    Some(page.unwrap_or_else(|| {
+        Answer::page(&match site.read(&path) {
+            Ok(kept) => document(name, &picture::body(&kept, name)),
+            Err(why) => {
+                let why = escaped(&shown(&why.root_cause().to_string(), 1_000));
+                let body = format!("<h1>{name}</h1>\n<p>This run cannot be read: {why}</p>\n");
+                document(name, &body)
+            }
+        })
+    }))
+}
+
+/// The icon: two halves of a circle that are cut off from each other.
+const ICON: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 32 32\">\
+<path d=\"M14 3a13 13 0 0 0 0 26z\" fill=\"#113eb2\"/>\
+<path d=\"M18 3a13 13 0 0 1 0 26z\" fill=\"#c73b00\"/></svg>";
+
+#[cfg(test)]
+mod tests;
