@@ -1,7 +1,7 @@
 //! Writes `OUT_DIR/nodes.rs`: the nodes of this library, from their descriptions in `nodes/`.
 //!
 //! A library for TOML would make `cargo demo` slower. The few values that are needed here are texts
-//! and lists of texts, which Rust writes in the same way. `crates/subjects/tests` checks the result.
+//! and lists of texts, which Rust writes in the same way. `crates/subjects/tests` checks them.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};

@@ -1,18 +1,23 @@
 //! `cargo xtask budget`: measures how long a new user waits, and compares it with the budgets.
 //!
-//! The chore runs the commands of the README in a target folder of its own, where nothing is built
-//! yet: the first command, then the first exercise. Then it changes a line of the exercise, and
-//! checks it again. This is the loop in which people learn. It is repeated, and the median is
-//! taken.
+//! The chore runs the commands of the README in folders of its own, where nothing is built yet.
+//!
+//! 1. In a clone: the first command, then the first exercise. Then it changes a line of the
+//!    exercise, and checks it again. This is the loop in which people learn. It is repeated, and the
+//!    median is taken.
+//! 2. Installed: see budget/installed.rs.
+
+mod cost;
+mod installed;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
 use crate::tree::Tree;
+use cost::{Cost, command, measured, row, seconds};
 
 /// The time from an empty target folder to the end of the first command.
 const FIRST_COMMAND: Cost = Cost { wall: Duration::from_secs(60), cpu: Duration::from_secs(100) };
@@ -31,20 +36,25 @@ const SOLUTION: &str = "course/echo/solution.rs";
 /// The handler whose first line is edited.
 const EDITED: &str = "    fn on_request(";
 
-/// The time that something takes.
-#[derive(Clone, Copy, Debug)]
-struct Cost {
-    wall: Duration,
-    /// The time on all processors together; zero if the system does not report it.
-    cpu: Duration,
-}
-
 /// Measures, prints and compares. Returns whether everything is within its budget.
-pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
-    let newcomer = Newcomer::new(tree)?;
+pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     if let Some(load) = load() {
         println!("the machine's load is {load}: on a busy machine these figures say little");
     }
+    let option = |name| options.iter().find_map(|option| option.strip_prefix(name));
+    let is_wanted = |part| option("--only=").is_none_or(|only| only == part);
+    let folder = tree.root.join("target/budget");
+    if folder.exists() {
+        fs::remove_dir_all(&folder).context("clear target/budget")?;
+    }
+    fs::create_dir_all(&folder).context("make target/budget")?;
+    ensure!(tree.cargo(&["fetch", "--quiet"]).status()?.success(), "cargo cannot download");
+    let in_a_clone = !is_wanted("clone") || in_a_clone(&Newcomer::new(tree, &folder)?)?;
+    let installed = !is_wanted("installed") || installed::run(tree, &folder, option("--against="))?;
+    Ok(in_a_clone && installed)
+}
+
+fn in_a_clone(newcomer: &Newcomer) -> Result<bool> {
     let first = newcomer.first_command()?;
     let verdict = newcomer.first_exercise()?;
     let size = fs::metadata(&newcomer.program)?.len();
@@ -53,20 +63,17 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
     let mut edits = (1..=EDITS).map(|number| newcomer.edit(number)).collect::<Result<Vec<_>>>()?;
     edits.sort();
     let edit = edits[EDITS / 2];
-    println!("\n{:<28}{:>12}{:>12}", "", "measured", "budget");
-    let row = |name: &str, measured: String, budget: String| {
-        println!("{name:<28}{measured:>12}{budget:>12}");
-    };
-    let seconds = |time: Duration| format!("{:.1} s", time.as_secs_f64());
+    println!();
+    row("in a clone", "measured", "budget");
     for (name, cost, budget) in
         [("first command", first, FIRST_COMMAND), ("first exercise", verdict, FIRST_VERDICT)]
     {
-        row(name, seconds(cost.wall), seconds(budget.wall));
-        row("  processor time", seconds(cost.cpu), seconds(budget.cpu));
+        row(name, &seconds(cost.wall), &seconds(budget.wall));
+        row("  processor time", &seconds(cost.cpu), &seconds(budget.cpu));
     }
-    row("edit to verdict, median", seconds(edit), seconds(EDIT_TO_VERDICT));
+    row("edit to verdict, median", &seconds(edit), &seconds(EDIT_TO_VERDICT));
     let megabytes = |bytes: u64| format!("{}.{} MB", bytes / 1_000_000, bytes / 100_000 % 10);
-    row("the program", megabytes(size), megabytes(PROGRAM));
+    row("the program", &megabytes(size), &megabytes(PROGRAM));
     let is_within = |cost: Cost, budget: Cost| cost.wall <= budget.wall && cost.cpu <= budget.cpu;
     Ok(is_within(first, FIRST_COMMAND)
         && is_within(verdict, FIRST_VERDICT)
@@ -80,22 +87,6 @@ fn load() -> Option<String> {
     text.split_whitespace().next().map(str::to_owned)
 }
 
-/// The processor time of all programs that this program has started and that have ended.
-fn children() -> Duration {
-    let text = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // The name of the program is in brackets. The 14th and 15th field after it are these times, in
-    // hundredths of a second.
-    let fields = text.rsplit_once(") ").map_or("", |(_, fields)| fields).split_whitespace();
-    let ticks: u64 = fields.skip(13).take(2).filter_map(|field| field.parse::<u64>().ok()).sum();
-    Duration::from_millis(ticks * 10)
-}
-
-fn measured(action: impl FnOnce() -> Result<()>) -> Result<Cost> {
-    let (begun, before) = (Instant::now(), children());
-    action()?;
-    Ok(Cost { wall: begun.elapsed(), cpu: children().saturating_sub(before) })
-}
-
 /// A new user, who types the commands of the README.
 struct Newcomer {
     checkout: PathBuf,
@@ -106,12 +97,7 @@ struct Newcomer {
 }
 
 impl Newcomer {
-    fn new(tree: &Tree) -> Result<Self> {
-        let folder = tree.root.join("target/budget");
-        if folder.exists() {
-            fs::remove_dir_all(&folder).context("clear target/budget")?;
-        }
-        fs::create_dir_all(&folder).context("make target/budget")?;
+    fn new(tree: &Tree, folder: &Path) -> Result<Self> {
         let target = folder.join("target");
         Ok(Self {
             checkout: tree.root.clone(),
@@ -157,18 +143,6 @@ impl Newcomer {
         println!("edit {number} to verdict: {} ms", took.as_millis());
         Ok(took)
     }
-}
-
-/// A program, started as from the shell of a new user.
-fn command(program: impl AsRef<std::ffi::OsStr>, folder: &Path) -> Command {
-    let mut command = Command::new(program);
-    command.current_dir(folder).stdout(Stdio::null());
-    for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("CARGO_") && name != "CARGO_HOME" {
-            command.env_remove(name);
-        }
-    }
-    command
 }
 
 /// The node with one more line at the start of the handler.

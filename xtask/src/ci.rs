@@ -1,173 +1,258 @@
 //! `cargo xtask ci`: checks everything that must hold before a commit reaches main.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
 use anyhow::Result;
 
+use crate::changed::Part::{Algorithms, Library, Readme, Search, Server, Viewer};
+use crate::changed::Touched;
 use crate::chaos::Chaos;
 use crate::plan::{self, Action, Step};
 use crate::tree::Tree;
-use crate::{concordance, course, guide, package, readme, tidy, web};
+use crate::{concordance, course, guide, nodes, package, readme, tidy, web};
 
-/// Runs every step. Returns whether all of them passed.
+/// Runs the steps for what is touched; by default, for everything. Returns whether all passed.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
-    let chaos = Chaos::default();
-    let mut steps = vec![
-        Step {
-            name: "format",
-            action: Action::Run(tree.cargo(&["fmt", "--all", "--", "--check"])),
-            remedy: "Run `cargo fmt --all`.",
-        },
-        Step {
-            name: "exercises",
-            action: Action::Run(course::format(tree)),
-            remedy: "Run `rustfmt --edition 2024` on the files that it names.",
-        },
-        Step {
-            name: "lints",
-            action: Action::Run(lints(tree)),
-            remedy: "Correct the code that clippy reports, or add `#[expect(lint, reason = \"...\")]`.",
-        },
-        Step {
-            name: "learner",
-            action: Action::Run(as_a_learner(tree)),
-            remedy: "Learners build the program without default features: correct the warnings of this build.",
-        },
-        Step {
-            name: "tidy",
-            action: Action::Call(Box::new(|| tidy::run(tree, &[]))),
-            remedy: "Each complaint names its file and line; the rules are in STYLE.md.",
-        },
-        Step {
-            name: "concordance",
-            action: Action::Call(Box::new(|| concordance::run(tree, &[]))),
-            remedy: "Write the missing test, and name it after the section.",
-        },
-        Step {
-            name: "programs",
-            action: Action::Run(programs(tree)),
-            remedy: "One of the programs that the tests start does not build.",
-        },
-        Step {
-            name: "tests",
-            action: Action::Run(tests(tree)),
-            remedy: "A failing test that draws a seed prints it: run that test alone first.",
-        },
-        Step {
-            name: "web",
-            action: Action::Call(Box::new(|| web::run(tree, &[]))),
-            remedy: "The scripts of the viewer are in crates/viewer/web.",
-        },
-    ];
+    let touched = match options.iter().find_map(|option| option.strip_prefix("--changed")) {
+        Some(base) => Touched::since(tree, base.strip_prefix('='))?,
+        None => Touched::everything(),
+    };
+    let gate = Gate { tree, touched, chaos: Chaos::default() };
+    let mut steps = gate.reading();
+    steps.extend(gate.lints());
+    steps.extend(gate.tests());
     if !options.iter().any(|option| option == "--quick") {
-        steps.extend(beside_chaos(tree, &chaos, slow_steps(tree)));
+        steps.extend(gate.nodes());
+        steps.extend(gate.beside_chaos(gate.slow_steps()));
     }
     plan::follow("ci", steps)
 }
 
-/// Runs real servers with faults during these steps.
-fn beside_chaos<'a>(tree: &Tree, chaos: &'a Chaos, steps: Vec<Step<'a>>) -> Vec<Step<'a>> {
-    let (program, folder) = (tree.root.join(program()), tree.root.join("target/tmp/chaos"));
-    let first = Step {
-        name: "servers",
-        action: Action::Call(Box::new(move || chaos.start(&program, &folder))),
-        remedy: "The program that the tests use does not start.",
-    };
-    let last = Step {
-        name: "chaos",
-        action: Action::Call(Box::new(|| chaos.verdict())),
-        remedy: "The history and the logs of the servers are in target/tmp/chaos.",
-    };
-    [first].into_iter().chain(steps).chain([last]).collect()
+/// Plans the steps.
+struct Gate<'a> {
+    tree: &'a Tree,
+    touched: Touched,
+    chaos: Chaos,
 }
 
-fn slow_steps(tree: &Tree) -> Vec<Step<'_>> {
+/// The crate with the nodes. With the second package, the library has the features that it has in
+/// the whole workspace, and is not compiled again.
+const ALGORITHMS: [&str; 4] = ["-p", "splitbrain-algorithms", "-p", "splitbrain-trials"];
+
+fn step<'a>(name: &'static str, command: Command, remedy: &'static str) -> Step<'a> {
+    Step { name, action: Action::Run(command), remedy }
+}
+
+fn call<'a>(
+    name: &'static str,
+    action: impl FnOnce() -> Result<bool> + 'a,
+    remedy: &'static str,
+) -> Step<'a> {
+    Step { name, action: Action::Call(Box::new(action)), remedy }
+}
+
+fn listed(names: &BTreeSet<String>) -> String {
+    names.iter().cloned().collect::<Vec<_>>().join(",")
+}
+
+impl Gate<'_> {
+    /// The steps that only read files.
+    fn reading(&self) -> Vec<Step<'_>> {
+        let tree = self.tree;
+        vec![
+            step(
+                "format",
+                tree.cargo(&["fmt", "--all", "--", "--check"]),
+                "Run `cargo fmt --all`.",
+            ),
+            step(
+                "exercises",
+                course::format(tree),
+                "Run `rustfmt --edition 2024` on the files that it names.",
+            ),
+            call(
+                "tidy",
+                || tidy::run(tree, &[]),
+                "Each complaint names its file and line; the rules are in STYLE.md.",
+            ),
+            call(
+                "concordance",
+                || concordance::run(tree, &[]),
+                "Write the missing test, and name it after the section.",
+            ),
+        ]
+    }
+
+    /// Whether more code is touched than that of nodes and exercises.
+    fn has_crates(&self) -> bool {
+        self.touched.has(&[Viewer, Server, Library, Search])
+    }
+
+    fn lints(&self) -> Vec<Step<'_>> {
+        let clippy = |packages: &[&str]| {
+            let mut clippy = self.tree.cargo(&["clippy"]);
+            clippy.args(packages).args(["--", "-D", "warnings"]);
+            clippy
+        };
+        let remedy =
+            "Correct the code that clippy reports, or add `#[expect(lint, reason = \"...\")]`.";
+        if self.has_crates() {
+            let all = ["--workspace", "--all-targets", "--features", "splitbrain-cli/queue"];
+            let learner = clippy(&["-p", "splitbrain-cli", "--no-default-features"]);
+            let why = "Learners build the program without default features: correct the warnings of this build.";
+            return vec![step("lints", clippy(&all), remedy), step("learner", learner, why)];
+        }
+        let algorithms = clippy(&[&ALGORITHMS[..], &["--lib", "--tests"]].concat());
+        self.touched
+            .has(&[Algorithms])
+            .then(|| step("lints", algorithms, remedy))
+            .into_iter()
+            .collect()
+    }
+
+    fn tests(&self) -> Vec<Step<'_>> {
+        let (tree, mut steps) = (self.tree, Vec::new());
+        let remedy = "A failing test that draws a seed prints it: run that test alone first.";
+        if self.has_crates() {
+            let why = "One of the programs that the tests start does not build.";
+            steps.push(step("programs", programs(tree), why));
+            let mut all = tests(tree, &["--workspace", "--tests", "--example", "xtask"]);
+            if has_nextest(tree) && !self.touched.has(&[Algorithms, Library, Search]) {
+                // The others are compiled, too, but not run.
+                all.args(["-E", "package(/cli|formats|serve|viewer/)"]);
+            }
+            steps.push(step("tests", all, remedy));
+        } else if self.touched.has(&[Algorithms]) {
+            steps.push(step(
+                "tests",
+                tests(tree, &[&ALGORITHMS[..], &["--tests"]].concat()),
+                remedy,
+            ));
+        }
+        if !self.touched.exercises.is_empty() {
+            let mut exercises = tests(tree, &["--workspace", "--test", "gate", "--test", "wrong"]);
+            exercises.env("SPLITBRAIN_BUGS", listed(&self.touched.exercises));
+            steps.push(step(
+                "solutions",
+                exercises,
+                "The exercise does not keep a rule of crates/course.",
+            ));
+        }
+        if self.touched.has(&[Viewer]) {
+            steps.push(call(
+                "web",
+                || web::run(tree, &[]),
+                "The scripts of the viewer are in crates/viewer/web.",
+            ));
+        }
+        steps
+    }
+
+    fn nodes(&self) -> Option<Step<'_>> {
+        let Touched { nodes, modules, .. } = &self.touched;
+        let options: Vec<String> = match (self.touched.has(&[Search]), self.touched.has(&[Library]))
+        {
+            (true, _) => Vec::new(),
+            (_, true) => vec!["--recipes".into()],
+            _ if nodes.is_empty() && modules.is_empty() => return None,
+            _ => {
+                let chosen = [("only", nodes), ("using", modules)].into_iter();
+                let chosen = chosen.filter(|(_, names)| !names.is_empty());
+                chosen.map(|(option, names)| format!("--{option}={}", listed(names))).collect()
+            }
+        };
+        let remedy = "Each line with ✗ names a node and its trial: see nodes/README.md.";
+        Some(call("nodes", move || nodes::run(self.tree, &options), remedy))
+    }
+
+    /// Runs real servers with faults during these steps.
+    fn beside_chaos<'a>(&'a self, steps: Vec<Step<'a>>) -> Vec<Step<'a>> {
+        if !self.touched.has(&[Server]) {
+            return steps;
+        }
+        let start =
+            || self.chaos.start(&self.tree.splitbrain()?, &self.tree.root.join("target/tmp/chaos"));
+        let first = call("servers", start, "The program that the tests use does not start.");
+        let remedy = "The history and the logs of the servers are in target/tmp/chaos.";
+        [first]
+            .into_iter()
+            .chain(steps)
+            .chain([call("chaos", || self.chaos.verdict(), remedy)])
+            .collect()
+    }
+
+    fn slow_steps(&self) -> Vec<Step<'_>> {
+        let (tree, is_all) = (self.tree, self.touched.has(&[]));
+        let mut steps = if is_all { packages(tree) } else { Vec::new() };
+        if self.touched.has(&[Readme]) {
+            let remedy = "Update the output in README.md, or correct the program.";
+            steps.push(call("readme", || readme::check(tree), remedy));
+        }
+        let mut options = vec!["--check".to_owned()];
+        options.extend(match &self.touched.pages {
+            _ if is_all => None,
+            pages if pages.is_empty() => Some("--quick".into()),
+            pages => Some(format!("--only={}", listed(pages))),
+        });
+        let remedy = "Run `cargo xtask guide`, and correct the texts that it reports.";
+        steps.push(call("guide", move || guide::run(tree, &options), remedy));
+        steps
+    }
+}
+
+/// The steps that look at the packages as their users get them.
+fn packages(tree: &Tree) -> Vec<Step<'_>> {
     // These packages contain sources of other packages, whose documentation is tested there.
-    let copies = ["--exclude", "splitbrain-check-units", "--exclude", "splitbrain-serve-units"];
-    let others = [&["--workspace"][..], &copies].concat();
+    let others = [
+        "--workspace",
+        "--exclude",
+        "splitbrain-check-units",
+        "--exclude",
+        "splitbrain-serve-units",
+    ];
     let mut examples = tree.cargo(&["test", "--doc"]);
-    examples.args(&others).args(WITH_QUEUE);
+    examples.args(others);
     let mut documents = tree.cargo(&["doc", "--no-deps"]);
-    documents.args(&others).args(WITH_QUEUE);
-    documents.env("RUSTDOCFLAGS", "-D warnings").envs([FEW_BUGS]);
+    documents.args(others).env("RUSTDOCFLAGS", "-D warnings");
     vec![
-        Step {
-            name: "doc tests",
-            action: Action::Run(examples),
-            remedy: "An example in the documentation no longer does what it says.",
-        },
-        Step {
-            name: "documents",
-            action: Action::Run(documents),
-            remedy: "A link in the documentation leads nowhere, or its markup is wrong.",
-        },
-        Step {
-            name: "packages",
-            action: Action::Call(Box::new(|| package::run(tree, &["--check".to_owned()]))),
-            remedy: "A package must hold every file that it includes: see xtask/src/package.rs.",
-        },
-        Step {
-            name: "course",
-            action: Action::Call(Box::new(|| course::run(tree, &[]))),
-            remedy: "The first steps of a learner fail: see the message above.",
-        },
-        Step {
-            name: "readme",
-            action: Action::Call(Box::new(|| readme::check(tree))),
-            remedy: "Update the output in README.md, or correct the program.",
-        },
-        Step {
-            name: "guide",
-            action: Action::Call(Box::new(|| guide::run(tree, &guide_options()))),
-            remedy: "Run `cargo xtask guide`, and correct the texts that it reports.",
-        },
+        step("doc tests", examples, "An example in the documentation no longer does what it says."),
+        step(
+            "documents",
+            documents,
+            "A link in the documentation leads nowhere, or its markup is wrong.",
+        ),
+        call(
+            "packages",
+            || package::run(tree, &["--check".to_owned()]),
+            "A package must hold every file that it includes: see xtask/src/package.rs.",
+        ),
+        call(
+            "course",
+            || course::run(tree, &[]),
+            "The first steps of a learner fail: see the message above.",
+        ),
     ]
-}
-
-/// The guide is checked with the program that was built for the tests.
-fn guide_options() -> [String; 2] {
-    ["--check".to_owned(), format!("--program={}", program())]
-}
-
-/// The program with all built-in nodes, as the step "programs" builds it.
-fn program() -> String {
-    format!("target/debug/examples/splitbrain-nodes{}", std::env::consts::EXE_SUFFIX)
-}
-
-/// A part of the program that is compiled only on demand. With the same features, all steps use the
-/// same compiled crates.
-const WITH_QUEUE: [&str; 2] = ["--features", "splitbrain-cli/queue"];
-
-/// Copies with a planted bug are neither linted nor documented, except for these few.
-const FEW_BUGS: (&str, &str) = ("SPLITBRAIN_BUGS", "echo");
-
-fn lints(tree: &Tree) -> Command {
-    let mut clippy = tree.cargo(&["clippy", "--workspace", "--all-targets"]);
-    clippy.args(WITH_QUEUE).args(["--", "-D", "warnings"]).envs([FEW_BUGS]);
-    clippy
-}
-
-/// Checks the program in the form in which learners build it, because cargo would show them the
-/// warnings.
-fn as_a_learner(tree: &Tree) -> Command {
-    tree.cargo(&["clippy", "-p", "splitbrain-cli", "--no-default-features", "--", "-D", "warnings"])
 }
 
 /// The programs that tests, the guide and the README start. `cargo test` would build all examples.
 fn programs(tree: &Tree) -> Command {
     let started =
-        ["guest", "hopeful", "host", "planted-server", "splitbrain-confine", "splitbrain-nodes"];
+        ["guest", "hopeful", "host", "planted-server", "splitbrain-confine", "splitbrain-trials"];
     let mut build = tree.cargo(&["build", "--workspace"]);
-    build.args(WITH_QUEUE).args(started.iter().flat_map(|name| ["--example", name]));
+    build.args(started.iter().flat_map(|name| ["--example", name]));
     build
 }
 
-/// The test runner: nextest if it is installed, because it runs all tests in parallel.
-fn tests(tree: &Tree) -> Command {
-    let mut probe = tree.cargo(&["nextest", "--version"]);
-    let found = probe.stdout(Stdio::null()).stderr(Stdio::null()).status();
-    let is_installed = found.is_ok_and(|status| status.success());
-    let mut tests = tree.cargo(if is_installed { &["nextest", "run"] } else { &["test"] });
-    tests.args(["--workspace", "--tests", "--example", "xtask"]).args(WITH_QUEUE);
+/// The test runner for these targets: nextest if it is installed, because it runs all tests in
+/// parallel.
+fn tests(tree: &Tree, targets: &[&str]) -> Command {
+    let mut tests = tree.cargo(if has_nextest(tree) { &["nextest", "run"] } else { &["test"] });
+    tests.args(targets);
     tests
+}
+
+fn has_nextest(tree: &Tree) -> bool {
+    let mut probe = tree.cargo(&["nextest", "--version"]);
+    probe.stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok_and(|status| status.success())
 }

@@ -1,182 +1,70 @@
 //! `cargo xtask concordance`: from a section of a paper to our lines, their tests and their
-//! mutants.
+//! planted bugs.
 //!
 //! PROBLEM     A reader who knows a paper wants to see where a rule is in the code, and which test
 //!             would fail without it.
 //! IDEA        The code cites a section where it implements a rule. Tests are named after sections,
-//!             or cite them, too. Mutants name their source. So the table can be generated.
+//!             or cite them, too. Planted bugs name their source. So the table can be
+//!             generated.
 //! RULES       If the code cites a section, the section must have a test; otherwise the chore
 //!             fails. A test belongs to section 5.4.1 if its name begins with `s5_4_1_`, or if
 //!             `[raft §5.4.1]` is above or in it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
 use crate::tree::Tree;
 
-/// An algorithm that follows papers.
+/// An algorithm that follows papers: the table `[concordance]` of a `node.toml`.
 struct Work {
     /// The beginning of the paths of its files.
-    code: &'static str,
+    code: String,
     /// The same for the files of its tests.
-    tests: &'static str,
-    /// The same for the files of its mutants.
-    mutants: &'static str,
+    tests: String,
+    /// The same for its planted bugs.
+    bugs: String,
     /// The keys of its papers.
-    papers: &'static [&'static str],
+    papers: Vec<String>,
 }
 
-const WORKS: [Work; 22] = [
-    Work {
-        code: "crates/algorithms/src/time",
-        tests: "crates/algorithms/tests/paper_tests/time",
-        mutants: "crates/mutants/patches/lamport-mutex",
-        papers: &["lamport1978"],
-    },
-    Work {
-        code: "crates/algorithms/src/time",
-        tests: "crates/algorithms/tests/paper_tests/time",
-        mutants: "crates/mutants/patches/hybrid-ids",
-        papers: &["kulkarni2014", "rfc5905"],
-    },
-    Work {
-        code: "crates/algorithms/src/time",
-        tests: "crates/algorithms/tests/paper_tests/time",
-        mutants: "crates/mutants/patches/chandy-lamport",
-        papers: &["chandy1985"],
-    },
-    Work {
-        code: "crates/algorithms/src/crdt",
-        tests: "crates/algorithms/tests/paper_tests/crdt.rs",
-        mutants: "crates/mutants/patches/or-set",
-        papers: &["shapiro2011"],
-    },
-    Work {
-        code: "crates/algorithms/src/crdt",
-        tests: "crates/algorithms/tests/paper_tests/crdt.rs",
-        mutants: "crates/mutants/patches/delta-counter",
-        papers: &["almeida2018"],
-    },
-    Work {
-        code: "crates/algorithms/src/membership",
-        tests: "crates/algorithms/tests/paper_tests/membership.rs",
-        mutants: "crates/mutants/patches/swim",
-        papers: &["das2002", "hayashibara2004"],
-    },
-    Work {
-        code: "crates/algorithms/src/broadcast/uniform",
-        tests: "crates/algorithms/tests/paper_tests/uniform.rs",
-        mutants: "crates/mutants/patches/uniform-broadcast",
-        papers: &["cachin2011"],
-    },
-    Work {
-        code: "crates/algorithms/src/dynamo",
-        tests: "crates/algorithms/tests/paper_tests/dynamo.rs",
-        mutants: "crates/mutants/patches/dynamo",
-        papers: &["decandia2007"],
-    },
-    Work {
-        code: "crates/algorithms/src/locked_store",
-        tests: "crates/algorithms/tests/paper_tests/locked_store.rs",
-        mutants: "crates/mutants/patches/locked-store",
-        papers: &["gray1989"],
-    },
-    Work {
-        code: "crates/algorithms/src/views",
-        tests: "crates/algorithms/tests/paper_tests/views",
-        mutants: "crates/mutants/patches/chain",
-        papers: &["vanrenesse2004"],
-    },
-    Work {
-        code: "crates/algorithms/src/multi_paxos",
-        tests: "crates/algorithms/tests/paper_tests/agreement/multi_paxos.rs",
-        mutants: "crates/mutants/patches/multi-paxos",
-        papers: &["lamport2001"],
-    },
-    Work {
-        code: "crates/algorithms/src/viewstamped",
-        tests: "crates/algorithms/tests/paper_tests/agreement/viewstamped.rs",
-        mutants: "crates/mutants/patches/viewstamped",
-        papers: &["liskov2012"],
-    },
-    Work {
-        code: "crates/algorithms/src/transactions/presumed_abort",
-        tests: "crates/algorithms/tests/paper_tests/transactions/presumed_abort.rs",
-        mutants: "crates/mutants/patches/presumed-abort",
-        papers: &["gray1978", "mohan1986"],
-    },
-    Work {
-        code: "crates/algorithms/src/transactions/presumed_commit",
-        tests: "crates/algorithms/tests/paper_tests/transactions/presumed_commit.rs",
-        mutants: "crates/mutants/patches/presumed-commit",
-        papers: &["gray1978", "mohan1986"],
-    },
-    Work {
-        code: "crates/algorithms/src/transactions/three_phase_commit",
-        tests: "crates/algorithms/tests/paper_tests/transactions/three_phase_commit.rs",
-        mutants: "crates/mutants/patches/three-phase-commit",
-        papers: &["bernstein1987"],
-    },
-    Work {
-        code: "crates/algorithms/src/transactions/saga",
-        tests: "crates/algorithms/tests/paper_tests/transactions/saga.rs",
-        mutants: "crates/mutants/patches/saga",
-        papers: &["garcia1987"],
-    },
-    Work {
-        code: "crates/algorithms/src/raft",
-        tests: "crates/algorithms/tests/paper_tests/raft",
-        mutants: "crates/mutants/patches/raft",
-        papers: &["raft", "thesis"],
-    },
-    Work {
-        code: "crates/algorithms/src/kademlia",
-        tests: "crates/algorithms/tests/paper_tests/kademlia.rs",
-        mutants: "crates/mutants/patches/kademlia",
-        papers: &["kademlia"],
-    },
-    Work {
-        code: "crates/algorithms/src/pbft",
-        tests: "crates/algorithms/tests/paper_tests/pbft.rs",
-        mutants: "crates/mutants/patches/pbft",
-        papers: &["pbft"],
-    },
-    Work {
-        code: "crates/algorithms/src/proof_of_work",
-        tests: "crates/algorithms/tests/paper_tests/proof_of_work.rs",
-        mutants: "crates/mutants/patches/proof-of-work",
-        papers: &["nakamoto2008"],
-    },
-    Work {
-        code: "crates/algorithms/src/proof_of_stake",
-        tests: "crates/algorithms/tests/paper_tests/proof_of_stake.rs",
-        mutants: "crates/mutants/patches/proof-of-stake",
-        papers: &["casper"],
-    },
-    Work {
-        code: "crates/algorithms/src/contracts",
-        tests: "crates/algorithms/tests/paper_tests/contracts.rs",
-        mutants: "crates/mutants/patches/contracts",
-        papers: &["wood2014"],
-    },
-];
+/// All such algorithms, in reading order.
+fn works(tree: &Tree) -> Result<Vec<Work>> {
+    let mut works = Vec::new();
+    for file in tree.ending("/node.toml").filter(|file| file.starts_with("nodes/")) {
+        let description: toml::Table = tree.text(file)?.parse().with_context(|| file.to_owned())?;
+        let Some(table) = description.get("concordance") else { continue };
+        let text = |value: &toml::Value| value.as_str().map(String::from);
+        let work = || {
+            let papers =
+                table.get("papers")?.as_array()?.iter().map(text).collect::<Option<_>>()?;
+            let (code, tests) = (text(table.get("code")?)?, text(table.get("tests")?)?);
+            let work = Work { code, tests, bugs: file.replace("node.toml", "bugs/"), papers };
+            Some((description.get("order")?.as_integer()?, work))
+        };
+        works.push(
+            work().with_context(|| format!("{file}: [concordance] has papers, code, tests"))?,
+        );
+    }
+    works.sort_by_key(|(order, _)| *order);
+    Ok(works.into_iter().map(|(_, work)| work).collect())
+}
 
 /// A section or a figure of a paper: `raft §5.4.1`.
 type Place = String;
 
-/// The lines, tests and mutants for a place.
+/// The lines, tests and planted bugs for a place.
 #[derive(Default, Debug, PartialEq, Eq)]
 struct Row {
     lines: Vec<String>,
     tests: BTreeSet<String>,
-    mutants: BTreeSet<String>,
+    bugs: BTreeSet<String>,
 }
 
 /// Prints the tables. Returns false if a cited section has no test.
 pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
     let mut whole = true;
-    for work in &WORKS {
+    for work in &works(tree)? {
         let rows = rows(tree, work)?;
         print!("{}", table(&rows));
         for (place, row) in rows.iter().filter(|(_, row)| row.tests.is_empty()) {
@@ -189,25 +77,26 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
 
 /// The tables of all works, in Markdown.
 pub(crate) fn tables(tree: &Tree) -> Result<String> {
-    let tables = WORKS.iter().map(|work| Ok(table(&rows(tree, work)?)));
+    let tables = works(tree)?.into_iter().map(|work| Ok(table(&rows(tree, &work)?)));
     Ok(tables.collect::<Result<Vec<String>>>()?.join("\n"))
 }
 
 fn rows(tree: &Tree, work: &Work) -> Result<BTreeMap<Place, Row>> {
     let mut rows: BTreeMap<Place, Row> = BTreeMap::new();
-    let files = |begin: &'static str, end: &'static str| {
-        tree.ending(end).filter(move |file| file.starts_with(begin))
+    let papers: Vec<&str> = work.papers.iter().map(String::as_str).collect();
+    let files = |begin: &str, end: &'static str| -> Vec<&str> {
+        tree.ending(end).filter(|file| file.starts_with(begin)).collect()
     };
-    for file in files(work.code, ".rs") {
+    for file in files(&work.code, ".rs") {
         let name = file.strip_prefix("crates/algorithms/src/").unwrap_or(file);
         for (number, line) in (1..).zip(tree.text(file)?.lines()) {
-            for place in cited(line, work.papers) {
+            for place in cited(line, &papers) {
                 rows.entry(place).or_default().lines.push(format!("{name}:{number}"));
             }
         }
     }
-    for file in files(work.tests, ".rs") {
-        for test in tests(&tree.text(file)?, work.papers) {
+    for file in files(&work.tests, ".rs") {
+        for test in tests(&tree.text(file)?, &papers) {
             for (place, row) in &mut rows {
                 if test.covers(place) {
                     row.tests.insert(test.name.clone());
@@ -215,12 +104,12 @@ fn rows(tree: &Tree, work: &Work) -> Result<BTreeMap<Place, Row>> {
             }
         }
     }
-    for file in files(work.mutants, ".patch") {
+    for file in files(&work.bugs, ".patch") {
         let text = tree.text(file)?;
         let source = text.lines().find_map(|line| line.strip_prefix("# source: "));
         let name = file.rsplit('/').next().and_then(|name| name.strip_suffix(".patch"));
         if let (Some(row), Some(name)) = (source.and_then(|place| rows.get_mut(place)), name) {
-            row.mutants.insert(name.to_owned());
+            row.bugs.insert(name.to_owned());
         }
     }
     Ok(rows)
@@ -287,12 +176,12 @@ fn section(name: &str) -> String {
 /// The rows as a table in Markdown.
 fn table(rows: &BTreeMap<Place, Row>) -> String {
     let list = |items: &BTreeSet<String>| items.iter().cloned().collect::<Vec<_>>().join(", ");
-    let mut text = String::from("| place | lines | tests | mutants |\n|---|---|---|---|\n");
+    let mut text = String::from("| place | lines | tests | planted bugs |\n|---|---|---|---|\n");
     let mut places: Vec<(&Place, &Row)> = rows.iter().collect();
     places.sort_by_key(|(place, _)| order(place));
-    for (place, Row { lines, tests, mutants }) in places {
+    for (place, Row { lines, tests, bugs }) in places {
         let lines = lines.join(", ");
-        text += &format!("| {place} | {lines} | {} | {} |\n", list(tests), list(mutants));
+        text += &format!("| {place} | {lines} | {} | {} |\n", list(tests), list(bugs));
     }
     text
 }

@@ -23,11 +23,13 @@ use crate::tree::Tree;
 const SOURCE: &str = "exercises/echo/echo.rs";
 const SOLUTION: &str = "course/echo/solution.rs";
 
-/// Checks the format of the exercises. They are not a crate of the workspace, so `cargo fmt` does
-/// not see them.
+/// Checks the format of the exercises, and of the modules in `nodes/`. They are in no crate of the
+/// workspace, so `cargo fmt` does not see them.
 pub(crate) fn format(tree: &Tree) -> Command {
     let mut rustfmt = tree.program("rustfmt", &["--check", "--edition", "2024"]);
-    rustfmt.args(tree.ending(".rs").filter(|file| file.starts_with("course/")));
+    rustfmt.args(
+        tree.ending(".rs").filter(|file| file.starts_with("course/") || file.starts_with("nodes/")),
+    );
     rustfmt
 }
 

@@ -44,6 +44,8 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     let is_set = |name: &str| options.iter().any(|option| option == name);
     let (check, quick) = (is_set("--check"), is_set("--quick"));
     let chosen = options.iter().find_map(|option| option.strip_prefix("--program="));
+    let only = options.iter().find_map(|option| option.strip_prefix("--only="));
+    let is_run = |page: &String| only.is_none_or(|only| only.split(',').any(|it| it == page));
     let program = if quick { None } else { Some(program::Program::find(tree, chosen)?) };
 
     let mut wrong = Vec::new();
@@ -53,8 +55,9 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         texts.insert(page, text);
     }
     if let Some(program) = &program {
-        let mut figures = program::figures(&texts);
-        figures.insert(README.0.to_owned(), README.1.to_owned());
+        let pages = texts.iter().filter(|(page, _)| is_run(page));
+        let mut figures = program::figures(&pages.map(|(a, b)| (a.clone(), b.clone())).collect());
+        figures.extend(only.is_none().then(|| (README.0.to_owned(), README.1.to_owned())));
         if !web::is_installed(tree, "node") {
             println!("node is not installed, so the figures were not checked");
             figures.clear();
@@ -77,7 +80,8 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     wrong.extend(chapters.terms(&links::terms(&tree.text("docs/glossary.md")?)));
     if let Some(program) = &program {
         wrong.extend(program.commands(&chapters.order, &texts)?);
-        wrong.extend(program.examples(&chapters.order, &texts)?);
+        let pages: Vec<String> = chapters.order.iter().filter(|it| is_run(it)).cloned().collect();
+        wrong.extend(program.examples(&pages, &texts)?);
     }
     for Wrong { page, line, what } in &wrong {
         println!("{FOLDER}{page}:{line}: {what}");

@@ -1,5 +1,5 @@
 //! The project's own chores, one file each: `cargo xtask ci`, `campaign`, `tidy`, `concordance`,
-//! `mutants`, `wrong`, `guide`, `bench`, `web`, `fuzz`, `course`, `budget`, `package`.
+//! `nodes`, `wrong`, `guide`, `bench`, `web`, `fuzz`, `course`, `budget`, `package`, `semver`.
 //!
 //! A chore prints its plan, then its actions and how long each step took. Exit status: 0 all is
 //! well, 1 the chore found something wrong, 3 it could not run.
@@ -10,6 +10,7 @@
 mod bench;
 mod budget;
 mod campaign;
+mod changed;
 mod chaos;
 mod ci;
 mod concordance;
@@ -18,11 +19,12 @@ mod examples;
 mod fuzz;
 mod guide;
 mod listing;
-mod mutants;
+mod nodes;
 mod package;
 mod plan;
 mod ports;
 mod readme;
+mod semver;
 mod tidy;
 mod tree;
 mod web;
@@ -43,16 +45,33 @@ struct Chore {
     run: fn(&Tree, &[String]) -> Result<bool>,
 }
 
-const CHORES: [Chore; 13] = [
+const NODES: &[(&str, &str)] = &[
+    ("--only=NODES", "only these nodes with their copies, or single copies: `abd,raft/no-sync`"),
+    ("--table", "print the result of each trial, such as the seed that finds a bug"),
+    ("--save", "write the missing recipes of planted bugs"),
+    ("--recipes", "replay the recipes of planted bugs, but search no clusters for them"),
+    ("--shrink", "shrink the failure of each bug, and not only one for each node"),
+    ("--seeds=N", "run correct nodes in N clusters of each variety; 40 by default"),
+    ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
+];
+
+const CHORES: [Chore; 15] = [
     Chore {
         name: "ci",
         about: "everything that must hold before a commit reaches main",
-        options: &[("--quick", "format, lints, tests and tidy only")],
+        options: &[
+            (
+                "--changed",
+                "only what the changes since the upstream branch, or the last commit, touch",
+            ),
+            ("--changed=COMMIT", "the same for the changes since this commit"),
+            ("--quick", "format, lints, tests and tidy only"),
+        ],
         run: ci::run,
     },
     Chore {
         name: "campaign",
-        about: "the tests that take too long for every commit: all planted bugs, all solutions",
+        about: "the tests that take too long for every commit: all solutions, all wrong programs",
         options: &[],
         run: campaign::run,
     },
@@ -64,22 +83,21 @@ const CHORES: [Chore; 13] = [
     },
     Chore {
         name: "concordance",
-        about: "from a paper's section to our lines, their tests and their mutants",
+        about: "from a paper's section to our lines, their tests and their planted bugs",
         options: &[],
         run: concordance::run,
     },
     Chore {
+        name: "nodes",
+        about: "the trials of all built-in nodes: correct ones pass, and each planted bug is found",
+        options: NODES,
+        run: nodes::run,
+    },
+    Chore {
         name: "mutants",
-        about: "every planted bug, with the finding that reveals it, and the world",
-        options: &[
-            (
-                "--only=NODES",
-                "only the bugs of these nodes: `raft,abd`; by default, those in SPLITBRAIN_BUGS",
-            ),
-            ("--shrink", "also print the smallest failing run of each bug"),
-            ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
-        ],
-        run: mutants::run,
+        about: "the same as `nodes --table`",
+        options: NODES,
+        run: nodes::table,
     },
     Chore {
         name: "wrong",
@@ -96,6 +114,7 @@ const CHORES: [Chore; 13] = [
         options: &[
             ("--check", "write nothing; fail where something would be written"),
             ("--quick", "do not run the program: no figures, no console examples"),
+            ("--only=PAGES", "run the program only for these pages: `raft.md,time.md`"),
             ("--program=FILE", "use this program, and build none"),
         ],
         run: guide::run,
@@ -144,8 +163,14 @@ const CHORES: [Chore; 13] = [
     },
     Chore {
         name: "budget",
-        about: "how long the first command, the first exercise and an edit take, against their budgets",
-        options: &[],
+        about: "how long a new user waits for the compiler, against the budgets",
+        options: &[
+            (
+                "--only=PART",
+                "only `clone` (cargo demo, cargo learn) or `installed` (cargo install)",
+            ),
+            ("--against=COMMIT", "also install this commit; the budget is then half of its time"),
+        ],
         run: budget::run,
     },
     Chore {
@@ -153,6 +178,12 @@ const CHORES: [Chore; 13] = [
         about: "the packages that a registry would get, in target/package",
         options: &[("--check", "unpack them there, and check that each is complete")],
         run: package::run,
+    },
+    Chore {
+        name: "semver",
+        about: "whether programs that were written against the last release still compile",
+        options: &[("--release=COMMIT", "compare with this release instead")],
+        run: semver::run,
     },
 ];
 

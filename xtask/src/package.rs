@@ -31,12 +31,12 @@ const PACKAGES: &str = "target/package";
 const PACKAGE_MAX: u64 = 10_000_000;
 
 /// The folders of a package that are not packed.
-const TESTS: [&str; 4] = ["tests/", "examples/", "benches/", "units/"];
+const TESTS: [&str; 5] = ["tests/", "recipes/", "examples/", "benches/", "units/"];
 
 /// The files that the package `sources` may contain. It includes the whole workspace, and selects
 /// from it.
-const SOURCES: [&str; 6] =
-    ["Cargo.toml", "Cargo.lock", "crates/", "course/", "guide/src/", "scenarios/"];
+const SOURCES: [&str; 7] =
+    ["Cargo.toml", "Cargo.lock", "crates/", "course/", "guide/src/", "nodes/", "scenarios/"];
 
 /// The package that people install. Its profiles apply to all other packages, too.
 const PROGRAM: &str = "crates/cli";
@@ -104,7 +104,10 @@ impl Package<'_> {
             // The profiles are the same as in a clone. Without them, an installation takes minutes
             // longer.
             kept.push("\n");
-            kept.extend(sections(workspace).into_iter().filter(|section| self.is_profile(section)));
+            let profiles =
+                sections(workspace).into_iter().filter(|it| it.starts_with("[profile.release"));
+            let lines = profiles.flat_map(|section| section.split_inclusive('\n'));
+            kept.extend(lines.filter(|line| self.is_for_a_packed_package(line)));
         }
         write(&self.to.join("Cargo.toml"), kept.concat())?;
         for license in ["LICENSE-APACHE", "LICENSE-MIT"] {
@@ -126,16 +129,14 @@ impl Package<'_> {
         Ok(())
     }
 
-    /// Whether a section of the workspace's manifest is a release profile for this package, or for
-    /// another package that is packed.
-    fn is_profile(&self, section: &str) -> bool {
-        let package = section.strip_prefix("[profile.release.package.splitbrain-");
-        let name = package.and_then(|package| package.split(']').next());
+    /// Whether a line of a profile names no package that stays in the repository.
+    fn is_for_a_packed_package(&self, line: &str) -> bool {
+        let name = line.strip_prefix("splitbrain-").and_then(|rest| rest.split(['.', ' ']).next());
         let is_packed = |name: &str| {
             let file = format!("crates/{name}/Cargo.toml");
             self.tree.text(&file).is_ok_and(|text| !text.contains("\npublish = false"))
         };
-        section.starts_with("[profile.release") && name.is_none_or(is_packed)
+        name.is_none_or(is_packed)
     }
 
     /// The text of a source file of this package. Each path that leads out of the package is
@@ -200,7 +201,7 @@ fn write(file: &Path, bytes: impl AsRef<[u8]>) -> Result<()> {
     fs::write(file, bytes).with_context(|| format!("write {}", file.display()))
 }
 
-/// The packages in a folder: `splitbrain-core-0.1.0.crate`.
+/// The packages in a folder: `splitbrain-core-0.2.0.crate`.
 fn packages(folder: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder).with_context(|| format!("list {}", folder.display()))? {
@@ -293,10 +294,10 @@ mod tests {
             assert_eq!(package.carrying(name, &text).unwrap(), format!("a({expected:?}, b)"));
         };
         check("src/a/b.rs", "../../../../scenarios/", "../../carried/scenarios/");
-        check("build.rs", "../mutants/patch.rs", "carried/crates/mutants/patch.rs");
+        check("build.rs", "../builder/src/patch.rs", "carried/crates/builder/src/patch.rs");
         check("src/a/b.rs", "../main.rs", "../main.rs");
         check("src/a/b.rs", "../../../../unheard-of", "../../../../unheard-of");
-        assert!(to.join("carried/crates/mutants/patch.rs").is_file());
+        assert!(to.join("carried/crates/builder/src/patch.rs").is_file());
         fs::remove_dir_all(to).unwrap();
     }
 

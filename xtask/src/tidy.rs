@@ -62,7 +62,7 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
     let mut count = 0;
     for (name, check) in CHECKS {
         let complaints = check(tree)?;
-        println!("{:<26}{}", name, if complaints.is_empty() { "ok" } else { "FAILED" });
+        println!("{:<34}{}", name, if complaints.is_empty() { "ok" } else { "FAILED" });
         for Complaint { file, line, what } in &complaints {
             println!("  {file}:{line}: {what}");
         }

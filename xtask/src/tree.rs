@@ -20,6 +20,20 @@ impl Tree {
             .parent()
             .context("find the workspace above xtask")?
             .to_owned();
+        Self::of(root)
+    }
+
+    /// The tree of a commit, which is cloned into this folder.
+    pub(crate) fn at(&self, commit: &str, folder: &Path) -> Result<Self> {
+        let git = |command: &mut Command| command.status().is_ok_and(|status| status.success());
+        let is_there = folder.exists()
+            || git(self.program("git", &["clone", "--quiet", "--no-checkout", "."]).arg(folder));
+        let mut checkout = self.program("git", &["checkout", "--quiet", "--detach", commit]);
+        ensure!(is_there && git(checkout.current_dir(folder)), "git cannot check out {commit}");
+        Self::of(folder.into())
+    }
+
+    fn of(root: PathBuf) -> Result<Self> {
         ensure!(root.join("Cargo.lock").is_file(), "{} is not the workspace", root.display());
         let mut files = tracked(&root).map_or_else(|| walked(&root), Ok)?;
         files.retain(|file| root.join(file).is_file());
@@ -41,6 +55,27 @@ impl Tree {
     /// Cargo, in the root.
     pub(crate) fn cargo(&self, arguments: &[&str]) -> Command {
         self.program("cargo", arguments)
+    }
+
+    /// The file of a program that cargo builds for the tests: `splitbrain`, `examples/hopeful`.
+    pub(crate) fn file_of(&self, program: &str) -> PathBuf {
+        let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
+        self.root.join(target).join("debug").join(program)
+    }
+
+    /// Such a program, in the root.
+    pub(crate) fn built(&self, program: &str) -> Command {
+        self.program(&self.file_of(program).to_string_lossy(), &[])
+    }
+
+    /// Builds the program `splitbrain` with the features that the tests give its packages. Returns
+    /// its file.
+    pub(crate) fn splitbrain(&self) -> Result<PathBuf> {
+        // With an example, cargo also counts the features that only tests need.
+        let mut build = self.cargo(&["build", "--quiet", "--workspace", "--bin", "splitbrain"]);
+        let status = build.args(["--example", "splitbrain-trials"]).status()?;
+        ensure!(status.success(), "the program does not build");
+        Ok(self.file_of("splitbrain"))
     }
 
     /// A program, in the root.

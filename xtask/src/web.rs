@@ -13,8 +13,6 @@ use crate::tree::Tree;
 
 const TESTS: &str = "crates/viewer/tests/web";
 const PACKAGES: &str = "target/web";
-/// The program whose pages the browser opens.
-const PROGRAM: &str = "target/debug/examples/splitbrain-nodes";
 
 /// Checks the scripts. Returns whether nothing is wrong.
 pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
@@ -23,8 +21,7 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
         println!("{tool} is not installed, so the scripts of the viewer were not checked");
         return Ok(!is_required);
     }
-    let program = tree.root.join(PROGRAM);
-    ensure!(program.exists(), "run `cargo build --example splitbrain-nodes` first");
+    let program = tree.splitbrain()?;
     install(tree)?;
     let types = format!("{PACKAGES}/node_modules/typescript/bin/tsc");
     let tests = tree.ending(".test.js").filter(|file| file.starts_with(TESTS));

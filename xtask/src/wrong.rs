@@ -7,8 +7,8 @@ use crate::tree::Tree;
 
 /// Returns false if a program does not miss what it declares.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
-    let mut test = tree.cargo(&["test", "--quiet", "--package", "splitbrain-course"]);
-    test.args(["--features", "wrong", "--test", "wrong", "--", "--nocapture"]).env("UPDATE", "1");
+    let mut test = tree.cargo(&["test", "--quiet", "--workspace", "--test", "wrong"]);
+    test.args(["--", "--nocapture"]).envs([("UPDATE", "1"), ("SLOW", "1")]);
     if let Some(programs) = options.iter().find_map(|option| option.strip_prefix("--only=")) {
         test.env("SPLITBRAIN_BUGS", programs);
     }

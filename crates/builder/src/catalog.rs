@@ -168,6 +168,7 @@ impl Node {
     fn described(name: &str, text: &str) -> Result<Self> {
         let Description { order, kind, path, workload, summary, source, breaks, mut settings } =
             toml::from_str(text)?;
+        settings.remove("concordance"); // for `cargo xtask concordance`
         let mut function = |key: &str| {
             let path = settings.get_mut("explore")?.as_table_mut()?.remove(key)?;
             Some(path.as_str().map_or_else(|| path.to_string(), String::from))

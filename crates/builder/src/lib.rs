@@ -19,6 +19,7 @@ mod sources;
 // How it is compiled, and where.
 mod cache;
 mod library;
+mod lint;
 pub mod process;
 mod program;
 pub mod workspace;

@@ -41,7 +41,8 @@ pub enum Speed {
 pub type Progress<'a> = &'a (dyn Fn(u32, u32) + Sync);
 
 /// The packages that every program links.
-const ALWAYS: [&str; 2] = ["splitbrain", "splitbrain-interrupt"];
+const ALWAYS: [&str; 3] =
+    ["--package=splitbrain", "--package=splitbrain-interrupt", "--features=splitbrain/litemap"];
 
 impl Speed {
     /// The cargo profile of a library with this speed, for a program that has this profile.
@@ -133,7 +134,7 @@ fn command(workspace: &Workspace, profile: &str, more: &[&str]) -> Command {
         "dev" => cargo.args(["--workspace", "--example", "splitbrain-trials"]),
         "quick" => cargo.args(["--package", "splitbrain-cli", "--no-default-features"]),
         _ if is_own => cargo.args(["--package", "splitbrain-cli"]),
-        _ => cargo.args(ALWAYS.iter().flat_map(|package| ["--package", package])),
+        _ => cargo.args(ALWAYS),
     };
     if profile != "dev" {
         cargo.args(more.iter().flat_map(|package| ["--package", package]));

@@ -53,7 +53,8 @@ const PACKAGES: [&str; 4] = ["litemap", "serde", "splitbrain-core", "splitbrain-
 /// The main function with all commands. A node takes the place of `NODE`.
 const COMMANDS: &str = "
 fn main() -> std::process::ExitCode {
-    let program = (NODE)(NAME, SETTINGS).map(|program| splitbrain_runner::Program {
+    let make = NODE;
+    let program = make(NAME, SETTINGS).map(|program| splitbrain_runner::Program {
         sources: Some(FINGERPRINT.into()),
         stop: || Ok(Box::leak(Box::new(splitbrain_interrupt::Interrupt::on_signals()?)).flag()),
         ..program
@@ -199,7 +200,12 @@ impl Program {
     ///
     /// # Errors
     /// When the folder cannot be written, or the library lacks a package.
-    pub fn prepare(&self, rustc: &mut Command, library: &Library, folder: &Path) -> Result<()> {
+    pub(crate) fn prepare(
+        &self,
+        rustc: &mut Command,
+        library: &Library,
+        folder: &Path,
+    ) -> Result<()> {
         let write = |name: &str, text: &str| -> io::Result<()> {
             let file = folder.join(name);
             fs::create_dir_all(file.parent().unwrap_or(folder))?;

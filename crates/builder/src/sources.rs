@@ -66,9 +66,9 @@ impl Sources {
     pub fn declarations(&self) -> String {
         let mut text = format!("extern crate self as {LIBRARY};\n");
         for (module, is_own) in &self.modules {
-            // Cargo lints the library. Here, most of it is unused.
-            let allowed = if *is_own { "dead_code" } else { "warnings, clippy::all" };
-            text += &format!("#[allow({allowed})]\nmod {module};\n");
+            // Cargo lints the library. Any module may have parts that only other nodes use.
+            let allowed = if *is_own { "dead_code, clippy::allow_attributes" } else { "warnings" };
+            text += &format!("#[allow({allowed}, reason = \"unused\")]\nmod {module};\n");
         }
         text
     }

@@ -6,6 +6,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_sources::Part;
@@ -65,6 +66,12 @@ pub fn program() -> Result<Workspace> {
 
 /// The checkout, if this program is still where cargo built it.
 pub fn checkout() -> Option<Workspace> {
+    // Cargo may replace the file of this program later, and then its path is not known any more.
+    static FOUND: LazyLock<Option<Workspace>> = LazyLock::new(find_checkout);
+    FOUND.clone()
+}
+
+fn find_checkout() -> Option<Workspace> {
     let program = std::env::current_exe().ok()?.canonicalize().ok()?;
     let folder = program.parent()?;
     let is_below = folder.ends_with("examples") || folder.ends_with("deps");

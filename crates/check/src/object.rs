@@ -9,6 +9,7 @@
 //!             happened at any later time, or never.
 //! READ NEXT   object/names.rs → object/linearizable.rs → object/typed.rs → object/stream.rs
 
+mod either;
 mod guess;
 mod initial;
 mod invariants;

@@ -53,7 +53,7 @@ pub(crate) enum Command {
                             splitbrain explore raft --depth-first --reach 'role: Leader'"
     )]
     Explore {
-        /// The node: one of 'splitbrain list', or one of the small models that are listed without it
+        /// The node: one of 'splitbrain list', or a small model; without it, these are listed
         node: Option<String>,
         #[command(flatten)]
         words: Words<explore::Explore>,

@@ -1,4 +1,5 @@
-//! `splitbrain check` judges recorded histories; `splitbrain convert` writes them in another format.
+//! `splitbrain check` judges recorded histories; `splitbrain convert` writes them in another
+//! format.
 
 mod read;
 mod tell;

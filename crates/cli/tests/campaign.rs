@@ -1,6 +1,5 @@
 //! `splitbrain campaign` and `splitbrain merge` as their users see them: parts, a killed worker,
 //! and the verdict of a campaign in one piece.
-#![cfg(feature = "whole")]
 
 use std::fs;
 use std::path::{Path, PathBuf};

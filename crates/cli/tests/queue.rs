@@ -1,6 +1,5 @@
 //! `splitbrain campaign --queue`: several workers get their work from a real NATS server. One of
 //! them is killed, and the server loses its data.
-#![cfg(feature = "queue")]
 
 use std::fs;
 use std::io::{Read as _, Write as _};

@@ -106,7 +106,9 @@ impl Drop for Site {
 
 /// Keeps the run of the first demo.
 fn keep_split_brain(folder: &Path) {
-    let subject = splitbrain_first::node("primary-backup", splitbrain_sim::Tolerance::default(), None).unwrap();
+    let subject =
+        splitbrain_first::node("primary-backup", splitbrain_sim::Tolerance::default(), None)
+            .unwrap();
     let config = Config {
         nodes: 3,
         clients: 3,

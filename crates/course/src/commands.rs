@@ -14,6 +14,7 @@ mod confine;
 mod desk;
 mod dev;
 mod difference;
+mod files;
 mod fold;
 mod foreign;
 mod grade;
@@ -24,6 +25,7 @@ mod linked;
 mod pages;
 mod report;
 mod served;
+mod texts;
 mod watch;
 
 use std::fs;

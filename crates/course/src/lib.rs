@@ -19,7 +19,7 @@
 //!             `splitbrain dev mutate` can make to the solution without losing a medal),
 //!             `wrong/` (programs of learners who misread a sentence: see `course/WRONG.md`)
 //!             `course/NODE.md`: the functions that a node can use, for all exercises
-//! READ NEXT   settings.rs → measured.rs → ../build.rs → ../tests/gate.rs
+//! READ NEXT   settings.rs → measured.rs → ../tests/gate.rs
 //!             commands.rs: the commands of a learner
 
 #[doc(hidden)] // for the program `splitbrain`
@@ -66,19 +66,6 @@ pub struct Bug {
     pub breaks: &'static [&'static str],
 }
 
-/// An exercise as the build script embeds it.
-struct Source {
-    name: &'static str,
-    settings: &'static str,
-    readme: &'static str,
-    skeleton: &'static str,
-    solution: &'static str,
-    measured: &'static str,
-    bugs: &'static [Bug],
-}
-
-include!(concat!(env!("OUT_DIR"), "/folders.rs"));
-
 /// The functions that a node can use, on one page: for each lab folder.
 pub const NODE: &str = include_str!("../../../course/NODE.md");
 
@@ -90,34 +77,54 @@ struct Page;
 /// All exercises, in the order of the course.
 ///
 /// # Panics
-/// If an `exercise.toml` is invalid. The tests of this crate check that none is.
+/// If an exercise is incomplete or invalid. The tests of this crate check that none is.
 pub fn exercises() -> &'static [Folder] {
     static ALL: OnceLock<Vec<Folder>> = OnceLock::new();
     ALL.get_or_init(|| {
-        let mut all: Vec<Folder> = SOURCES
-            .iter()
-            .map(|source| match Folder::new(source) {
-                Ok(folder) => folder,
-                Err(why) => panic!("course/{}/exercise.toml: {why}", source.name),
-            })
-            .collect();
+        let name =
+            |path: &'static str| path.strip_prefix("course/")?.strip_suffix("/exercise.toml");
+        let names = splitbrain_sources::files().filter_map(|(path, _)| name(path));
+        let read = |name| Folder::read(name).unwrap_or_else(|why| panic!("course/{name}: {why}"));
+        let mut all: Vec<Folder> = names.map(read).collect();
         all.sort_by_key(|folder| folder.settings.order);
         all
     })
 }
 
+impl Bug {
+    fn read(name: &'static str, patch: &'static str) -> Result<Self, String> {
+        let header = |key: &str| {
+            let mut lines = patch.lines().map_while(|line| line.strip_prefix("# "));
+            let value = lines.find_map(|line| line.strip_prefix(key)?.strip_prefix(": "));
+            value.map(str::trim).ok_or(format!("the header `# {key}: ...` is missing"))
+        };
+        let breaks: Vec<&str> = header("breaks")?.split_whitespace().collect();
+        Ok(Self { name, mistake: header("mistake")?, breaks: breaks.leak() })
+    }
+}
+
 impl Folder {
-    fn new(source: &Source) -> Result<Self, SettingsError> {
-        let settings = Settings::parse(source.settings)?;
+    fn read(name: &'static str) -> Result<Self, SettingsError> {
+        let text = |file: &str| {
+            let text = splitbrain_sources::text(&format!("course/{name}/{file}"));
+            text.ok_or_else(|| SettingsError(format!("{file} is missing")))
+        };
+        let settings = Settings::parse(text("exercise.toml")?)?;
+        let bugs = format!("course/{name}/bugs/");
+        let bugs = splitbrain_sources::files().filter_map(|(path, text)| {
+            let bug = path.strip_prefix(&bugs)?.strip_suffix(".patch")?;
+            Some(Bug::read(bug, text).map_err(|why| SettingsError(format!("{path}: {why}"))))
+        });
         Ok(Self {
-            name: source.name,
-            exercise: settings.exercise(source.name)?,
+            name,
+            exercise: settings.exercise(name)?,
             settings,
-            readme: source.readme,
-            skeleton: source.skeleton,
-            solution: source.solution,
-            measured: Reference::parse(source.measured)?,
-            bugs: source.bugs,
+            readme: text("README.md")?,
+            skeleton: text("skeleton.rs")?,
+            solution: text("solution.rs")?,
+            // A new exercise has no `measured.toml` until the gate has written one.
+            measured: Reference::parse(text("measured.toml").unwrap_or_default())?,
+            bugs: bugs.collect::<Result<Vec<Bug>, _>>()?.leak(),
         })
     }
 

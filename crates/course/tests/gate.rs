@@ -1,69 +1,59 @@
 //! The gate: checks that every exercise keeps its promises, before a learner meets it.
 //!
-//! `--nocapture` shows the world that reveals each planted bug, and the costs of each solution.
+//! `--nocapture` shows the seed that reveals each planted bug, and the costs of each solution.
 //! `SLOW=1` grades the second designs, too, and `SALTS=5` grades with five further sets of seeds.
-
-#![expect(clippy::print_stdout, reason = "the tables are for people")]
 
 mod built;
 
 use std::fs;
 use std::path::Path;
-use std::time::Instant;
 
-use built::{Built, Make, graded, grader};
+use built::{COURSE, LIBRARY, Tested, check_each, chosen, is_slow, text};
+use splitbrain_builder::{BUG_LINES_MAX, Patch, Planted, plant};
 use splitbrain_course::{Folder, Reference, exercises};
-use splitbrain_lab::exercise::{
-    Exercise, Graded, Grader, Measured, Medal, Proof, Standing, Worlds,
-};
-use splitbrain_sim::{Detail, Metrics, Recipe, Subject, run};
+use splitbrain_lab::exercise::{Exercise, Graded, Medal, Proof, Standing, Worlds};
 
-include!(concat!(env!("OUT_DIR"), "/nodes.rs"));
-
-/// The exercises as their authors write them.
-const COURSE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../course");
 /// The maximum number of words in a text: it can be read in ten minutes.
 const WORDS_MAX: usize = 1_500;
-/// The number of worlds within which a planted bug must be detected.
+/// The number of clusters within which a planted bug must be detected.
 const KILL_WITHIN: u64 = 200;
 
-/// Grades a node in the worlds of the exercise only, on this number of threads.
-fn simulated_by(threads: usize, built: &Built, exercise: &Exercise) -> Graded {
-    graded(&Grader { prove: false, threads, ..grader(built, exercise) })
+const ONE_THREAD: &str = "--threads=1";
+const TWO_THREADS: &str = "--threads=2";
+
+fn skeletons() -> impl Iterator<Item = Tested> {
+    exercises().iter().map(|folder| Tested::new(folder, "skeleton", folder.skeleton))
 }
 
-/// Runs a check for each node whose name is wanted.
-fn for_each(
-    wanted: impl Fn(&str) -> bool,
-    check: impl Fn(&'static Folder, &str, &Built) -> Result<String, String> + Sync,
-) -> (String, Vec<String>) {
-    let nodes: Vec<_> = NODES.into_iter().filter(|(_, name, _)| wanted(name)).collect();
-    built::for_each(&nodes, check)
+fn solutions() -> impl Iterator<Item = Tested> {
+    exercises().iter().map(|folder| Tested::new(folder, "solution", folder.solution))
+}
+
+fn second_designs() -> impl Iterator<Item = Tested> {
+    let second = |folder| Some(Tested::new(folder, "second", &text(folder, "second.rs")?));
+    exercises().iter().filter_map(second)
+}
+
+#[test]
+fn skeletons_and_solutions_have_no_warnings() {
+    check_each(skeletons().chain(solutions()).chain(second_designs()), |tested| {
+        tested.program.lint(&LIBRARY).map(|()| String::new()).map_err(|why| format!("{why:#}"))
+    });
 }
 
 #[test]
 fn every_skeleton_fails_as_it_declares() {
-    let (table, wrong) = for_each(
-        |name| name == "skeleton",
-        |folder, _, built| {
-            let graded = simulated_by(1, built, &folder.exercise);
-            let declared = Some(folder.settings.skeleton.clone());
-            // The screen that a learner sees first.
-            let row = format!("\n{}", graded.screen);
-            let again = simulated_by(2, built, &folder.exercise);
-            if (&graded.story, graded.seed) != (&again.story, again.seed) {
-                return Err(format!("{row}, and by two threads: {:?}", again.finding));
-            }
-            if graded.finding == declared { Ok(row) } else { Err(row) }
-        },
-    );
-    println!("{table}");
-    assert!(wrong.is_empty(), "{wrong:#?}");
-}
-
-/// Whether to grade the second designs, too: only with `SLOW=1`.
-fn is_slow() -> bool {
-    std::env::var_os("SLOW").is_some()
+    check_each(skeletons(), |skeleton| {
+        let Folder { exercise, settings, .. } = skeleton.folder;
+        let graded = skeleton.graded(exercise, &[ONE_THREAD])?;
+        // The screen that a learner sees first.
+        let row = format!("\n{}", graded.screen);
+        let again = skeleton.graded(exercise, &[TWO_THREADS])?;
+        if (&graded.story, graded.seed) != (&again.story, again.seed) {
+            return Err(format!("{row}, and by two threads: {:?}", again.finding));
+        }
+        if graded.finding.as_ref() == Some(&settings.skeleton) { Ok(row) } else { Err(row) }
+    });
 }
 
 /// How many further sets of seeds each solution is graded with: none, unless `SALTS=20` asks for
@@ -91,31 +81,26 @@ fn salted(exercise: &Exercise, salt: u64) -> Exercise {
 
 #[test]
 fn every_solution_wins_all_medals_and_does_the_same_everywhere() {
-    let (table, wrong) = for_each(
-        |name| name == "solution" || (name == "second" && is_slow()),
-        |folder, name, built| {
-            // Two solutions are graded at a time. With two threads each, two processors stay busy
-            // when only one solution is left.
-            let wins = |exercise: &Exercise| {
-                let graded = graded(&Grader { threads: 2, ..grader(built, exercise) });
-                let has_won = |medal: &Medal| graded.standing(*medal) == Standing::Won;
-                if Medal::ALL.iter().all(has_won) { Ok(graded) } else { Err(graded.screen) }
-            };
-            let graded = wins(&folder.exercise)?;
-            for salt in 1..=salts() {
-                wins(&salted(&folder.exercise, salt))
-                    .map_err(|why| format!("salt {salt}: {why}"))?;
-            }
-            if name == "solution" {
-                is_as_measured(folder, &Reference::of(&graded), || {
-                    Reference::of(&simulated_by(1, built, &folder.exercise))
-                })?;
-            }
-            Ok(format!("\n{}", graded.screen))
-        },
-    );
-    println!("{table}");
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    let seconds = second_designs().filter(|_| is_slow() || chosen().is_some());
+    check_each(solutions().chain(seconds), |solution| {
+        let folder = solution.folder;
+        // Two solutions are graded at a time. With two threads each, two processors stay busy when
+        // only one solution is left.
+        let wins = |exercise: &Exercise| {
+            let graded = solution.graded(exercise, &["--prove", TWO_THREADS])?;
+            let has_won = |medal: &Medal| graded.standing(*medal) == Standing::Won;
+            if Medal::ALL.iter().all(has_won) { Ok(graded) } else { Err(graded.screen) }
+        };
+        let graded = wins(&folder.exercise)?;
+        for salt in 1..=salts() {
+            wins(&salted(&folder.exercise, salt)).map_err(|why| format!("salt {salt}: {why}"))?;
+        }
+        if solution.name == "solution" {
+            let by_one = || solution.graded(&folder.exercise, &[ONE_THREAD]);
+            is_as_measured(folder, &Reference::of(&graded), by_one)?;
+        }
+        Ok(format!("\n{}", graded.screen))
+    });
 }
 
 /// Checks that a solution does on two threads what `measured.toml` says. That file holds for all
@@ -123,12 +108,12 @@ fn every_solution_wins_all_medals_and_does_the_same_everywhere() {
 fn is_as_measured(
     folder: &Folder,
     by_two_threads: &Reference,
-    by_one: impl FnOnce() -> Reference,
+    by_one: impl FnOnce() -> Result<Graded, String>,
 ) -> Result<(), String> {
     if folder.measured.as_ref() == Some(by_two_threads) {
         return Ok(());
     }
-    let by_one = by_one();
+    let by_one = Reference::of(&by_one()?);
     if by_one != *by_two_threads {
         return Err(format!("by one thread {by_one:?}, by two {by_two_threads:?}"));
     }
@@ -147,86 +132,62 @@ fn is_update() -> bool {
     std::env::var("UPDATE").is_ok()
 }
 
-#[test]
-#[expect(clippy::disallowed_methods, reason = "the elapsed time is only shown")]
-fn every_bug_dies_by_what_it_declares() {
-    let (table, wrong) = for_each(
-        |name| !matches!(name, "skeleton" | "solution" | "second"),
-        |folder, name, built| {
-            let bug = folder.bugs.iter().find(|bug| bug.name == name).expect("the bug is listed");
-            let begun = Instant::now();
-            let (found, metrics) = first_finding(&*built.subject, &folder.exercise, bug.breaks);
-            let took = begun.elapsed().as_millis();
-            if let Some((seed, id)) = found {
-                let told = format!("seed {seed:3}  {took:5} ms  {id}");
-                return if bug.breaks.contains(&&*id) { Ok(told) } else { Err(told) };
-            }
-            match exceeded(&folder.exercise, bug.breaks, &metrics) {
-                Some(Measured { limit, measured: Some(measured) }) => {
-                    let exceeded = format!("{} {measured} of {}", limit.measure, limit.at_most);
-                    Ok(format!("           {took:5} ms  {exceeded}"))
-                }
-                _ => {
-                    let costs = folder.exercise.limits.iter().map(|limit| {
-                        let measured = limit.measure.of(&metrics).unwrap_or_default();
-                        format!("{} {measured}", limit.measure)
-                    });
-                    let costs: Vec<String> = costs.collect();
-                    Err(format!("still alive: {:?}; {}", bug.breaks, costs.join(", ")))
-                }
-            }
-        },
-    );
-    println!("{table}");
-    assert!(wrong.is_empty(), "{wrong:#?}");
+/// The switch of a program with several planted bugs.
+const SWITCH: &str = "mod planted {
+    static NUMBER: std::sync::LazyLock<usize> =
+        std::sync::LazyLock::new(|| std::env::var(\"PLANTED\").unwrap().parse().unwrap());
+    pub fn number() -> usize { *NUMBER }
+}";
+
+/// The planted bugs of an exercise. Those that change only the bodies of functions share a program.
+fn bugs(folder: &'static Folder) -> Vec<Tested> {
+    let patched = |(number, name): (usize, &str)| {
+        let patch = text(folder, &format!("bugs/{name}.patch")).expect("the bug is listed");
+        let text = Patch::parse(&patch, BUG_LINES_MAX).and_then(|it| it.apply(folder.solution));
+        let text = text.unwrap_or_else(|why| panic!("{}/{name}: {why}", folder.name));
+        Planted { name: name.into(), number, text }
+    };
+    let all = (1..).zip(folder.bugs.iter().map(|bug| bug.name)).map(patched);
+    let (shared, alone): (Vec<_>, Vec<_>) =
+        all.partition(|bug| plant(folder.solution, std::slice::from_ref(bug)).is_ok());
+    let with_all = plant(folder.solution, &shared).expect("each of them fits") + SWITCH;
+    let switched = |bug: Planted| Tested {
+        name: bug.name,
+        switch: bug.number,
+        ..Tested::new(folder, "bugs", &with_all)
+    };
+    let alone = alone.into_iter().map(|bug| Tested::new(folder, &bug.name, &bug.text));
+    shared.into_iter().map(switched).chain(alone).collect()
 }
 
-/// The first of the declared limits that these costs exceed.
-fn exceeded(exercise: &Exercise, breaks: &[&str], costs: &Metrics) -> Option<Measured> {
-    let declared = exercise.limits.iter().filter(|limit| breaks.contains(&limit.measure.id()));
-    declared.map(|limit| Measured::new(limit, costs)).find(|measured| !measured.holds())
-}
-
-/// A bug that exceeds a limit after this number of worlds does not run in the others, because its
-/// costs are known well enough. With `SLOW=1`, it runs in all worlds.
+/// A bug that exceeds a limit after this number of clusters does not run in the others, because its
+/// costs are known well enough. With `SLOW=1`, it runs in all clusters.
 const COSTS_WITHIN: u64 = 50;
 
-/// The finding that a learner sees for the first failing world, and the summed costs of the worlds
-/// up to that one.
-fn first_finding(
-    subject: &dyn Subject,
-    exercise: &Exercise,
-    breaks: &[&str],
-) -> (Option<(u64, String)>, Metrics) {
-    let mut metrics = Metrics::default();
-    let worlds = &exercise.worlds;
-    // This finding needs two runs of one world. The campaign makes them for the first world, and so
-    // does this test.
-    if breaks.contains(&"NODE-NONDET") {
-        let recipe = recipe(subject, exercise, 0);
-        let run = || run(subject, &recipe, Detail::Full).expect("the recipe is sound");
-        let (one, other) = (run(), run());
-        let differs = one.digest != other.digest || one.trace != other.trace;
-        return (differs.then(|| (0, "NODE-NONDET".into())), metrics);
-    }
-    for seed in worlds.seeds.start..worlds.seeds.end.min(worlds.seeds.start + KILL_WITHIN) {
-        let run = run(subject, &recipe(subject, exercise, seed), Detail::Verdict)
-            .expect("the recipe is sound");
-        metrics.add(&run.metrics);
-        if let Some(finding) = run.verdict.findings.first() {
-            return (Some((seed, finding.id.to_string())), metrics);
+#[test]
+fn every_bug_dies_by_what_it_declares() {
+    check_each(exercises().iter().flat_map(bugs), |tested| {
+        let bug = tested.folder.bugs.iter().find(|bug| bug.name == tested.name);
+        let breaks = bug.expect("the bug is listed").breaks;
+        let mut screen = String::new();
+        for count in [COSTS_WITHIN, KILL_WITHIN].into_iter().skip(usize::from(is_slow())) {
+            let mut exercise = tested.folder.exercise.clone();
+            let seeds = &mut exercise.worlds.seeds;
+            seeds.end = seeds.end.min(seeds.start + count);
+            let graded = tested.graded(&exercise, &[ONE_THREAD, "--as-it-is"])?;
+            if let Some(id) = &graded.finding {
+                let told = format!("seed {:3}  {id}", graded.seed.unwrap_or_default());
+                return if breaks.contains(&&**id) { Ok(told) } else { Err(told) };
+            }
+            let mut exceeded = graded.limits.iter().filter(|measured| !measured.holds());
+            if let Some(cost) = exceeded.find(|it| breaks.contains(&it.limit.measure.id())) {
+                let (limit, measured) = (&cost.limit, cost.measured.unwrap_or_default());
+                return Ok(format!("{} {measured} of {}", limit.measure, limit.at_most));
+            }
+            screen = graded.screen;
         }
-        let done = seed + 1 - worlds.seeds.start;
-        if done == COSTS_WITHIN && !is_slow() && exceeded(exercise, breaks, &metrics).is_some() {
-            break;
-        }
-    }
-    (None, metrics)
-}
-
-fn recipe(subject: &dyn Subject, exercise: &Exercise, seed: u64) -> Recipe {
-    let config = exercise.worlds.variety.settings(exercise.worlds.config.clone(), seed);
-    Recipe::draw(subject.name(), subject.workload(), config, seed)
+        Err(format!("still alive: {breaks:?}\n{screen}"))
+    });
 }
 
 #[test]

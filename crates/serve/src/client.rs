@@ -9,6 +9,7 @@
 mod command;
 mod connecting;
 mod entry;
+mod fixed;
 mod transaction;
 
 use std::collections::VecDeque;
@@ -19,10 +20,10 @@ use splitbrain_core::{ErrorCode, NodeId};
 use crate::resp::{self, Limits, Reply};
 use crate::security::{Login, Role};
 use crate::store::{Answer, Request, Write};
-use command::{Does, Shape};
+use command::{Does, Form, Shape};
 use entry::Then;
 pub(crate) use entry::is_of_browser;
-use transaction::{Form, Transaction};
+use transaction::Transaction;
 
 /// The maximum number of requests without an answer.
 const OPEN_MAX: usize = 1_024;

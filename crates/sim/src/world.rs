@@ -52,7 +52,6 @@ use effects::Fact;
 use event_heap::{Due, Entry, EventHeap};
 use faults::FaultState;
 use health::HealthCheck;
-pub use health::LEADS;
 use messages::Envelope;
 use nodes::Host;
 pub use recorded::{ClockError, Recorded};
@@ -71,6 +70,8 @@ const NONDET: &str = "NODE-NONDET";
 /// The id of the finding for a run during which the user ended the session. Such a run proves
 /// nothing.
 pub const CUT_OFF: &str = "cut-off";
+/// The roles that only one node should have.
+pub const LEADS: [&str; 2] = ["leader", "primary"];
 
 /// A program that can be tested. It creates the clusters for the runs.
 pub trait Subject: Send + Sync {

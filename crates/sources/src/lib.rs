@@ -25,7 +25,7 @@ pub enum Part {
 }
 
 /// The packages that are never written, though the workspace has profiles for them.
-const MISSING: [&str; 3] = ["xtask", "splitbrain-benches", "splitbrain-check-units"];
+const MISSING: [&str; 3] = ["splitbrain-benches", "splitbrain-serve-units", "splitbrain-trials"];
 
 /// Writes a workspace with the packages of this part into a folder. Existing files are overwritten.
 ///
@@ -82,12 +82,10 @@ fn belongs(part: Part, name: &str) -> bool {
 /// Returns the manifest of the workspace with only the packages that are written.
 fn workspace(manifest: &str, part: Part) -> String {
     let mut text = String::new();
-    let (mut is_list, mut is_tool) = (false, false);
+    let mut is_list = false;
     for line in manifest.lines() {
         // Cargo warns if there is a profile for a missing package.
-        if line.starts_with('[') {
-            is_tool = MISSING.iter().any(|name| line.ends_with(&format!(".package.{name}]")));
-        }
+        let is_tool = MISSING.iter().any(|name| line.starts_with(&format!("{name}.")));
         let is_begun = ["members = [", "default-members = [", "exclude = ["]
             .iter()
             .any(|begin| line.starts_with(begin));
@@ -126,13 +124,13 @@ mod tests {
         let program = workspace(manifest, Part::Program);
         assert!(program.contains("\"crates/cli\",\n"), "{program}");
         assert!(!program.contains("\"xtask\""), "{program}");
-        let profiles = program.lines().filter_map(|line| line.split_once(".package.splitbrain-"));
-        for name in profiles.map(|(_, name)| format!("splitbrain-{}", name.trim_end_matches(']'))) {
+        let profiles = program.split_once("[profile.").unwrap().1.lines();
+        let names = profiles.filter_map(|line| line.split(['.', ' ']).next());
+        for name in names.filter(|name| name.starts_with("splitbrain-")) {
             let is_it = |(file, text): &(&str, &str)| {
                 file.ends_with("/Cargo.toml") && text.contains(&format!("name = {name:?}"))
             };
             assert!(FILES.iter().any(is_it), "cargo would warn about the profile for {name}");
         }
-        assert!(!program.contains("package.xtask"), "{program}");
     }
 }

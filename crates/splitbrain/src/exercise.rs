@@ -99,6 +99,7 @@ struct Wanted {
     prove: bool,
     /// The maximum number of runs for shrinking.
     shrink: u32,
+    threads: usize,
     style: Style,
     learner: Learner,
     /// The folder in which failing runs are kept.
@@ -110,6 +111,7 @@ impl Wanted {
         let mut files = Vec::new();
         let (mut prove, mut shrink, mut style) = (false, SHRINK, Style::PLAIN);
         let (mut learner, mut runs) = (Learner::default(), PathBuf::from(runs::RUNS));
+        let mut threads = cores();
         for argument in arguments {
             if let Some((option, value)) = argument.split_once('=') {
                 let bad = || format!("{option} does not take {value:?}");
@@ -119,6 +121,7 @@ impl Wanted {
                         let medal = Medal::ALL.into_iter().find(|it| it.to_string() == value);
                         learner.medals.insert(medal.ok_or_else(bad)?);
                     }
+                    "--threads" => threads = value.parse().map_err(|_| bad())?,
                     "--runs" => runs = value.into(),
                     _ => files.push(argument.into()),
                 }
@@ -134,7 +137,7 @@ impl Wanted {
         }
         match <[PathBuf; 2]>::try_from(files) {
             Ok([exercise, report]) => {
-                Ok(Self { exercise, report, prove, shrink, style, learner, runs })
+                Ok(Self { exercise, report, prove, shrink, style, learner, runs, threads })
             }
             Err(_) => Err("grade takes an exercise and the file for the report".into()),
         }
@@ -154,7 +157,7 @@ impl Wanted {
             subject: &node,
             prover: Some(prover::<N>()),
             prove: self.prove,
-            threads: cores(),
+            threads: self.threads,
             shrink: self.shrink,
             style: self.style,
             runs: Some(&self.runs),

@@ -21,7 +21,7 @@ pub struct Simulated {
     screen: String,
 }
 
-/// Runs the node `N` in one simulated cluster for each seed, and judges the history of its clients.
+/// Runs the node `N` in one simulated cluster for each seed, and judges its clients' history.
 /// It reads no arguments and writes no files. A failure can be reproduced with the same seed.
 ///
 /// These are the milder clusters of an exercise. [`Test`](crate::Test) has those of `splitbrain

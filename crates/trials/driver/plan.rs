@@ -23,8 +23,10 @@ pub(crate) struct Wanted {
     pub(crate) save: bool,
     /// Whether the results of scenarios are written.
     pub(crate) update: bool,
-    /// Whether correct nodes run in far more clusters, and the failures of all bugs are shrunk.
-    pub(crate) is_slow: bool,
+    /// Whether the failures of all bugs are shrunk, and not only one for each node.
+    pub(crate) shrinks_all: bool,
+    /// The number of clusters of each variety in which a correct node runs.
+    pub(crate) seeds: Option<u64>,
     /// The folder for the verdict on each bug.
     pub(crate) reports: Option<PathBuf>,
 }
@@ -37,9 +39,8 @@ pub(crate) struct Unit {
     pub(crate) linted: Option<Program>,
 }
 
-/// The number of clusters of each variety in which a correct node runs, usually and if it may take
-/// long.
-const SEEDS: (u64, u64) = (40, 10_000);
+/// The number of clusters of each variety in which a correct node runs, by default.
+const SEEDS: u64 = 40;
 /// The number of bugs that are planted in a reference node, at least.
 const BUGS_MIN: usize = 5;
 
@@ -140,7 +141,7 @@ impl Planner<'_> {
     }
 
     fn trials(&self, node: &Node, has_original: bool, is_first_bug: bool) -> Result<Vec<Trial>> {
-        let Wanted { is_slow, update, .. } = *self.wanted;
+        let Wanted { seeds, update, .. } = *self.wanted;
         let settings = Settings::from_json(&node.settings()).context(node.name.clone())?;
         let is_complete = node.is_found_by("explore") || settings.explore.complete;
         let mut trials =
@@ -152,7 +153,7 @@ impl Planner<'_> {
             trials.push(Trial::FailsIn(format!("scenarios/{name}.txt").into()));
         }
         if node.is_simulated() && node.breaks.is_empty() {
-            trials.push(Trial::Lives { seeds: if is_slow { SEEDS.1 } else { SEEDS.0 } });
+            trials.push(Trial::Lives { seeds: seeds.unwrap_or(SEEDS) });
             trials.extend(accusations(node)?.into_iter().map(Trial::Passes));
         } else if node.is_simulated() {
             trials.extend(self.trials_of_a_bug(node, has_original, is_first_bug));
@@ -181,7 +182,7 @@ impl Planner<'_> {
         if !self.wanted.recipes_only {
             trials.push(Trial::Dies { is_unnoticed, reports: self.wanted.reports.clone() });
         }
-        if !is_unnoticed && (is_first || self.wanted.is_slow) {
+        if !is_unnoticed && (is_first || self.wanted.shrinks_all) {
             trials.push(Trial::Shrinks);
         }
         trials
@@ -232,7 +233,7 @@ fn late_seed(node: &Node) -> Option<u64> {
 
 /// Whether no run is known in which a judge notices this bug.
 fn has_no_finding(node: &Node) -> bool {
-    node.header("unnoticed").is_some() && late_seed(node).is_none()
+    node.header("unnoticed").is_some_and(|why| why.ends_with("; no finding"))
 }
 
 /// The recipes that once accused a correct node.

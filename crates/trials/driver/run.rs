@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_builder::workspace::Workspace;
-use splitbrain_builder::{Library, Program, Speed};
+use splitbrain_builder::{Library, Speed};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_trials::Outcome;
 
@@ -41,6 +41,7 @@ pub(crate) fn all(mut units: Vec<Unit>, checkout: &Workspace) -> Result<Vec<Outc
                 while let Some(unit) = next() {
                     let done = bench.run(unit).unwrap_or_else(|why| {
                         let node = unit.program.label.clone();
+                        println!("{node} fails: see below");
                         vec![Outcome {
                             node,
                             trial: "program".into(),
@@ -59,7 +60,7 @@ pub(crate) fn all(mut units: Vec<Unit>, checkout: &Workspace) -> Result<Vec<Outc
 impl Bench<'_> {
     fn run(&self, Unit { program, jobs, linted }: &Unit) -> Result<Vec<Outcome>> {
         let begun = Instant::now();
-        linted.iter().try_for_each(|program| self.lint(program))?;
+        linted.iter().try_for_each(|program| program.lint(&self.library))?;
         let file = program.compile(&self.library, self.stop)?.context("stopped")?;
         let compiled = begun.elapsed();
         let list = self.folder.join(format!("{}.json", program.label));
@@ -78,27 +79,4 @@ impl Bench<'_> {
         );
         Ok(outcomes)
     }
-
-    /// Checks the files in a node's folder with the lints of the workspace.
-    fn lint(&self, program: &Program) -> Result<()> {
-        let mut clippy = Command::new("clippy-driver");
-        let folder = self.folder.join(&program.label);
-        program.prepare(&mut clippy, &self.library, &folder)?;
-        clippy.env("CLIPPY_CONF_DIR", std::env::current_dir()?);
-        clippy.args(["--emit=metadata", "-Dwarnings"]).args(lints()?).arg("-Amissing_docs");
-        let output = clippy.output().context("clippy-driver cannot be started")?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        Ok(())
-    }
-}
-
-/// The lints of the workspace, as options of the compiler.
-fn lints() -> Result<Vec<String>> {
-    let manifest: toml::Table = fs::read_to_string("Cargo.toml")?.parse()?;
-    let mut options = Vec::new();
-    for (tool, prefix) in [("rust", ""), ("clippy", "clippy::")] {
-        let lints = manifest["workspace"]["lints"][tool].as_table().context("a table of lints")?;
-        options.extend(lints.keys().map(|lint| format!("-W{prefix}{lint}")));
-    }
-    Ok(options)
 }

@@ -13,16 +13,13 @@ use splitbrain_formats::kept::Kept;
 use splitbrain_formats::run_formats::RunFormat;
 use splitbrain_lab::trace_file::{About, without_bodies};
 
-use crate::server::{Answer, Request};
+use crate::server::{Answer, DATA, Request};
 use crate::site::{Site, trace, written};
 use crate::{branches, rust_test};
 
-/// The beginning of all addresses of data.
-pub(crate) const ROOT: &str = "/api/v1/";
-
 /// The answer to a request for data.
 pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
-    let rest = request.path.strip_prefix(ROOT).unwrap_or_default();
+    let rest = request.path.strip_prefix(DATA).unwrap_or_default();
     let parts: Vec<&str> = rest.split('/').collect();
     if let Some(content) = &request.content {
         return change(site, &parts, content);

@@ -11,7 +11,7 @@
 //! READ NEXT   ../../../sim/src/choice.rs
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -21,17 +21,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use splitbrain_builder::Node;
 use splitbrain_builder::process::{self, Patience, UNHEARD};
-use splitbrain_core::{EventId, NodeId, SharedSort, Time};
+use splitbrain_core::{EventId, NodeId, Time};
 use splitbrain_formats::kept::Kept;
 use splitbrain_lab::{runs, told};
 use splitbrain_sim::{Choice, Config, Recipe};
 
-use crate::site::Site;
+use crate::site::{BRANCH, ORIGIN, Site};
 
-/// The beginning of the names of these runs.
-pub(crate) const BRANCH: &str = "branch-";
-/// The file that says where a run comes from.
-const ORIGIN: &str = "branch.json";
 /// The maximum number of these runs. The oldest ones make room.
 const BRANCHES_MAX: usize = 500;
 /// The maximum time of a run. The program may have to compile the node first.
@@ -132,11 +128,11 @@ pub(crate) fn start(site: &Site, content: &Value) -> Result<Value> {
 
 /// The programs that can be started: the exercises of a lab folder, and all built-in nodes.
 pub(crate) fn programs(site: &Site) -> Result<Value> {
-    let told = |name: &str, workload: &str, summary: &str| json!({ "name": name, "workload": workload, "summary": summary });
+    let told = |[name, workload, summary]: [&str; 3]| json!({ "name": name, "workload": workload, "summary": summary });
     let exercises = (site.lab.exercises)().into_iter();
-    let exercises = exercises.map(|(name, workload)| told(name, workload, "yours"));
+    let exercises = exercises.map(|(name, workload)| told([name, workload, "yours"]));
     let nodes = splitbrain_builder::all()?.into_iter().filter(Node::is_simulated);
-    let nodes = nodes.map(|node| told(&node.name, &node.workload, &node.summary));
+    let nodes = nodes.map(|node| told([&node.name, &node.workload, &node.summary]));
     Ok(json!({ "programs": exercises.chain(nodes).collect::<Vec<_>>() }))
 }
 
@@ -164,9 +160,10 @@ pub(crate) fn requests(path: &Path) -> Value {
 /// The original run from which this one was made, by any number of changes, and all runs that were
 /// made from the original. Parents precede their children.
 pub(crate) fn tree(site: &Site, name: &str, entry: impl Fn(&str) -> Value) -> Value {
-    let origins: Vec<(String, Origin)> = names(site)
+    let origins: Vec<(String, Origin)> = site
+        .branches()
         .into_iter()
-        .filter_map(|name| Some((name.clone(), origin(&path(site, &name)?)?)))
+        .filter_map(|name| Some((name.clone(), origin(&site.branch(&name)?)?)))
         .collect();
     let parent = |name: &str| {
         let (_, origin) = origins.iter().find(|(known, _)| known == name)?;
@@ -199,44 +196,13 @@ pub(crate) fn tree(site: &Site, name: &str, entry: impl Fn(&str) -> Value) -> Va
     json!({ "runs": all })
 }
 
-/// The folder of a run with this name, if the user has made one here.
-pub(crate) fn path(site: &Site, name: &str) -> Option<PathBuf> {
-    let names = names(site);
-    let name = names.iter().find(|known| *known == name)?;
-    Some(folder(site).ok()?.join(name.strip_prefix(BRANCH)?))
-}
-
-/// The names of all runs that the user has made here, oldest first.
-fn names(site: &Site) -> Vec<String> {
-    let entries = folder(site).ok().and_then(|folder| fs::read_dir(folder).ok());
-    let entries = entries.into_iter().flatten().filter_map(Result::ok);
-    let made = entries.filter(|entry| entry.path().join(ORIGIN).is_file());
-    let mut names: Vec<String> = made
-        .filter_map(|entry| entry.file_name().into_string().ok())
-        .filter(|name| name != runs::LATEST && super::site::is_plain(name))
-        .map(|name| format!("{BRANCH}{name}"))
-        .collect();
-    names.shared_sort();
-    names
-}
-
 fn origin(path: &Path) -> Option<Origin> {
     serde_json::from_str(&fs::read_to_string(path.join(ORIGIN)).ok()?).ok()
 }
 
-/// The folder of these runs. Only runs of the current folder are changed: the recipe of another one
-/// may name any program of this machine.
-fn folder(site: &Site) -> Result<PathBuf> {
-    ensure!(
-        site.is_here(),
-        "only runs of the current folder can be changed: start 'splitbrain view' in theirs"
-    );
-    Ok(site.runs.with_file_name("branches"))
-}
-
 /// Runs a recipe in a new folder.
 fn simulate(site: &Site, recipe: &Recipe, origin: &Origin) -> Result<Value> {
-    let all = folder(site)?;
+    let all = site.folder_of_branches()?;
     let Ok(_alone) = site.simulating.try_lock() else {
         bail!("another run is still being simulated: try again in a moment")
     };
@@ -273,9 +239,9 @@ fn run(site: &Site, recipe: &Recipe, folder: &Path) -> Result<()> {
 
 /// Removes the oldest of these runs, if there are too many.
 fn make_room(site: &Site) {
-    let names = names(site);
+    let names = site.branches();
     for name in names.iter().take((names.len() + 1).saturating_sub(BRANCHES_MAX)) {
-        if let Some(folder) = path(site, name) {
+        if let Some(folder) = site.branch(name) {
             let _ = fs::remove_dir_all(folder);
         }
     }

@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+/// The beginning of all addresses of data.
+pub(crate) const DATA: &str = "/api/v1/";
 /// The number of connections that are served at once. Browsers open some that they never use, or
 /// use much later.
 const CONNECTIONS: usize = 32;
@@ -215,7 +217,7 @@ fn request(bytes: &[u8], port: u16, key: &str) -> Result<Parsed, Answer> {
         Ok(httparse::Status::Partial) => return Ok(Parsed::Nothing),
         Err(why) => return Err(Answer::refused("400 Bad Request", &why.to_string())),
     };
-    let is_of_data = parsed.path.is_some_and(|path| path.starts_with(super::api::ROOT));
+    let is_of_data = parsed.path.is_some_and(|path| path.starts_with(DATA));
     let changes = parsed.method == Some("POST") && is_of_data;
     if parsed.method != Some("GET") && !changes {
         return Err(Answer::refused("405 Method Not Allowed", "only GET"));

@@ -7,12 +7,17 @@ use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_core::SharedSort;
 use splitbrain_formats::kept::{self, Kept};
 use splitbrain_lab::runs;
 use splitbrain_lab::trace_file::{self, About, MAGIC};
 
-use crate::branches::{self, BRANCH};
 use crate::lab::Lab;
+
+/// The beginning of the names of the runs that the user has made here.
+pub(crate) const BRANCH: &str = "branch-";
+/// The file that says where such a run comes from.
+pub(crate) const ORIGIN: &str = "branch.json";
 
 /// The runs that the server shows.
 pub(crate) struct Site {
@@ -46,13 +51,45 @@ impl Site {
         Self {
             runs,
             file: None,
-            scripts: crate::web::folder(),
+            scripts: scripts(),
             last: Mutex::new(None),
             key: new_key(),
             program: std::env::current_exe().unwrap_or_default(),
             lab: Lab::NONE,
             simulating: Mutex::new(()),
         }
+    }
+
+    /// The folder of a run with this name, if the user has made one here.
+    pub(crate) fn branch(&self, name: &str) -> Option<PathBuf> {
+        let names = self.branches();
+        let name = names.iter().find(|known| *known == name)?;
+        Some(self.folder_of_branches().ok()?.join(name.strip_prefix(BRANCH)?))
+    }
+
+    /// The names of all runs that the user has made here, oldest first.
+    pub(crate) fn branches(&self) -> Vec<String> {
+        let entries =
+            self.folder_of_branches().ok().and_then(|folder| std::fs::read_dir(folder).ok());
+        let entries = entries.into_iter().flatten().filter_map(Result::ok);
+        let made = entries.filter(|entry| entry.path().join(ORIGIN).is_file());
+        let mut names: Vec<String> = made
+            .filter_map(|entry| entry.file_name().into_string().ok())
+            .filter(|name| name != runs::LATEST && is_plain(name))
+            .map(|name| format!("{BRANCH}{name}"))
+            .collect();
+        names.shared_sort();
+        names
+    }
+
+    /// The folder of these runs. Only runs of the current folder are changed: the recipe of another one
+    /// may name any program of this machine.
+    pub(crate) fn folder_of_branches(&self) -> Result<PathBuf> {
+        ensure!(
+            self.is_here(),
+            "only runs of the current folder can be changed: start 'splitbrain view' in theirs"
+        );
+        Ok(self.runs.with_file_name("branches"))
     }
 
     /// Whether the runs are those of the current folder.
@@ -83,7 +120,7 @@ impl Site {
     /// The folder or the file of the run with this name.
     pub(crate) fn path(&self, name: &str) -> Option<PathBuf> {
         if name.starts_with(BRANCH) {
-            return branches::path(self, name);
+            return self.branch(name);
         }
         self.names().iter().any(|known| known == name).then(|| self.path_of(name))
     }
@@ -163,4 +200,10 @@ pub(crate) fn is_plain(name: &str) -> bool {
 fn plain(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
     text.chars().map(|c| if is_plain(c) { c } else { '-' }).collect()
+}
+
+/// The folder from which a debug build reads the files at each request.
+fn scripts() -> Option<PathBuf> {
+    let folder = std::env::var_os("SPLITBRAIN_WEB_DIR")?;
+    cfg!(debug_assertions).then(|| folder.into())
 }

@@ -129,7 +129,7 @@ fn chosen(wanted: Option<&str>) -> Result<(Site, String)> {
 /// The answer to a request.
 fn answer(request: &Request, site: &Site) -> Answer {
     let path = &*request.path;
-    if path.starts_with(api::ROOT) {
+    if path.starts_with(server::DATA) {
         return api::answer(site, request);
     }
     let part = |start: &str| path.strip_prefix(start);

@@ -4,7 +4,7 @@
 //!             pages, from a folder.
 
 use std::borrow::Cow;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::server::Answer;
 use crate::site::Site;
@@ -52,12 +52,6 @@ const FILES: &[&str] = &[
     "whatif.js",
     "words.js",
 ];
-
-/// The folder from which a debug build reads the files at each request.
-pub(crate) fn folder() -> Option<PathBuf> {
-    let folder = std::env::var_os("SPLITBRAIN_WEB_DIR")?;
-    cfg!(debug_assertions).then(|| folder.into())
-}
 
 /// The page with this name, with the key of the site.
 pub(crate) fn page(name: &str, site: &Site) -> Option<Answer> {

@@ -27,9 +27,7 @@ const SERVERS: u16 = 3;
 
 /// Serves the current exercise of this lab, which must be a correct `echo`.
 pub(super) fn check(tree: &Tree, lab: &Path) -> Result<()> {
-    let mut build = tree.cargo(&["test", "--workspace", "--test", "serve", "--no-run", "--quiet"]);
-    ensure!(build.status()?.success(), "the program does not build");
-    let program = tree.root.join("target/debug/splitbrain");
+    let program = tree.splitbrain()?;
     let begun = Instant::now();
     let port = free_ports(SERVERS)?;
     let mut serve = in_lab(&program, lab);

@@ -9,7 +9,6 @@ use crate::concordance;
 use crate::tree::Tree;
 
 const EXPLAIN: &str = "crates/judges/src/explain/";
-const MUTANTS: &str = "crates/mutants/";
 
 /// Groups of findings: the page, its title, and the beginnings of the ids. All other findings are
 /// about transactions.
@@ -131,7 +130,7 @@ fn family(id: &str) -> (&'static str, &'static str) {
 
 /// The table of planted bugs, from the heads of the patches.
 fn bugs(tree: &Tree) -> Result<String> {
-    let mut text = made_from("the heads of the patches in `crates/mutants`");
+    let mut text = made_from("the heads of the patches in `nodes`");
     text += "# Planted bugs\n\nEach planted bug is a copy of a reference node with one mistake, and \
              people really make these mistakes. To practise, read the description of a mistake, \
              predict the failure, and then run the node.\n\n\
@@ -141,25 +140,22 @@ fn bugs(tree: &Tree) -> Result<String> {
              - The bugs marked *scenario* need even more steps. A text file lists these steps: see \
              `splitbrain demo list`.\n\n\
              The column *found as* contains the ids of the findings that can reveal the bug. When \
-             you first run a planted bug, splitbrain compiles all of them, which takes some \
-             minutes.\n";
-    let folders = [("patches/", ""), ("explored/", " (explored)"), ("played/", " (scenario)")];
-    for (folder, engine) in folders {
+             you first run a planted bug, splitbrain compiles it, which takes some seconds.\n";
+    for (finder, engine) in [("sim", ""), ("explore", " (explored)"), ("scenario", " (scenario)")] {
         let mut node = "";
-        let begin = format!("{MUTANTS}{folder}");
         for file in tree.ending(".patch") {
-            let Some(name) = file.strip_prefix(&begin).and_then(|n| n.strip_suffix(".patch"))
-            else {
+            let path = file.strip_prefix("nodes/").and_then(|path| path.strip_suffix(".patch"));
+            let Some((of, bug)) = path.and_then(|path| path.split_once("/bugs/")) else { continue };
+            let (name, patch) = (format!("{of}/{bug}"), tree.text(file)?);
+            if !patch.contains(&format!("# engine: {finder}")) {
                 continue;
-            };
-            let (of, _) = name.split_once('/').context("a patch is called NODE/NAME.patch")?;
+            }
             if node != of {
                 node = of;
                 text += &format!(
                     "\n## {node}{engine}\n\n| name | mistake | found as |\n|---|---|---|\n"
                 );
             }
-            let patch = tree.text(file)?;
             let field = |name: &str| {
                 let begin = format!("# {name}: ");
                 let found = patch.lines().find_map(|line| line.strip_prefix(&begin));
@@ -224,8 +220,8 @@ mod tests {
         let findings = findings(&tree).unwrap();
         assert!(findings["findings.md"].contains("[`G1a`](findings-transactions.md#g1a)"));
         let bugs = bugs(&tree).unwrap();
-        let patches = tree.ending(".patch").filter(|file| !file.contains("/variants/"));
+        let patches = tree.ending(".patch").filter(|file| file.starts_with("nodes/"));
         let lines = bugs.lines().filter(|line| line.starts_with("| `")).count();
-        assert_eq!(lines, patches.filter(|file| file.starts_with(MUTANTS)).count());
+        assert_eq!(lines, patches.filter(|file| file.contains("/bugs/")).count());
     }
 }

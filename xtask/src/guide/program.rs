@@ -25,17 +25,7 @@ impl Program {
             let path = fs::canonicalize(path).with_context(|| format!("find {path}"))?;
             return Ok(Self { path, folder });
         }
-        let mut build = tree.cargo(&[
-            "build",
-            "--release",
-            "--quiet",
-            "--package=splitbrain-nodes",
-            "--examples",
-        ]);
-        ensure!(build.status().context("start cargo")?.success(), "the program does not build");
-        let name =
-            format!("target/release/examples/splitbrain-nodes{}", std::env::consts::EXE_SUFFIX);
-        Ok(Self { path: tree.root.join(name), folder })
+        Ok(Self { path: tree.splitbrain()?, folder })
     }
 
     /// Creates an empty folder in which the program can run.

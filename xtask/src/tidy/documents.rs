@@ -151,7 +151,9 @@ pub(super) fn citations(tree: &Tree) -> Result<Vec<Complaint>> {
     let papers = tree.text(PAPERS)?;
     let keys: BTreeSet<&str> = entries(&papers).iter().map(|entry| entry.section).collect();
     let mut complaints = Vec::new();
-    for file in tree.ending(".rs").filter(|file| file.starts_with("crates/")) {
+    for file in
+        tree.ending(".rs").filter(|it| it.starts_with("crates/") || it.starts_with("nodes/"))
+    {
         let text = tree.text(file)?;
         for (line, key) in cited(&super::rust::Source::new(&text).comments()) {
             if !keys.contains(key.as_str()) {

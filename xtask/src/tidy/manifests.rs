@@ -18,63 +18,81 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ("check/units", &["core"]),
     ("sim", &["core"]),
     ("explore", &["core"]),
-    ("subjects", &["algorithms", "core", "judges", "sim", "splitbrain"]),
-    ("mutants/large", &["algorithms", "core", "sim", "subjects"]),
-    ("mutants", &["algorithms", "core", "large-mutants", "sim", "subjects"]),
-    ("models", &["algorithms", "core", "explore", "judges", "mutants", "subjects"]),
     ("lab", &["core", "sim", "explore", "judges"]),
-    ("splitbrain", &["core", "sim", "explore", "judges", "lab"]),
-    ("course", &["core", "explore", "lab", "sim"]),
-    ("first", &["core", "lab", "sim", "subjects"]),
+    ("runner", &["core", "sim", "explore", "judges", "lab"]),
+    ("splitbrain", &["core", "sim", "explore", "judges", "lab", "runner"]),
+    ("sources", &[]),
+    ("builder", &["sources"]),
+    ("formats", &["core", "judges", "lab", "runner", "sim"]),
+    (
+        "course",
+        &[
+            "builder",
+            "core",
+            "explore",
+            "formats",
+            "interrupt",
+            "judges",
+            "lab",
+            "runner",
+            "sim",
+            "sources",
+        ],
+    ),
+    ("viewer", &["builder", "core", "formats", "judges", "lab", "runner", "sim", "sources"]),
+    ("first", &["algorithms", "core", "lab", "sim"]),
     ("interrupt", &[]),
     ("confine", &[]),
     ("maelstrom", &["core", "sim", "judges", "interrupt"]),
-    ("guests", &["algorithms", "maelstrom"]),
-    ("queue", &[]),
+    ("queue", &["runner"]),
     ("serve", &["algorithms", "core", "interrupt", "maelstrom"]),
     ("serve/units", &["algorithms", "core", "interrupt", "judges", "maelstrom", "sim"]),
     (
         "cli",
         &[
-            "core",
-            "judges",
+            "builder",
             "check",
-            "sim",
-            "subjects",
-            "explore",
-            "lab",
-            "splitbrain",
+            "core",
             "course",
+            "explore",
             "first",
+            "formats",
             "interrupt",
+            "judges",
+            "lab",
             "maelstrom",
             "queue",
+            "runner",
             "serve",
+            "sim",
             "sources",
+            "splitbrain",
+            "viewer",
         ],
     ),
-    ("nodes", &["cli", "explore", "guests", "models", "mutants", "sim", "subjects"]),
-    ("sources", &[]),
+    ("subjects", &["algorithms", "builder", "core", "judges", "runner", "sim"]),
+    ("trials", &["core", "explore", "lab", "runner", "sim"]),
     ("xtask", &[]),
     ("benches", &["core", "algorithms", "judges", "explore", "sim", "lab", "maelstrom"]),
 ];
 
 /// Our crates that a crate may use only in its tests.
-const TEST_ARROWS: [(&str, &[&str]); 8] = [
-    ("course", &["judges", "splitbrain", "subjects"]),
+const TEST_ARROWS: [(&str, &[&str]); 9] = [
+    ("cli", &["algorithms"]),
     ("explore", &["algorithms", "judges", "sim"]),
     ("algorithms", &["sim", "judges", "lab"]),
     ("maelstrom", &["algorithms"]),
-    ("models", &["lab", "sim"]),
     ("serve", &["judges", "sim"]),
     ("serve/units", &["judges"]),
     ("splitbrain", &["algorithms"]),
+    ("trials", &["builder", "interrupt", "maelstrom", "queue", "splitbrain"]),
+    ("viewer", &["first", "splitbrain"]),
 ];
 
 /// The crates that learners link to their programs, and the only foreign packages that these crates
 /// may use.
 const LIGHT: [&str; 8] =
-    ["core", "algorithms", "judges", "sim", "explore", "lab", "mutants", "splitbrain"];
+    ["core", "algorithms", "judges", "sim", "explore", "lab", "runner", "splitbrain"];
 const LIGHT_DEPENDENCIES: [&str; 3] = ["litemap", "serde", "serde_json"];
 
 const PUBLIC_INDEX: &str = "\"registry+https://github.com/rust-lang/crates.io-index\"";

@@ -19,7 +19,7 @@ pub(super) const FILE_BYTES_MAX: u64 = 1_000_000;
 
 /// The maximum number of names that the facade exports. A learner must know them before writing a
 /// node.
-pub(super) const FACADE_NAMES_MAX: usize = 30;
+pub(super) const FACADE_NAMES_MAX: usize = 32;
 
 /// Files below the I/O crates that may do some I/O: the file, the names, the reason. None of this
 /// can affect a verdict.
@@ -48,19 +48,10 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     ("crates/lab/src/session.rs", &["Instant", "env::var"], "progress and colour of a terminal"),
     (
         "crates/splitbrain/src/exercise.rs",
-        &["std::process", "std::thread", "std::fs", "env::args"],
+        &["std::process", "std::fs", "env::args"],
         "the main function of a learner's exercise",
     ),
-    (
-        "crates/splitbrain/src/simulated.rs",
-        &["std::thread"],
-        "each thread runs some of the seeds; the verdict is the same on any number of them",
-    ),
-    (
-        "crates/splitbrain/src/test.rs",
-        &["std::process", "std::thread", "std::fs", "env::args"],
-        "the main function of a learner's program",
-    ),
+    ("crates/splitbrain/src/test.rs", &["std::process"], "the main function of a user's program"),
 ];
 
 /// Packages of which the lock file may have two versions: the name, the reason.
@@ -87,6 +78,4 @@ pub(super) const PHRASES: &[&str] = &[
     "jepsen's queue checker",
     // The title of an article.
     "failure in the real world",
-    // The heading of a table in the generated concordance.
-    "| tests | mutants |",
 ];

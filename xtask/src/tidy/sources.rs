@@ -29,12 +29,17 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 12] = [
+const IO_CRATES: [&str; 17] = [
     "crates/maelstrom/",
     "crates/cli/",
     "crates/confine/",
     "crates/first/",
-    "crates/nodes/",
+    "crates/builder/",
+    "crates/course/src/commands",
+    "crates/formats/",
+    "crates/runner/",
+    "crates/trials/",
+    "crates/viewer/",
     "crates/queue/",
     "crates/serve/",
     "crates/sources/",
@@ -56,7 +61,8 @@ pub(super) fn authority(tree: &Tree) -> Result<Vec<Complaint>> {
             if granted.is_some_and(|(_, names, _)| names.contains(&name)) {
                 used.insert((file, name));
             } else {
-                let what = format!("{name}: only maelstrom, serve, cli and the tools may do I/O");
+                let what =
+                    format!("{name}: only the crates for commands, and the tools, may do I/O");
                 complaints.push(Complaint::new(file, line, what));
             }
         }
@@ -73,7 +79,8 @@ pub(super) fn authority(tree: &Tree) -> Result<Vec<Complaint>> {
 /// Whether this is a source file of a crate below the I/O crates. The tests and examples of these
 /// crates may use I/O.
 fn is_source_without_io(file: &str) -> bool {
-    file.contains("/src/") && !IO_CRATES.iter().any(|folder| file.starts_with(folder))
+    let is_source = file.contains("/src/") || file.starts_with("nodes/");
+    is_source && !IO_CRATES.iter().any(|folder| file.starts_with(folder))
 }
 
 /// Each banned name in the code, with its line.

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::{End, Validity, Verdict};
 
+use super::either::either;
 use super::{Object, Question, transactions};
 use crate::record::{Record, independent};
 use crate::{FileError, Value};
@@ -37,15 +38,6 @@ pub fn judge_guessed(object: &Object, question: &Question<'_>) -> Result<Verdict
         return Ok(verdict);
     }
     Ok(either(object.name, other))
-}
-
-/// The verdict for a history that is invalid as one object, but not as the other.
-pub(super) fn either(name: &str, other: &str) -> Verdict {
-    let why = format!(
-        "this is no correct {name}, but it may be a correct {other}, and the file does not say \
-         which it is: name it, with -m {name} or -m {other}"
-    );
-    Verdict { undecided: vec![why], ..Verdict::NOTHING }
 }
 
 /// Returns the object that has the functions and values of the history.

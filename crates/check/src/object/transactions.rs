@@ -6,7 +6,7 @@ use std::ops::Range;
 use splitbrain_core::{End, OperationId, Validity, Verdict};
 
 use super::Question;
-use super::guess::either;
+use super::either::either;
 use super::initial::advice;
 use super::invariants::NEGATIVE_BALANCES;
 use super::names::micro_op;

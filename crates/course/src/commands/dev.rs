@@ -48,26 +48,13 @@ struct Rule {
     program: &'static [&'static str],
 }
 
-const RULES: [Rule; 4] = [
+const RULES: [Rule; 3] = [
     Rule {
         says: "solutions, skeletons and bugs are formatted",
         program: &["cargo", "xtask", "course", "--format"],
     },
     Rule {
-        says: "solutions have no clippy warnings",
-        program: &[
-            "cargo",
-            "clippy",
-            "--package",
-            "splitbrain-course",
-            "--all-targets",
-            "--",
-            "-D",
-            "warnings",
-        ],
-    },
-    Rule {
-        says: "skeletons fail as declared, solutions win all medals, by one thread or two, \
+        says: "programs have no warnings; skeletons fail as declared, solutions win all medals, by one thread or two, \
                and do what measured.toml says; planted bugs have their declared findings; texts \
                are short, words are in the glossary, findings have their hints",
         program: &["cargo", "test", "--quiet", "--package", "splitbrain-course"],

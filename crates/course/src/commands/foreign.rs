@@ -24,8 +24,8 @@ use splitbrain_lab::exercise::{Exercise, Graded, Measured, Medal, Standing};
 use splitbrain_lab::{runs, write_err};
 
 use super::confine::{Confinement, Rights};
-use super::init;
 use super::lab::{Lab, State};
+use super::{files, init};
 use crate::exercises;
 
 /// The exercises of another person.
@@ -84,7 +84,7 @@ impl Foreign {
                 }
             }
             let manifest = fs::read_to_string(ours.join("Cargo.toml")).unwrap_or_default();
-            if init::adds_packages(&manifest)? {
+            if files::adds_packages(&manifest)? {
                 // The added packages may be anywhere in the folder.
                 for entry in fs::read_dir(theirs)? {
                     let (name, path) = entry.map(|entry| (entry.file_name(), entry.path()))?;

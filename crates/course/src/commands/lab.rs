@@ -14,7 +14,7 @@ use splitbrain_lab::exercise::{Graded, Medal, Standing};
 use splitbrain_lab::write_err;
 use splitbrain_runner::nearest;
 
-use super::init;
+use super::files;
 use crate::{Folder, exercises};
 
 /// The file that marks a lab folder.
@@ -94,7 +94,7 @@ impl Lab {
         match Self::find()? {
             Some(lab) => {
                 // A folder that cannot be written to is still good enough for a verdict.
-                if let Err(why) = init::refresh(&lab.root) {
+                if let Err(why) = files::refresh(&lab.root) {
                     write_err(&format!("This lab folder was not brought up to date: {why:#}\n"))?;
                 }
                 Ok(lab)
@@ -119,7 +119,7 @@ impl Lab {
 
     /// Whether the exercises need nothing but splitbrain's library.
     pub(crate) fn is_plain(&self) -> Result<bool> {
-        init::is_plain(&self.root)
+        files::is_plain(&self.root)
     }
 
     /// Saves the learner's progress.
@@ -142,13 +142,7 @@ impl Lab {
 
     /// The file that a learner edits, relative to the lab folder.
     pub(crate) fn source(folder: &Folder) -> PathBuf {
-        let file = format!("{}.rs", folder.name.replace('-', "_"));
-        Path::new("exercises").join(folder.name).join(file)
-    }
-
-    /// The list of the bugs that are planted in our solution, relative to the lab folder.
-    pub(crate) fn wrong_ways(folder: &Folder) -> PathBuf {
-        Self::source(folder).with_file_name("WRONG-WAYS.md")
+        files::source(folder)
     }
 
     /// The current exercise.

@@ -302,6 +302,6 @@ pub(super) fn board(folder: &Folder, tried: &Tried, columns: usize) -> String {
             folder.bugs.len()
         );
     }
-    _ = writeln!(text, "The same list: {}", Lab::wrong_ways(folder).display());
+    _ = writeln!(text, "The same list: {}", super::files::list_of_bugs(folder).display());
     text
 }

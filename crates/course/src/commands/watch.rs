@@ -10,6 +10,7 @@
 //! READ NEXT   watch/keys.rs → watch/view.rs → watch/steps.rs
 
 mod keys;
+mod lines;
 mod steps;
 mod view;
 
@@ -288,7 +289,7 @@ impl Watch {
         let Some(size) = self.size else { return Ok(write_out(&self.verdict(None, ""))?) };
         let text = match (&self.view, self.unconfirmed) {
             (Some(view), _) => view.draw(&self.lab, size, self.style),
-            (None, Some(_)) => self.verdict(Some(size), &view::keys_of(RESET, self.style)),
+            (None, Some(_)) => self.verdict(Some(size), &lines::keys_of(RESET, self.style)),
             (None, None) => {
                 let doing = self.doing.map(|(name, step)| self.doing_text(name, step));
                 self.verdict(Some(size), &doing.unwrap_or_else(|| self.prompt(size)))
@@ -382,7 +383,7 @@ impl Watch {
         }
         let wide = keys.join("  ") + " ";
         let line = if width(&wide) < size.columns { wide } else { keys.join(" ") + " " };
-        view::keys_of(&line, self.style)
+        lines::keys_of(&line, self.style)
     }
 
     /// Whether the current program can be tested for the medal *proven*, and was not tested yet.

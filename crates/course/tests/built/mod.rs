@@ -1,95 +1,130 @@
-//! The nodes of the course as the tests build and grade them.
+//! The programs of the course as the tests compile and grade them: as `splitbrain check` does.
+//!
+//! `SPLITBRAIN_BUGS=abd,echo/no-reply` chooses some exercises, and single programs of others.
+
+#![expect(clippy::disallowed_methods, reason = "the user of the tests chooses what is tested")]
 
 use std::fmt::Write as _;
-use std::sync::Mutex;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{LazyLock, Mutex};
 
-use splitbrain::Judge;
-use splitbrain_core::{Erasable, Node, Request, Response};
-use splitbrain_course::{Folder, exercises};
-use splitbrain_explore::Shareable;
-use splitbrain_lab::Style;
-use splitbrain_lab::exercise::{Exercise, Graded, Grader, Prover, SHRINK, grade, prover};
-use splitbrain_sim::Subject;
-use splitbrain_subjects::Shared;
+use splitbrain_builder::{Library, Optimisation, Program, Sources, Speed};
+use splitbrain_course::Folder;
+use splitbrain_lab::exercise::{Exercise, Graded};
 
-/// A node of the course, ready to be graded.
-pub(crate) struct Built {
-    pub(crate) subject: Box<dyn Subject>,
-    prover: Option<Prover>,
+/// The exercises as their authors write them.
+pub(crate) const COURSE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../course");
+
+static NEVER: AtomicBool = AtomicBool::new(false);
+pub(crate) static LIBRARY: LazyLock<Library> = LazyLock::new(|| {
+    let library = Library::find(Speed::Any, &[], &NEVER, &|_, _| ());
+    library.expect("cargo builds the library").expect("nobody stops it")
+});
+
+/// A program of an exercise.
+pub(crate) struct Tested {
+    pub(crate) folder: &'static Folder,
+    pub(crate) name: String,
+    pub(crate) program: Program,
+    /// The number that switches a planted bug on, if the program has several.
+    pub(crate) switch: usize,
 }
 
-/// A function that creates a node under a name.
-pub(crate) type Make = fn(&str) -> Built;
+impl Tested {
+    pub(crate) fn new(folder: &'static Folder, name: &str, text: &str) -> Self {
+        let program = Program {
+            label: format!("course+{}+{name}", folder.name),
+            sources: Sources::default(),
+            main: text.into(),
+            packages: vec!["splitbrain"],
+            optimisation: Optimisation::None,
+            speed: Speed::Any,
+            is_patched: true,
+        };
+        Self { folder, name: name.into(), program, switch: 0 }
+    }
 
-/// A node that is only simulated, and only briefly: there are more than a hundred of them.
-pub(crate) fn simulated<N: Erasable + Node<Api: Shared>>(name: &str) -> Built {
-    Built { subject: splitbrain_subjects::erased::<N>(name), prover: None }
-}
-
-/// A node that can also be explored.
-pub(crate) fn provable<N>(name: &str) -> Built
-where
-    N: Shareable + Node<Api: Judge>,
-    Request<N>: Send + Sync,
-    Response<N>: Send,
-{
-    Built { subject: Box::new(splitbrain::subject::<N>(name)), prover: Some(prover::<N>()) }
-}
-
-fn folder(name: &str) -> &'static Folder {
-    exercises().iter().find(|folder| folder.name == name).expect("every node has its exercise")
-}
-
-/// A grader for all medals, on one thread.
-pub(crate) fn grader<'a>(built: &'a Built, exercise: &'a Exercise) -> Grader<'a> {
-    Grader {
-        exercise,
-        subject: &*built.subject,
-        prover: built.prover,
-        prove: true,
-        threads: 1,
-        shrink: SHRINK,
-        style: Style::PLAIN,
-        runs: None,
+    /// Lets the program grade itself, with these options.
+    pub(crate) fn graded(&self, exercise: &Exercise, options: &[&str]) -> Result<Graded, String> {
+        let program = match self.program.cached() {
+            Some(program) => Some(program),
+            None => self.program.compile(&LIBRARY, &NEVER).map_err(|why| format!("{why:#}"))?,
+        };
+        let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR"));
+        let folder = folder.join(format!("course/{}/{}", self.folder.name, self.name));
+        let _ = fs::remove_dir_all(&folder);
+        fs::create_dir_all(&folder).expect("the target folder can be written");
+        let asked = serde_json::to_string(exercise).expect("an exercise is JSON");
+        fs::write(folder.join("exercise.json"), asked).expect("the folder was just made");
+        let mut grade = Command::new(program.expect("nobody stops it"));
+        grade.args(["grade", "exercise.json", "report.json"]).args(options).current_dir(&folder);
+        let output = grade.env("PLANTED", self.switch.to_string()).output().expect("it starts");
+        let report = fs::read(folder.join("report.json")).unwrap_or_default();
+        serde_json::from_slice(&report).map_err(|_| String::from_utf8_lossy(&output.stderr).into())
     }
 }
 
-pub(crate) fn graded(grader: &Grader<'_>) -> Graded {
-    grade(grader, &|_| (), &AtomicBool::new(false)).expect("the exercise can be run")
+/// The text of a file of an exercise, if there is such a file.
+pub(crate) fn text(folder: &Folder, file: &str) -> Option<String> {
+    fs::read_to_string(Path::new(COURSE).join(folder.name).join(file)).ok()
 }
 
-/// Runs a check for each of these nodes, on two threads. A node is its exercise, its name and the
-/// function that creates it. Returns a table of the results, and the list of errors.
-#[expect(clippy::print_stderr, reason = "the progress is for people")]
-pub(crate) fn for_each(
-    nodes: &[(&str, &str, Make)],
-    check: impl Fn(&'static Folder, &str, &Built) -> Result<String, String> + Sync,
-) -> (String, Vec<String>) {
+/// The exercises and programs that the user has chosen, if they have chosen some.
+pub(crate) fn chosen() -> Option<Vec<String>> {
+    let names = std::env::var("SPLITBRAIN_BUGS").ok()?;
+    let names: Vec<String> = names.split(',').map(|name| name.trim().into()).collect();
+    for exercise in names.iter().filter_map(|name| name.split('/').next()) {
+        assert!(Path::new(COURSE).join(exercise).is_dir(), "there is no exercise {exercise}");
+    }
+    Some(names)
+}
+
+/// Whether the tests may take long.
+pub(crate) fn is_slow() -> bool {
+    std::env::var_os("SLOW").is_some()
+}
+
+/// Runs a check for each chosen program, on two threads. Prints a table of the results.
+///
+/// # Panics
+/// If a check fails.
+#[expect(clippy::print_stdout, clippy::print_stderr, reason = "the results are for people")]
+pub(crate) fn check_each(
+    programs: impl IntoIterator<Item = Tested>,
+    check: impl Fn(&Tested) -> Result<String, String> + Sync,
+) {
+    let name_of = |it: &Tested| format!("{}/{}", it.folder.name, it.name);
+    let is_chosen = |it: &Tested| {
+        chosen().is_none_or(|all| {
+            all.iter().any(|name| *name == it.folder.name || *name == name_of(it))
+        })
+    };
+    let programs: Vec<Tested> = programs.into_iter().filter(is_chosen).collect();
     let (next, told) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     std::thread::scope(|scope| {
         for _ in 0..2 {
             scope.spawn(|| {
-                while let Some((exercise, name, make)) =
-                    nodes.get(next.fetch_add(1, Ordering::Relaxed))
-                {
-                    let said = check(folder(exercise), name, &make(exercise));
+                while let Some(program) = programs.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    let said = check(program);
                     let result = if said.is_ok() { "as expected" } else { "NOT as expected" };
-                    eprintln!("{exercise}/{name}: {result}"); // salts take an hour
-                    let mut told = told.lock().expect("no check panics");
-                    told.push((format!("{exercise}/{name}"), said));
+                    eprintln!("{}: {result}", name_of(program)); // salts take an hour
+                    told.lock().expect("no check panics").push((name_of(program), said));
                 }
             });
         }
     });
     let mut told = told.into_inner().expect("no check panics");
     told.sort();
-    let (mut table, mut wrong) = (String::new(), Vec::new());
+    let (mut table, mut wrong) = (String::new(), String::new());
     for (name, said) in told {
-        match said {
-            Ok(row) => _ = writeln!(table, "{name:52} {row}"),
-            Err(why) => wrong.push(format!("{name}: {why}")),
-        }
+        _ = match said {
+            Ok(row) => writeln!(table, "{name:52} {row}"),
+            Err(why) => writeln!(wrong, "{name}: {why}"),
+        };
     }
-    (table, wrong)
+    println!("{table}");
+    assert!(wrong.is_empty(), "{wrong}");
 }

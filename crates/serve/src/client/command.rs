@@ -2,7 +2,7 @@
 
 use splitbrain_core::NodeId;
 
-use super::transaction::Form;
+use super::fixed::fixed;
 use crate::resp::Reply;
 use crate::store::{Answer, Bytes, Change, Condition, Read, Request, Write};
 
@@ -21,6 +21,15 @@ pub(super) enum Does {
     Connect(Connect),
     /// It ends the connection.
     Quit,
+}
+
+/// What a command of a transaction answers.
+#[derive(Debug)]
+pub(super) enum Form {
+    /// The store's next answer, in this form.
+    Asked(Shape),
+    /// Always the same.
+    Fixed(Reply),
 }
 
 /// A command about the connection or the server.
@@ -151,7 +160,7 @@ pub(super) fn find(name: &[u8], words: &[&[u8]]) -> Result<Does, String> {
         "hello" => Ok(Does::Connect(Connect::Hello)),
         "info" => Ok(Does::Connect(Connect::Info)),
         "quit" => Ok(Does::Quit),
-        other => super::connecting::fixed(other, words).map(Does::Reply),
+        other => fixed(other, words, COMMANDS).map(Does::Reply),
     }
 }
 

@@ -1,44 +1,11 @@
 //! What client libraries ask when they connect, and what tools ask about the server.
 
-use super::command::{COMMANDS, Connect};
+use super::command::Connect;
 use super::{About, Client};
 use crate::resp::Reply;
 
 /// The version of Redis whose commands and answers these are.
 const REDIS: &str = "7.0.0";
-
-/// The answer to a command that does not depend on the connection.
-///
-/// # Errors
-/// The text of the error for the client.
-pub(super) fn fixed(name: &str, words: &[&[u8]]) -> Result<Reply, String> {
-    let first = words.first().map(|word| String::from_utf8_lossy(word).to_lowercase());
-    match (name, first.as_deref()) {
-        ("ping", None) => Ok(Reply::Simple("PONG")),
-        ("ping" | "echo", Some(_)) => Ok(Reply::Text(words[0].into())),
-        ("select", Some("0")) => Ok(Reply::Simple("OK")),
-        ("select", _) => Err("ERR DB index is out of range".into()),
-        ("auth", _) => Err("ERR this server has no passwords".into()),
-        ("config", Some("get")) => Ok(Reply::Map(settings(&words[1..]))),
-        ("config", _) => Err("ERR the server takes its settings from its command line".into()),
-        ("command", Some("count")) => {
-            Ok(Reply::Number(i64::try_from(COMMANDS.len()).unwrap_or(i64::MAX)))
-        }
-        ("command", Some("list")) => {
-            Ok(Reply::List(COMMANDS.iter().map(|(name, ..)| (*name).into()).collect()))
-        }
-        // Tools show these texts as hints. They also work without them.
-        ("command", Some("docs")) => Ok(Reply::Map(Vec::new())),
-        _ => Ok(Reply::List(Vec::new())),
-    }
-}
-
-/// The settings that `redis-benchmark` prints.
-fn settings(words: &[&[u8]]) -> Vec<(Reply, Reply)> {
-    let known = [("save", ""), ("appendonly", "yes"), ("maxmemory", "0"), ("databases", "1")];
-    let is_asked = |(name, _): &(&str, &str)| words.contains(&name.as_bytes());
-    known.into_iter().filter(is_asked).map(|(name, value)| (name.into(), value.into())).collect()
-}
 
 impl Client {
     /// Executes a command about the connection or the server.

@@ -5,7 +5,7 @@
 //!                request.
 
 use super::Client;
-use super::command::{Does, Shape};
+use super::command::{Does, Form};
 use crate::resp::{REQUEST_MAX, Reply, WORDS_MAX};
 use crate::store::{Answer, Request, Write};
 
@@ -16,15 +16,6 @@ pub(super) struct Transaction {
     bytes: usize,
     forms: Vec<Form>,
     has_failed: bool,
-}
-
-/// What a command of a transaction answers.
-#[derive(Debug)]
-pub(super) enum Form {
-    /// The store's next answer, in this form.
-    Asked(Shape),
-    /// Always the same.
-    Fixed(Reply),
 }
 
 impl Client {

@@ -40,8 +40,7 @@ use splitbrain_core::{
 
 use super::event_heap::Due;
 use super::faults::FaultState;
-use super::health::LEADS;
-use super::{Subject, World};
+use super::{LEADS, Subject, World};
 use crate::recipe::stream;
 use crate::recorder::NO_EVENT;
 use crate::{Config, Detail, Recipe, RecipeError, nemesis};

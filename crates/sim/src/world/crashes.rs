@@ -6,25 +6,13 @@
 use splitbrain_core::{DiskLoss, EventKind, Fault, Finding, Moment, NodeId};
 
 use super::event_heap::Due;
-use super::nodes::Host;
+use super::nodes::{Host, PlannedCrash};
 use super::{NONDET, PANIC, World};
 use crate::cluster::{Act, Failure};
 use crate::recorder::{Cause, Mark, NO_EVENT, event_id};
 
 /// How long a node is down after it has crashed by itself.
 const RESTART_AFTER: u64 = 500_000_000;
-
-/// A crash that a fault has planned for a moment within a handler.
-#[derive(Default)]
-pub(super) struct PlannedCrash {
-    /// The fault and the moment of the crash, until a handler reaches this moment.
-    awaited: Option<(u32, Moment)>,
-    /// The fault that will crash the node after the effects that are under way.
-    after_effects: Option<u32>,
-    /// The number of writes that the crash must undo. The handler always runs to its end, so it
-    /// also makes the writes after the moment of the crash.
-    undone: u32,
-}
 
 impl PlannedCrash {
     pub(super) const fn plan(&mut self, fault: u32, moment: Moment) {

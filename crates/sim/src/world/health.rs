@@ -31,7 +31,7 @@ use splitbrain_core::{Finding, NodeId, OperationId, Ratio, Time};
 
 use super::clients::{Invocation, RETRY_AFTER};
 use super::event_heap::Due;
-use super::{TargetFinding, World, nanos};
+use super::{LEADS, TargetFinding, World, nanos};
 use crate::cluster::AnswerKind;
 use crate::recorder::NO_EVENT;
 use crate::{Planned, Recipe};
@@ -54,8 +54,6 @@ const NUMBERS_PER_ROUND: u32 = 100_000;
 const DUPLICATED: Ratio = Ratio(1, 2);
 /// The pause between two of these requests, as a multiple of the longest latency of a message.
 const BETWEEN: u64 = 20;
-/// The roles that only one node should have.
-pub const LEADS: [&str; 2] = ["leader", "primary"];
 
 /// The progress of the health check.
 pub(super) struct HealthCheck {

@@ -7,11 +7,10 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use splitbrain_core::{DropReason, EventKind, Lie, NodeId};
+use splitbrain_core::{DropReason, EventKind, Lie, Moment, NodeId};
 
 use super::World;
 use super::clocks::Clock;
-use super::crashes::PlannedCrash;
 use super::disks::DiskState;
 use super::event_heap::Due;
 use super::timers::Timers;
@@ -54,6 +53,18 @@ pub(super) struct Host {
     pub(super) clock: Clock,
     pub(super) role: Option<&'static str>,
     pub(super) timers: Timers,
+}
+
+/// A crash that a fault has planned for a moment within a handler.
+#[derive(Default)]
+pub(super) struct PlannedCrash {
+    /// The fault and the moment of the crash, until a handler reaches this moment.
+    pub(super) awaited: Option<(u32, Moment)>,
+    /// The fault that will crash the node after the effects that are under way.
+    pub(super) after_effects: Option<u32>,
+    /// The number of writes that the crash must undo. The handler always runs to its end, so it
+    /// also makes the writes after the moment of the crash.
+    pub(super) undone: u32,
 }
 
 impl Host {

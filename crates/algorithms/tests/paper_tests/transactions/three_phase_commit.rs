@@ -4,8 +4,10 @@ use std::collections::{BTreeSet, VecDeque};
 
 use splitbrain_algorithms::transactions::ThreePhaseCommit;
 use splitbrain_algorithms::transactions::three_phase_commit::{Known, Message, Timer};
-use splitbrain_core::workload::txn_list_append::Request;
-use splitbrain_core::{Effect, NodeId};
+use splitbrain_core::workload::txn_list_append::{Request, TxnListAppend};
+use splitbrain_core::{Effect, FaultKind, NodeId};
+use splitbrain_judges::Judge as _;
+use splitbrain_sim::{Config, Detail, Hosted, Judging, Recipe, Subject as _, run};
 
 use super::{append, named};
 use crate::stage::{Stage, replies, sent, synced_first};
@@ -145,4 +147,18 @@ fn a_cut_between_two_phases_breaks_it() {
 fn without_a_cut_all_end_alike() {
     let ends = [true, true].map(|commit| (0, state(Known::End(commit))));
     assert_eq!(Cluster::new(|_| false).run(), ends);
+}
+
+/// Three-phase commit is broken by design, but only if a node can be silent without being dead. On
+/// a network that keeps its time bounds, it survives all crashes of a minority.
+#[test]
+fn crashes_alone_do_no_harm() {
+    let judging =
+        Judging { judge: |history, _| TxnListAppend::judge(history), write: |_| String::new() };
+    let node = Hosted::<ThreePhaseCommit>::new("three-phase-commit", judging);
+    let config = Config { faults: [FaultKind::Crash].into(), ..Config::standard().calm() };
+    for seed in 0..200 {
+        let recipe = Recipe::draw(node.name(), node.workload(), config.clone(), seed);
+        assert_eq!(run(&node, &recipe, Detail::Verdict).unwrap().verdict.findings, [], "{seed}");
+    }
 }

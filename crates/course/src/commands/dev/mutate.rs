@@ -28,7 +28,7 @@ use splitbrain_lab::{write_err, write_out};
 
 use super::slips::{Slip, slips};
 use super::sources;
-use crate::commands::init::package;
+use crate::commands::files::package;
 use crate::commands::lab::problem;
 use crate::{Folder, exercises};
 

@@ -17,7 +17,7 @@ use splitbrain_lab::{RunStep, Style, signs, steps};
 use splitbrain_sim::{Choice, Recorded};
 
 use super::keys::{Key, Size};
-use super::view::{cut, keys_of, strong};
+use super::lines::{cut, keys_of, strong};
 use crate::commands::fold::{first_words, fold};
 
 /// The maximum number of events to step through.

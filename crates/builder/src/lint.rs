@@ -1,0 +1,36 @@
+//! Lints the files that cargo does not see: the modules in `nodes/`, and the exercises.
+
+use std::fs;
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+
+use crate::cache::Temporary;
+use crate::library::Library;
+use crate::program::Program;
+use crate::workspace;
+
+impl Program {
+    /// Checks the program with clippy, and with the lints of the workspace.
+    ///
+    /// # Errors
+    /// When clippy has a warning, or this is no checkout.
+    pub fn lint(&self, library: &Library) -> Result<()> {
+        let checkout = workspace::checkout().context("only a checkout has lints")?;
+        let folder = Temporary::new(&checkout.target.join("tmp").join(&self.label))?;
+        let mut clippy = Command::new("clippy-driver");
+        self.prepare(&mut clippy, library, &folder.0)?;
+        clippy.env("CLIPPY_CONF_DIR", &checkout.root).args(["--emit=metadata", "-Dwarnings"]);
+        let manifest: toml::Table =
+            fs::read_to_string(checkout.root.join("Cargo.toml"))?.parse()?;
+        for (tool, prefix) in [("rust", ""), ("clippy", "clippy::")] {
+            let lints = manifest["workspace"]["lints"][tool].as_table().context("no lints")?;
+            clippy.args(lints.keys().map(|lint| format!("-W{prefix}{lint}")));
+        }
+        // A program has no public interface.
+        clippy.args(["-Amissing_docs", "-Aunreachable_pub"]);
+        let output = clippy.output().context("clippy-driver cannot be started")?;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        Ok(())
+    }
+}

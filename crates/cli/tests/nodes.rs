@@ -1,0 +1,194 @@
+//! Built-in nodes as users meet them: compiled when they are asked for, with every command.
+
+#![expect(clippy::disallowed_methods, reason = "the tests wait for other processes")]
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+use std::time::{Duration, SystemTime};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use splitbrain::Test;
+use splitbrain::settings::Tolerates;
+use splitbrain_algorithms::abd::Abd;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_splitbrain");
+
+/// An empty folder, in which commands run.
+struct Desk(PathBuf);
+
+impl Desk {
+    fn new(name: &str) -> Self {
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("nodes").join(name);
+        let _ = fs::remove_dir_all(&folder);
+        fs::create_dir_all(&folder).expect("the target folder can be written");
+        Self(folder)
+    }
+
+    fn command(&self, program: impl AsRef<Path>, line: &str) -> Command {
+        let mut command = Command::new(self.0.join(program));
+        command.current_dir(&self.0).args(line.split_whitespace());
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
+    }
+
+    /// Runs `splitbrain`, which must end with this status. Returns all that it has printed.
+    #[track_caller]
+    fn run(&self, line: &str, status: i32) -> String {
+        said(self.command(PROGRAM, line).output().expect("it starts"), status)
+    }
+}
+
+#[track_caller]
+fn said(output: Output, status: i32) -> String {
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("it is text");
+    assert_eq!(output.status.code(), Some(status), "{text}");
+    text
+}
+
+#[track_caller]
+fn has(text: &str, part: &str) {
+    assert!(text.contains(part), "{part:?} is not in:\n{text}");
+}
+
+/// The folder of a node's program in the cache, which is emptied.
+fn forgotten(label: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("../programs/{label}.dev1"));
+    let _ = fs::remove_dir_all(&folder);
+    folder
+}
+
+fn names(folder: &Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
+}
+
+#[test]
+fn a_users_node_gets_the_clusters_of_sim() {
+    // The first line has the elapsed time, and the last ones suggest commands.
+    let costs = |screen: &str| screen.lines().skip(1).take(6).collect::<Vec<_>>().join("\n");
+    let built_in = costs(&Desk::new("same").run("sim abd --seeds 50..130", 0));
+    let test = || Test::<Abd>::new().seeds(50..130);
+    has(&built_in, "succeeded");
+    assert_eq!(costs(&test().tolerates(Tolerates::MinorityGone).run().to_string()), built_in);
+    assert_ne!(costs(&test().run().to_string()), built_in, "a tolerance adds clusters");
+    has(&test().seeds(0..3).coverage().run().to_string(), "abd.rs:");
+}
+
+/// The explorer runs the copy, and not the node that it was made from.
+#[test]
+fn a_planted_bug_is_simulated_replayed_and_explored() {
+    let desk = Desk::new("bug");
+    has(&desk.run("sim abd/no-write-back", 1), "splitbrain replay 1");
+    has(&desk.run("replay 1", 1), "✗ abd/no-write-back  LIN-");
+    has(&desk.run("explore --around 1 --states 1000", 1), "✗ abd/no-write-back  LIN-");
+    has(&desk.run("replay 2", 1), "✗ abd/no-write-back  LIN-");
+    has(&desk.run("explore abd --around 1", 3), "that run is one of abd/no-write-back");
+    has(&desk.run("demo --node abd/no-write-back", 0), "no error in 1,000 clusters");
+}
+
+#[test]
+fn the_alternating_bit_needs_links_that_keep_the_order() {
+    has(&Desk::new("order").run("explore alternating-bit --order any", 1), "ALWAYS-VIOLATED");
+}
+
+/// The error messages for impossible steps. They list the steps that are possible.
+#[test]
+fn a_step_that_cannot_be_taken_says_what_could() {
+    let desk = Desk::new("steps");
+    let under_way = "there are 'Prepare from n1 to n2', 'Prepare from n1 to n3'";
+    for (step, error) in [
+        ("deliver Vote", &*format!("no such message is under way; {under_way}")),
+        ("deliver Prepare", &format!("that may be one of several; {under_way}")),
+        ("expire Doubt of n1", "n1 has no such timer; there is 'expire Retry of n1'"),
+        (
+            "c1 asks n2: read x",
+            "c1 still waits for an answer: let it give up, or use another client",
+        ),
+        ("crash n2; settle; crash n2", "n2 is down"),
+        ("c2 asks n2: wrte x=1", "\"wrte x=1\" is not a request of lin-kv: use read, write, cas"),
+    ] {
+        let begin = "A title\n\nnode: paxos\nnodes: 3\n\n    c1 asks n1: write x=1";
+        fs::write(desk.0.join("mine.txt"), format!("{begin}\n    {step}")).unwrap();
+        assert_eq!(desk.run("demo mine.txt", 3), format!("error: mine.txt: line 7: {error}\n"));
+    }
+}
+
+#[test]
+fn a_built_program_needs_no_compiler_and_shares_a_campaign() {
+    let desk = Desk::new("build");
+    desk.run("build echo", 0);
+    let alone = |line: &str| said(desk.command("echo", line).env_clear().output().unwrap(), 0);
+    has(&alone("--seeds 0..3"), "echo sim --swarm");
+    has(&alone("--help"), "campaign");
+    alone("campaign --seeds 0..512 --part 1/2 --out results");
+    desk.run("campaign echo --seeds 0..512 --part 2/2 --out results", 0);
+    has(&alone("merge results"), "no error in 512 clusters");
+}
+
+#[test]
+fn two_commands_at_once_and_ctrl_c_leave_one_whole_program() {
+    let (desk, folder) = (Desk::new("at-once"), forgotten("g-set"));
+    let start = || desk.command(PROGRAM, "sim g-set --seeds 0..3").spawn().unwrap();
+    for signal in [Signal::SIGINT, Signal::SIGKILL] {
+        let mut stopped = start();
+        while !names(&folder).iter().any(|name| name.starts_with("work")) {
+            assert!(stopped.try_wait().unwrap().is_none(), "it ends before it compiles");
+            std::thread::sleep(Duration::from_millis(5));
+        }
+        kill(Pid::from_raw(stopped.id().cast_signed()), signal).unwrap();
+        let output = stopped.wait_with_output().unwrap();
+        if signal == Signal::SIGINT {
+            has(&said(output, 3), "stopped");
+            assert_eq!(names(&folder), ["lock"]);
+        }
+    }
+    for command in [start(), start()] {
+        has(&said(command.wait_with_output().unwrap(), 0), "no error in 3 clusters");
+    }
+    assert_eq!(names(&folder).len(), 2, "the lock and one program: {:?}", names(&folder));
+    let without_a_compiler = desk.command(PROGRAM, "sim g-set --seed 0").env_clear().output();
+    said(without_a_compiler.unwrap(), 0);
+}
+
+/// Outside the target folder, the program behaves as an installed one.
+#[test]
+fn an_installed_program_says_what_it_lacks_and_removes_old_caches() {
+    let desk = Desk::new("installed");
+    fs::hard_link(PROGRAM, desk.0.join("splitbrain")).unwrap();
+    let failure = |cache: &str| {
+        let mut sim = desk.command("splitbrain", "sim raft");
+        said(sim.env_clear().env("XDG_CACHE_HOME", desk.0.join(cache)).output().unwrap(), 3)
+    };
+    fs::write(desk.0.join("file"), "").unwrap();
+    has(&failure("file"), "name another cache with XDG_CACHE_HOME");
+    let caches = desk.0.join("cache/splitbrain");
+    for (name, age_days) in [("0.1.0-old", 2), ("0.1.0-recent", 0)] {
+        fs::create_dir_all(caches.join(name)).unwrap();
+        let used = SystemTime::now() - Duration::from_secs(age_days * 24 * 60 * 60);
+        fs::File::open(caches.join(name)).unwrap().set_modified(used).unwrap();
+    }
+    let mut sim = desk.command("splitbrain", "sim raft");
+    sim.env("XDG_CACHE_HOME", desk.0.join("cache")).env("RUSTC", desk.0.join("none"));
+    has(&said(sim.output().unwrap(), 3), "rustc cannot be started");
+    assert!(!caches.join("0.1.0-old").exists() && caches.join("0.1.0-recent").exists());
+}
+
+#[test]
+fn a_wrong_name_or_option_is_refused_before_anything_is_compiled() {
+    let desk = Desk::new("refused");
+    for (line, why) in [
+        ("sim rafft", "did you mean \"raft\"?"),
+        ("sim raft --nodes 0", "invalid value '0' for '--nodes <N>'"),
+        ("sim raft --swarm --adversary", "--adversary cannot be used with --swarm"),
+        ("sim paxos", "splitbrain explore paxos"),
+        ("sim raft/commits-by-counting", "splitbrain demo figure-8 --node"),
+        ("explore raft --crashes many", "a number up to 254, or any"),
+        ("campaign raft", "--out"),
+        ("build ../raft", "no node"),
+    ] {
+        let output = desk.command(PROGRAM, line).env("PATH", "").env("RUSTC", "none").output();
+        has(&said(output.unwrap(), 3), why);
+    }
+}

@@ -1,0 +1,130 @@
+//! Reads wrong programs: what a careful learner writes who misreads one sentence.
+//!
+//! PROBLEM     A planted bug is a line that somebody changed. Learners make other mistakes: they
+//!             misunderstand a sentence, and build a whole design on it.
+//! IDEA        `course/<exercise>/wrong/` has such programs, with the sentence and its reading.
+//!             Each must miss a medal.
+//! RULES       1. A program that differs little from another one, such as `solution.rs`, is a
+//!                patch. Its headers are lines `# key: value`.
+//!             2. Any other design is a whole program. Its headers are in the comment at its
+//!                beginning, as `//! key: value`; a value may continue on the next lines.
+//!             3. The keys are `sentence`, `reading` and `misses`. With `gate: yes`, every commit
+//!                is tested with the program.
+
+use std::fs;
+use std::path::Path;
+
+use splitbrain_builder::Patch;
+use splitbrain_course::{Folder, exercises};
+use splitbrain_lab::exercise::Medal;
+
+use crate::built::{COURSE, text};
+
+/// The most lines that a patch may change. Whoever changes more writes a whole program.
+const LINES_MAX: usize = 40;
+
+const KEYS: [&str; 4] = ["sentence", "reading", "misses", "gate"];
+
+/// A wrong program.
+pub(super) struct Wrong {
+    pub(super) folder: &'static Folder,
+    pub(super) name: String,
+    /// The name of its file.
+    pub(super) file: String,
+    /// The whole program.
+    pub(super) program: String,
+    /// The sentence that is misread, in quotes. Without quotes, it cites a paper.
+    pub(super) sentence: String,
+    /// What the learner takes it to mean.
+    pub(super) reading: String,
+    /// The medal that the program misses; `None` if it wins all.
+    pub(super) medal: Option<Medal>,
+    /// The findings and limits by which it misses the medal; one of them must appear.
+    pub(super) by: Vec<String>,
+    /// Whether every commit is tested with it.
+    pub(super) is_in_gate: bool,
+}
+
+/// The wrong programs of all exercises.
+pub(super) fn all() -> Vec<Wrong> {
+    let mut all = Vec::new();
+    for folder in exercises() {
+        let entries = fs::read_dir(Path::new(COURSE).join(folder.name).join("wrong"));
+        let entries = entries.unwrap_or_else(|why| panic!("{}/wrong: {why}", folder.name));
+        let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
+        let mut files: Vec<String> = entries.flatten().map(name).collect();
+        files.sort();
+        for file in files {
+            let wrong = Wrong::read(folder, &file);
+            all.push(wrong.unwrap_or_else(|why| panic!("{}/wrong/{file}: {why}", folder.name)));
+        }
+    }
+    all
+}
+
+impl Wrong {
+    fn read(folder: &'static Folder, file: &str) -> Result<Self, String> {
+        let read = |file: &str| text(folder, file).ok_or(format!("{file} cannot be read"));
+        let text = read(&format!("wrong/{file}"))?;
+        let (name, ending) = file.rsplit_once('.').ok_or("neither a program nor a patch")?;
+        let (headers, program) = if ending == "rs" {
+            (comment(&text), text)
+        } else {
+            let patch = Patch::parse(&text, LINES_MAX)?;
+            (patch.headers.clone(), patch.apply(&read(&patch.file)?)?)
+        };
+        let header = |key: &str| {
+            let found = headers.iter().find(|(name, value)| name == key && !value.is_empty());
+            found
+                .map(|(_, value)| value.clone())
+                .ok_or(format!("the header `{key}: ...` is missing"))
+        };
+        let (medal, by) = misses(&header("misses")?)?;
+        Ok(Self {
+            folder,
+            name: name.into(),
+            file: file.into(),
+            program,
+            sentence: header("sentence")?,
+            reading: header("reading")?,
+            medal,
+            by,
+            is_in_gate: header("gate").is_ok_and(|gate| gate == "yes"),
+        })
+    }
+}
+
+/// The headers in the comment at the beginning of a program.
+fn comment(text: &str) -> Vec<(String, String)> {
+    let mut headers: Vec<(String, String)> = Vec::new();
+    for line in text.lines().map_while(|line| line.strip_prefix("//!")).map(str::trim) {
+        match line.split_once(": ") {
+            Some((key, value)) if KEYS.contains(&key) => headers.push((key.into(), value.into())),
+            _ => {
+                if let Some((_, value)) = headers.last_mut() {
+                    *value = format!("{value} {line}").trim_end().to_owned();
+                }
+            }
+        }
+    }
+    headers
+}
+
+/// Reads `correct by SET-LOST`, `proven by COUNTER-WRONG COUNTER-IMPOSSIBLE` or `nothing`.
+fn misses(text: &str) -> Result<(Option<Medal>, Vec<String>), String> {
+    if text == "nothing" {
+        return Ok((None, Vec::new()));
+    }
+    let (medal, by) = text.split_once(" by ").unwrap_or((text, ""));
+    let medal = match medal {
+        "correct" => Medal::Correct,
+        "efficient" => Medal::Efficient,
+        "proven" => Medal::Proven,
+        _ => return Err(format!("no medal: {medal:?}")),
+    };
+    let by: Vec<String> = by.split_whitespace().map(String::from).collect();
+    if by.is_empty() {
+        return Err(format!("`misses: {text}` does not say by which finding"));
+    }
+    Ok((Some(medal), by))
+}
