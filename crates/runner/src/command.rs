@@ -24,7 +24,7 @@ pub const COULD_NOT_RUN: u8 = 3;
 pub enum Command {
     Sim(Sim),
     Replay(Replay),
-    Explore(Explore),
+    Explore(Box<Explore>),
     Play(Play),
     Campaign(Campaign),
     Merge(Merge),
@@ -37,7 +37,7 @@ type Make = fn(&Given) -> Result<Command>;
 const COMMANDS: [(&Usage, Make); 6] = [
     (&sim::USAGE, |given| Sim::read(given).map(Command::Sim)),
     (&replay::USAGE, |given| Replay::read(given).map(Command::Replay)),
-    (&explore::USAGE, |given| Explore::read(given).map(Command::Explore)),
+    (&explore::USAGE, |given| Explore::read(given).map(Box::new).map(Command::Explore)),
     (&play::USAGE, |given| Play::read(given).map(Command::Play)),
     (&campaign::USAGE, |given| Campaign::read(given).map(Command::Campaign)),
     (&campaign::MERGE, |given| Merge::read(given).map(Command::Merge)),
@@ -94,7 +94,7 @@ fn named(words: &mut Vec<String>) -> Result<Option<(&'static Usage, Make)>> {
     while let Some(word) = words.get(at).filter(|word| word.starts_with('-')) {
         match COMMANDS.iter().find_map(|(usage, _)| usage.option(word)) {
             Some((option, value)) => {
-                at += 1 + usize::from(option.value.is_some() && value.is_none())
+                at += 1 + usize::from(option.value.is_some() && value.is_none());
             }
             None => return Ok(None),
         }

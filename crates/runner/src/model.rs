@@ -46,10 +46,12 @@ struct Ask(NodeId, String);
 #[expect(missing_debug_implementations, reason = "functions have nothing to show")]
 pub struct Code<N: Node> {
     /// The judge, in place of the node's own.
-    pub judge: Option<fn(&History<N::Api>) -> Verdict>,
+    pub judge: Option<JudgeOf<N::Api>>,
     /// Describes a node in a few characters, for scenarios.
     pub sketch: Option<fn(&N) -> String>,
 }
+
+type JudgeOf<A> = fn(&History<A>) -> Verdict;
 
 impl<N: Node> Code<N> {
     /// No functions.

@@ -184,7 +184,7 @@ impl Named {
             bail!("this is no result: it has more than 16 MiB");
         }
         let damaged = |error: serde_json::Error| match error.is_eof() {
-            true => format!("the file is damaged: its end is missing"),
+            true => "the file is damaged: its end is missing".to_owned(),
             false => format!("the file is damaged: {error}"),
         };
         let head: Head = serde_json::from_slice(&text).map_err(damaged)?;
