@@ -3,8 +3,8 @@
 //! The chore runs the commands of the README in folders of its own, where nothing is built yet.
 //!
 //! 1. In a clone: the first command, then the first exercise. Then it changes a line of the
-//!    exercise, and checks it again. This is the loop in which people learn. It is repeated, and the
-//!    median is taken.
+//!    exercise, and checks it again. This is the loop in which people learn. It is repeated, and
+//!    the median is taken.
 //! 2. Installed: see budget/installed.rs.
 
 mod cost;

@@ -13,8 +13,8 @@ use splitbrain_lab::{
 use splitbrain_runner::cores;
 use splitbrain_sim::{Config, Effort, Hosted, Recipe, Subject};
 
-/// The result of a node in simulated clusters. Printing it shows the verdict and the smallest failing
-/// run.
+/// The result of a node in simulated clusters. Printing it shows the verdict and the smallest
+/// failing run.
 #[derive(Clone, Debug)]
 pub struct Simulated {
     report: Report,

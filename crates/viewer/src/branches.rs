@@ -128,7 +128,9 @@ pub(crate) fn start(site: &Site, content: &Value) -> Result<Value> {
 
 /// The programs that can be started: the exercises of a lab folder, and all built-in nodes.
 pub(crate) fn programs(site: &Site) -> Result<Value> {
-    let told = |[name, workload, summary]: [&str; 3]| json!({ "name": name, "workload": workload, "summary": summary });
+    fn told([name, workload, summary]: [&str; 3]) -> Value {
+        json!({ "name": name, "workload": workload, "summary": summary })
+    }
     let exercises = (site.lab.exercises)().into_iter();
     let exercises = exercises.map(|(name, workload)| told([name, workload, "yours"]));
     let nodes = splitbrain_builder::all()?.into_iter().filter(Node::is_simulated);

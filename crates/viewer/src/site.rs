@@ -82,8 +82,8 @@ impl Site {
         names
     }
 
-    /// The folder of these runs. Only runs of the current folder are changed: the recipe of another one
-    /// may name any program of this machine.
+    /// The folder of these runs. Only runs of the current folder are changed: the recipe of another
+    /// one may name any program of this machine.
     pub(crate) fn folder_of_branches(&self) -> Result<PathBuf> {
         ensure!(
             self.is_here(),
