@@ -73,7 +73,7 @@ fn a_users_node_gets_the_clusters_of_sim() {
     has(&built_in, "succeeded");
     assert_eq!(costs(&test().tolerates(Tolerates::MinorityGone).run().to_string()), built_in);
     assert_ne!(costs(&test().run().to_string()), built_in, "a tolerance adds clusters");
-    has(&test().seeds(0..3).coverage().run().to_string(), "abd.rs:");
+    has(&test().seeds(0..3).coverage().run().to_string(), "coverage of 3 clusters");
 }
 
 /// The explorer runs the copy, and not the node that it was made from.
@@ -85,7 +85,7 @@ fn a_planted_bug_is_simulated_replayed_and_explored() {
     has(&desk.run("explore --around 1 --states 1000", 1), "✗ abd/no-write-back  LIN-");
     has(&desk.run("replay 2", 1), "✗ abd/no-write-back  LIN-");
     has(&desk.run("explore abd --around 1", 3), "that run is one of abd/no-write-back");
-    has(&desk.run("demo --node abd/no-write-back", 0), "no error in 1,000 clusters");
+    has(&desk.run("demo --node abd/no-write-back", 1), "seed 80 of 1,000");
 }
 
 #[test]

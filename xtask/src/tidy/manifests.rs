@@ -77,7 +77,7 @@ const ARROWS: [(&str, &[&str]); 27] = [
 ];
 
 /// Our crates that a crate may use only in its tests.
-const TEST_ARROWS: [(&str, &[&str]); 9] = [
+const TEST_ARROWS: [(&str, &[&str]); 8] = [
     ("cli", &["algorithms"]),
     ("explore", &["algorithms", "judges", "sim"]),
     ("algorithms", &["sim", "judges", "lab"]),
@@ -86,7 +86,6 @@ const TEST_ARROWS: [(&str, &[&str]); 9] = [
     ("serve/units", &["judges"]),
     ("splitbrain", &["algorithms"]),
     ("trials", &["builder", "interrupt", "maelstrom", "queue", "splitbrain"]),
-    ("viewer", &["first", "splitbrain"]),
 ];
 
 /// The crates that learners link to their programs, and the only foreign packages that these crates

@@ -12,7 +12,7 @@ use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms, us};
 use splitbrain_core::{EventKind, FaultKind, Trace};
 use splitbrain_lab::trace_file::{About, TraceFile, write};
 use splitbrain_lab::{Control, Plan, campaign, evidence};
-use splitbrain_sim::{Config, Detail, Recipe, Run, Subject, Tolerance, run};
+use splitbrain_sim::{Config, Detail, Recipe, Run, Subject, run};
 
 /// Compares a run with its two files.
 fn check(name: &str, recipe: &Recipe, run: &Run) -> Trace {
@@ -29,7 +29,7 @@ fn check(name: &str, recipe: &Recipe, run: &Run) -> Trace {
     let mut text = Vec::new();
     trace.write_with(json!(read.about), &mut text).expect("a vector can be written");
     for (end, made) in [("sbt", short), ("jsonl", text)] {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/traces/{name}.{end}"));
+        let file = Path::new("../viewer/tests/traces").join(format!("{name}.{end}"));
         if std::env::var_os("UPDATE").is_some() {
             fs::write(&file, &made).expect("the folder exists");
         }
@@ -51,8 +51,7 @@ fn smallest(subject: &dyn Subject, config: Config) -> (Recipe, Run) {
 
 #[test]
 fn a_split_brain() {
-    let subject = splitbrain_first::node("primary-backup", Tolerance::default(), None)
-        .expect("it is built in");
+    let subject = splitbrain_first::node("primary-backup", <_>::default(), None).expect("known");
     let config = Config {
         nodes: 3,
         clients: 3,
