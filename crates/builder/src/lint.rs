@@ -29,6 +29,8 @@ impl Program {
         }
         // A program has no public interface.
         clippy.args(["-Amissing_docs", "-Aunreachable_pub"]);
+        // An exercise has one arm for each rule of its text, and takes what a message has brought.
+        clippy.args(["-Aclippy::match_same_arms", "-Aclippy::needless_pass_by_value"]);
         let output = clippy.output().context("clippy-driver cannot be started")?;
         ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         Ok(())

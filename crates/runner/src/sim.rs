@@ -38,7 +38,7 @@ pub struct Sim {
     /// The clusters.
     pub clusters: Clusters,
     workload: Option<String>,
-    config: Option<Config>,
+    config: Option<Box<Config>>,
     shrink: Option<u32>,
     coverage: bool,
     json: bool,
@@ -65,7 +65,7 @@ impl Sim {
         let session = Session { harder, ..program.session(self.json) };
         let plan = self.clusters.or(&program.clusters).plan(subject.usual());
         let plan = Plan { shrink_budget: self.shrink.unwrap_or(plan.shrink_budget), ..plan };
-        if let Some(config) = self.config.clone() {
+        if let Some(config) = self.config.as_deref().cloned() {
             let plan = Plan { config, variety: Variety::Temper, ..plan };
             let session = Session { harder: String::new(), ..session };
             let report = session.campaign(subject, &plan, (program.stop)()?)?;
