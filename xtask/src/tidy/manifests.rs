@@ -77,7 +77,8 @@ const ARROWS: [(&str, &[&str]); 27] = [
 ];
 
 /// Our crates that a crate may use only in its tests.
-const TEST_ARROWS: [(&str, &[&str]); 8] = [
+const TEST_ARROWS: [(&str, &[&str]); 9] = [
+    ("course", &["splitbrain"]),
     ("cli", &["algorithms"]),
     ("explore", &["algorithms", "judges", "sim"]),
     ("algorithms", &["sim", "judges", "lab"]),
