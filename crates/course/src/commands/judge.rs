@@ -198,13 +198,7 @@ impl Job<'_> {
         let mut command = Command::new(program);
         let recipe = kept.folder.canonicalize()?.join("recipe.json");
         command.current_dir(&self.lab.root).arg("what-if").arg(recipe).arg(&report);
-        let patience = Patience { silence: Some(PATIENCE), whole: None };
-        let ended = process::run(&mut command, stop, patience, heard(&|_| false))?;
-        ensure!(
-            ended.status.is_some_and(|status| status.success()),
-            "it could not be run again:\n{}",
-            last_lines(&ended.errors, 3)
-        );
+        run_again(&mut command, stop)?;
         serde_json::from_str(&fs::read_to_string(&report)?).context("the report cannot be read")
     }
 
@@ -227,14 +221,7 @@ impl Job<'_> {
         fs::create_dir_all(run).with_context(|| format!("{} cannot be created", run.display()))?;
         let mut command = Command::new(program);
         command.current_dir(&self.lab.root).arg("rerun").arg(&file).arg(run.canonicalize()?);
-        let patience = Patience { silence: Some(PATIENCE), whole: None };
-        let ended = process::run(&mut command, stop, patience, heard(&|_| false))?;
-        ensure!(
-            ended.status.is_some_and(|status| status.success()),
-            "it could not be run again:\n{}",
-            last_lines(&ended.errors, 3)
-        );
-        Ok(())
+        run_again(&mut command, stop)
     }
 
     /// Replays a recipe. The learner's program itself prints the run.
@@ -469,6 +456,18 @@ pub(super) fn last_lines(text: &str, count: usize) -> String {
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     let from = lines.len().saturating_sub(count);
     lines[from..].iter().map(|line| format!("  {}\n", shown(line, 160))).collect()
+}
+
+/// Runs the learner's program on a recipe. If it fails, the error has its last lines.
+fn run_again(command: &mut Command, stop: &AtomicBool) -> Result<()> {
+    let patience = Patience { silence: Some(PATIENCE), whole: None };
+    let ended = process::run(command, stop, patience, heard(&|_| false))?;
+    ensure!(
+        ended.status.is_some_and(|status| status.success()),
+        "it could not be run again:\n{}",
+        last_lines(&ended.errors, 3)
+    );
+    Ok(())
 }
 
 #[cfg(test)]
