@@ -2,6 +2,9 @@
 //! without confinement, and then confined.
 #![cfg(target_os = "linux")]
 
+#[path = "trespass/other_processes.rs"]
+mod other_processes;
+
 use std::fs;
 use std::net::TcpListener;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};

@@ -1,6 +1,8 @@
 //! A program that tries what a confined program must not do. `tests/trespass.rs` compiles and
 //! starts it. It prints how far it came.
 
+mod neighbours;
+
 use std::fs;
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -17,6 +19,9 @@ fn main() {
         "write" => fs::write(at, "trespassed").map(|()| "written".into()),
         "open" => fs::set_permissions(at, fs::Permissions::from_mode(0o777)).map(|()| "open".into()),
         "end" => Err(Command::new("sh").args(["-c", &format!("kill -9 {at}")]).exec()),
+        "send" => neighbours::send(at, &words[2]).map(|()| "sent".into()),
+        "signal" => neighbours::signal(at, &words[2]).map(|()| "signalled".into()),
+        "try" => neighbours::attempt(at).map(|()| "allowed".into()),
         "memory" => Ok(memory(at.parse().expect("MB")).to_string()),
         "programs" => Ok(programs(at.parse().expect("a number")).to_string()),
         "file" => huge(at).map(|()| "written".into()),
