@@ -79,3 +79,14 @@ fn a_failing_seed_can_be_repeated() {
     let (_, why) = run("merge campaign-failing", 3);
     assert!(why.contains("campaign-failing/notes is no result"), "{why}");
 }
+
+#[test]
+fn the_top_of_a_volume_can_be_the_folder() {
+    let volume = empty_folder("campaign-volume");
+    fs::create_dir_all(volume.join("lost+found")).unwrap();
+    run("campaign abd --seeds 0..4 --out campaign-volume", 0);
+    run("merge campaign-volume", 0);
+    fs::create_dir(volume.join("more")).unwrap();
+    let (_, why) = run("merge campaign-volume", 3);
+    assert!(why.contains("more is a folder"), "{why}");
+}

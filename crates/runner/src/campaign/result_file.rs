@@ -28,6 +28,8 @@ const FORMAT: &str = "splitbrain-campaign";
 const VERSION: u32 = 1;
 /// The verdict of the campaign, in the same folder.
 pub(super) const VERDICT: &str = "verdict.json";
+/// The folder that `mkfs` makes at the top of a volume.
+const LOST_AND_FOUND: &str = "lost+found";
 /// A result has some kilobytes.
 const BYTES_MAX: u64 = 16 << 20;
 
@@ -235,7 +237,7 @@ pub(super) fn list(folder: &Path) -> Result<Vec<Named>> {
     for entry in fs::read_dir(folder).context(&cannot)? {
         let path = entry.context(&cannot)?.path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        if name.starts_with('.') || name == VERDICT {
+        if name.starts_with('.') || name == VERDICT || name == LOST_AND_FOUND {
             continue;
         }
         if path.is_dir() {
