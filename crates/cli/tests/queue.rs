@@ -1,64 +1,68 @@
-//! `splitbrain campaign --queue`: several workers get their work from a real NATS server. One of
-//! them is killed, and the server loses its data.
+//! `splitbrain campaign --queue`: several workers get their work from a real NATS server. Workers
+//! are killed and stopped, and the server is restarted and loses its data.
+
+#[path = "queue/server.rs"]
+mod server;
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, ChildStderr, Command, Output, Stdio};
 
-/// A NATS server, which ends with the test.
-struct Server {
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use server::{Server, free_port, pause};
+
+/// A worker in the background, which ends with the test.
+struct Worker {
     process: Child,
-    port: u16,
-    /// It answers questions about its state at this port.
-    monitor: u16,
+    messages: BufReader<ChildStderr>,
 }
 
-impl Server {
-    /// Starts a server that keeps its data in the folder; without a folder, it has no JetStream.
-    fn start(port: u16, data: Option<&Path>) -> Option<Self> {
-        let monitor = free_port();
-        let mut server = Command::new("nats-server");
-        server.args(["-a", "127.0.0.1", "-p", &port.to_string(), "-m", &monitor.to_string()]);
-        if let Some(data) = data {
-            server.arg("-js").arg("-sd").arg(data);
+impl Worker {
+    /// Starts a worker, and waits until it has a task.
+    fn at_work(line: &str, server: &Server) -> Self {
+        let mut command = splitbrain(line);
+        let started = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn();
+        let mut process = started.expect("it can be started");
+        let messages = BufReader::new(process.stderr.take().expect("it is a pipe"));
+        let mut worker = Self { process, messages };
+        while !server.is_at_work() {
+            let status = worker.process.try_wait().expect("it is our process");
+            assert!(status.is_none(), "it has ended without a task: {status:?}");
+            pause();
         }
-        let Ok(process) = server.stdout(Stdio::null()).stderr(Stdio::null()).spawn() else {
-            assert!(
-                std::env::var_os("SPLITBRAIN_REQUIRE_TOOLS").is_none(),
-                "nats-server is missing"
-            );
-            return None;
-        };
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            std::thread::yield_now();
-        }
-        Some(Self { process, port, monitor })
+        worker
     }
 
-    /// Whether a worker has a task at the moment.
-    fn is_at_work(&self) -> bool {
-        let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.monitor)) else { return false };
-        let ask = "GET /jsz?consumers=true HTTP/1.0\r\n\r\n";
-        stream.write_all(ask.as_bytes()).expect("the server listens");
-        let mut state = String::new();
-        stream.read_to_string(&mut state).expect("the server answers");
-        let pending = state.lines().filter(|line| line.contains("\"num_ack_pending\""));
-        pending.into_iter().any(|line| !line.contains(": 0"))
+    fn signal(&self, signal: Signal) {
+        kill(Pid::from_raw(self.process.id().cast_signed()), signal).expect("it is our process");
+    }
+
+    /// Waits for a line with this text.
+    #[track_caller]
+    fn says(&mut self, text: &str) {
+        let mut said = String::new();
+        while !said.contains(text) {
+            let read = self.messages.read_line(&mut said).expect("it is text");
+            assert!(read > 0, "it has ended without {text:?}: {said}");
+        }
+    }
+
+    /// Waits for its end, which must have this status.
+    #[track_caller]
+    fn ends(mut self, expected: i32) {
+        let mut said = String::new();
+        self.messages.read_to_string(&mut said).expect("it is text");
+        assert_eq!(self.process.wait().expect("it has ended").code(), Some(expected), "{said}");
     }
 }
 
-impl Drop for Server {
+impl Drop for Worker {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
-}
-
-fn free_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
-    listener.local_addr().expect("it has an address").port()
 }
 
 fn splitbrain(line: &str) -> Command {
@@ -128,4 +132,128 @@ fn errors_name_their_cause() {
     assert!(why.contains("nats-server -js"), "{why}");
     let why = run("campaign abd --queue no-such-file", 3);
     assert!(why.contains("neither a URL nor a file"), "{why}");
+}
+
+/// A server with JetStream and an empty folder.
+fn server(name: &str) -> Option<Server> {
+    Server::start(free_port(), Some(&empty_folder(name)))
+}
+
+/// The command of a worker with these options.
+fn worker(options: &str, server: &Server) -> String {
+    format!("campaign abd {options} --threads 1 --queue nats://127.0.0.1:{}", server.port)
+}
+
+#[test]
+fn a_worker_waits_for_its_server_and_repairs_the_queue() {
+    let [local, shared, data] = ["outage-local", "outage-shared", "outage-data"].map(empty_folder);
+    let port = free_port();
+    let Some(mut server) = Server::start(port, Some(&data)) else { return };
+    let seeds = "--seeds 0..320";
+    run(&format!("campaign abd {seeds} --out outage-local"), 0);
+    let verdict = |folder: &Path| fs::read_to_string(folder.join("verdict.json")).unwrap();
+    for loss in ["none", "all", "results"] {
+        let line = format!("{} --out outage-shared", worker(seeds, &server));
+        let mut worker = Worker::at_work(&line, &server);
+        if loss == "results" {
+            server.ask(&format!("STREAM.DELETE.{}-results", server.tasks()));
+        } else {
+            drop(server);
+            worker.says("Trying again");
+            if loss == "all" {
+                fs::remove_dir_all(&data).unwrap();
+            }
+            server = Server::start(port, Some(&data)).unwrap();
+        }
+        worker.says("The queue works again");
+        worker.ends(0);
+        assert_eq!(verdict(&shared), verdict(&local), "{loss}");
+        fs::remove_dir_all(&shared).unwrap();
+        let tasks = server.tasks();
+        for stream in [format!("{tasks}-results"), tasks] {
+            server.ask(&format!("STREAM.DELETE.{stream}"));
+        }
+    }
+}
+
+#[test]
+fn a_worker_that_waits_for_its_server_can_be_stopped() {
+    let Some(server) = server("waiting-data") else { return };
+    let mut worker = Worker::at_work(&worker("--seeds 0..100000 --operations 5", &server), &server);
+    drop(server);
+    worker.says("Trying again");
+    worker.signal(Signal::SIGTERM);
+    worker.ends(2);
+}
+
+#[test]
+fn a_worker_that_is_stopped_does_not_count_as_lost() {
+    let Some(server) = server("stopped-data") else { return };
+    // One unit, which no worker completes before its signal.
+    let line = worker("--seeds 0..256 --operations 3000 --time-limit 100", &server);
+    for _ in 0..7 {
+        let worker = Worker::at_work(&line, &server);
+        worker.signal(Signal::SIGTERM);
+        worker.ends(2);
+        let tasks = server.tasks();
+        assert_eq!([server.messages(&tasks), server.messages(&format!("{tasks}-results"))], [1, 0]);
+    }
+}
+
+#[test]
+fn seeds_that_are_given_up_are_no_success() {
+    empty_folder("given-up");
+    let Some(server) = server("given-up-data") else { return };
+    let line = worker("--seeds 0..4", &server);
+    run(&line, 0);
+    server.ask(&format!("STREAM.PURGE.{}-results", server.tasks()));
+    server.add_and_lose("0-4", 5);
+    let collects = format!("{line} --out given-up");
+    for line in [&line, &collects] {
+        let said = run(line, 2);
+        assert!(said.contains("The seeds 0..4 have no result"), "{said}");
+    }
+    // The remedy in the manual.
+    run("campaign abd --seeds 0..4 --out given-up", 0);
+    for line in [&collects, &line] {
+        let said = run(line, 0);
+        assert!(!said.contains("no result"), "{said}");
+    }
+}
+
+#[test]
+fn seeds_run_again_if_only_their_results_are_deleted() {
+    let Some(server) = server("deleted-data") else { return };
+    let line = worker("--seeds 0..4", &server);
+    run(&line, 0);
+    let tasks = server.tasks();
+    for action in ["DELETE", "PURGE"] {
+        server.ask(&format!("STREAM.{action}.{tasks}-results"));
+        let before = server.requests();
+        let said = run(&line, 0);
+        assert!(said.contains("ran 4 of 4 clusters"), "{action}: {said}");
+        // The server forgets after two minutes that it has had a task. Until then, a worker that
+        // only added the same task again would make thousands of requests.
+        assert!(server.requests() - before < 200, "{action}");
+    }
+}
+
+#[test]
+fn passwords_and_tokens_are_percent_decoded() {
+    let logins = [
+        (&["--user", "a@b", "--pass", "p@:/?#%41 ä=%"][..], "a%40b:p%40%3a%2F%3F%23%2541%20ä=%"),
+        (&["--auth", "to/ken="][..], "to%2Fken="),
+    ];
+    for (options, login) in logins {
+        let data = empty_folder("password-data");
+        let Some(server) = Server::with_options(free_port(), Some(&data), options) else { return };
+        let line = |login| {
+            format!("campaign abd --seed 1 --queue nats://{login}@127.0.0.1:{}", server.port)
+        };
+        run(&line(login), 0);
+        for (wrong, hint) in [("a:secret", "refuses"), ("a:secret/", "%2F"), ("secret%ff", "%25")] {
+            let why = run(&line(wrong), 3);
+            assert!(why.contains(hint) && !why.contains("secret"), "{why}");
+        }
+    }
 }

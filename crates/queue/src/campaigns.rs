@@ -36,6 +36,14 @@ impl Tasks for Queue {
         let results = self.new_results().map_err(told)?;
         Ok(results.into_iter().map(|result| (result.task, result.content)).collect())
     }
+
+    fn new_names(&mut self) -> Result<Vec<(String, bool)>> {
+        self.new_names().map_err(told)
+    }
+
+    fn losses(&self) -> u64 {
+        self.reader.losses
+    }
 }
 
 impl Taken for Mine<'_> {

@@ -6,8 +6,9 @@
 //!             depends only on the node, the settings and the seeds. The verdict is the sum of
 //!             these files.
 //! RULES       The verdict is the same, byte for byte, however the units were distributed.
-//! READ NEXT   units.rs → tally.rs → result_file.rs → work.rs → union.rs → worker.rs
+//! READ NEXT   units.rs → tally.rs → result_file.rs → work.rs → union.rs → worker.rs → patience.rs
 
+mod patience;
 mod result_file;
 mod screen;
 mod tally;
@@ -31,6 +32,7 @@ use crate::error::{Context, Result, bail};
 use crate::options::{Given, JSON, Opt, Usage};
 use crate::program::Program;
 use crate::progress::watched;
+use patience::Patience;
 use result_file::{Named, VERDICT, has_result, list, other_results};
 use union::Union;
 use units::{SEEDS_MAX, Share, joined, units};
@@ -135,19 +137,25 @@ impl Campaign {
         }
         let session = Session::here(self.json);
         let work = Work { subject, plan: &plan, units: &mine, stop: (program.stop)()? };
+        let mut is_complete = false;
         if let Some(address) = &self.queue {
-            let worker = Worker { campaign: &campaign, work: &work, out: self.out.as_deref() };
-            worker.run(queue.ok_or(NO_QUEUE)?, address, session.progress)?;
+            let (out, patience) = (self.out.as_deref(), Patience::new(work.stop));
+            let worker = Worker { campaign: &campaign, work: &work, out, patience };
+            is_complete = worker.run(queue.ok_or(NO_QUEUE)?, address, session.progress)?;
         }
         let Some(out) = &self.out else {
-            let is_stopped = work.stop.load(Ordering::Relaxed);
-            return Ok(if is_stopped { Validity::Unknown.exit_status() } else { 0 });
+            return Ok(if is_complete { 0 } else { Validity::Unknown.exit_status() });
         };
         if self.queue.is_none() {
             run_here(&work, &campaign, out, session.progress)?;
         }
         let Some(union) = self.union(&campaign, out, &work)? else {
-            write_err("stopped before the first result\n")?;
+            let is_stopped = work.stop.load(Ordering::Relaxed);
+            write_err(if is_stopped {
+                "stopped before the first result\n"
+            } else {
+                "no seed has a result\n"
+            })?;
             return Ok(Validity::Unknown.exit_status());
         };
         let mut text = screen::screen(&union, &session, begun.elapsed());

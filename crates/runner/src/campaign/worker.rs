@@ -6,18 +6,19 @@
 //! RULES       A worker with a folder also collects the results of all others in it. It adds the
 //!             results that are already in the folder to the queue, so their seeds do not run
 //!             again.
+//!             Only the names of the results show that a campaign is complete. Their number does
+//!             not: a unit may have two results, or an empty one.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
-use std::time::Duration;
 
 use splitbrain_judges::show::visible::count;
 use splitbrain_lab::{Progress, write_err};
 
+use super::patience::{Patience, pause};
 use super::result_file::{Campaign, Named, has_result, other_results, write};
 use super::union::told;
 use super::units;
@@ -30,7 +31,7 @@ use crate::progress::watched;
 pub struct Queue(#[doc(hidden)] pub fn(&str, &str) -> Result<Box<dyn Tasks>>);
 
 /// A queue of named tasks on a server, and their results. Each function fails if the server cannot
-/// be reached.
+/// be reached, and is then called again.
 pub trait Tasks: Sync {
     /// Adds tasks.
     fn add(&self, names: &[String]) -> Result<()>;
@@ -43,6 +44,16 @@ pub trait Tasks: Sync {
     /// The results since the last call, each after the name of its task. A result is empty if every
     /// worker that ran the task was lost.
     fn new_results(&mut self) -> Result<Vec<(String, Vec<u8>)>>;
+    /// The same for a worker that needs no contents: each task, and whether its result has one.
+    fn new_names(&mut self) -> Result<Vec<(String, bool)>> {
+        let results = self.new_results()?.into_iter();
+        Ok(results.map(|(task, content)| (task, !content.is_empty())).collect())
+    }
+    /// How often the last two functions have found that the server has lost results. Each time,
+    /// they begin again with the first result that it has.
+    fn losses(&self) -> u64 {
+        0
+    }
 }
 
 /// The tasks that a worker has taken.
@@ -55,8 +66,6 @@ pub trait Taken: Sync {
     fn give_back(&self) -> Result<()>;
 }
 
-/// The pause before an idle worker asks again for work.
-const PAUSE: Duration = Duration::from_millis(300);
 /// The number of worlds that each thread should get from one request for work.
 const WORLDS_PER_THREAD: u64 = 64;
 
@@ -67,25 +76,49 @@ pub(super) struct Worker<'a> {
     pub(super) work: &'a Work<'a>,
     /// The folder for the results of all workers.
     pub(super) out: Option<&'a Path>,
+    pub(super) patience: Patience<'a>,
+}
+
+/// What a worker has read about the results on the server, as names of units.
+#[derive(Default)]
+struct Known {
+    done: BTreeSet<String>,
+    /// The units whose workers were all lost. A late worker may still deliver their result.
+    given_up: BTreeSet<String>,
+    /// The value of [`Tasks::losses`] at the last reading.
+    losses: Option<u64>,
 }
 
 type Show<'a> = &'a (dyn Fn(Progress) + Sync);
 
 impl Worker<'_> {
     /// Works until every unit of the campaign has a result, or until the user stops the worker.
+    /// Returns whether all seeds have a real result.
     pub(super) fn run(
         &self,
         Queue(connect): Queue,
         typed: &str,
         shows_progress: bool,
-    ) -> Result<()> {
+    ) -> Result<bool> {
         let address = address(typed)?;
         let seeds = &self.work.plan.seeds;
         let name = format!("{}-{}-{}", self.campaign.key(), seeds.start, seeds.end);
         let mut queue = connect(&address, &name)?;
         let worlds = units::count(self.work.units);
         let ran = AtomicU64::new(0);
-        watched(shows_progress, worlds, |show| self.work(&mut *queue, &ran, show))?;
+        let mut known = Known::default();
+        match watched(shows_progress, worlds, |show| self.work(&mut *queue, &mut known, &ran, show))
+        {
+            Err(why) if self.is_stopped() => write_err(&format!("Stopped: {why}\n"))?,
+            worked => worked?,
+        }
+        let lost = known.given_up.difference(&known.done).filter_map(|name| self.unit(name));
+        let lost = units::joined(lost.cloned());
+        for seeds in lost.iter().map(told) {
+            write_err(&format!(
+                "The seeds {seeds} have no result: each worker that ran them was lost.\n"
+            ))?;
+        }
         if self.out.is_none() {
             let ran = count(ran.into_inner());
             write_err(&format!(
@@ -94,23 +127,28 @@ impl Worker<'_> {
                 count(worlds)
             ))?;
         }
-        Ok(())
+        Ok(known.done.len() == self.work.units.len())
     }
 
-    fn work(&self, queue: &mut dyn Tasks, ran: &AtomicU64, show: Show<'_>) -> Result<()> {
+    fn work(
+        &self,
+        queue: &mut dyn Tasks,
+        known: &mut Known,
+        ran: &AtomicU64,
+        show: Show<'_>,
+    ) -> Result<()> {
         let units = self.work.units;
         let worlds = units::count(units);
         let per_unit = worlds.div_ceil(units.len() as u64).max(1);
         let threads = self.work.plan.threads.max(1) as u64;
         let at_once = usize::try_from(threads * WORLDS_PER_THREAD / per_unit).unwrap_or(0).max(1);
-        let mut done = BTreeSet::new();
         if self.out.is_some() {
-            self.collect(queue, &mut done)?;
-            self.add_own_results(queue, &done)?;
+            self.collect(queue, known)?;
         }
-        while !self.work.stop.load(Ordering::Relaxed) {
-            let tasks = queue.take(at_once)?;
-            let (left, results) = queue.counts()?;
+        let mut has_added = false;
+        while !self.is_stopped() {
+            let (left, results) = self.patience.with(|| queue.counts())?;
+            let tasks = self.patience.with(|| queue.take(at_once))?;
             let before = (results * per_unit).min(worlds);
             if !tasks.names().is_empty() {
                 let show = |here: Progress| {
@@ -120,25 +158,32 @@ impl Worker<'_> {
                 continue;
             }
             drop(tasks);
-            let may_be_complete = results >= units.len() as u64;
-            if may_be_complete && self.out.is_none() {
-                break;
-            }
-            if may_be_complete || left == 0 {
-                self.collect(queue, &mut done)?;
-                let missing = units.iter().map(name_of).filter(|unit| !done.contains(unit));
+            if results >= units.len() as u64 || left == 0 {
+                self.collect(queue, known)?;
+                let is_known =
+                    |unit: &String| known.done.contains(unit) || known.given_up.contains(unit);
+                let missing = units.iter().map(name_of).filter(|unit| !is_known(unit));
                 let missing: Vec<String> = missing.collect();
                 if missing.is_empty() {
                     break;
                 }
+                // If a try fails halfway, the rest is added when the queue is empty again.
+                let fill = || if queue.counts()?.0 == 0 { queue.add(&missing) } else { Ok(()) };
                 if left == 0 {
-                    queue.add(&missing)?;
-                    continue;
+                    self.patience.with(fill)?;
+                    // Only the first time is without a pause: a server may drop what it is given.
+                    if !std::mem::replace(&mut has_added, true) {
+                        continue;
+                    }
                 }
             }
             pause();
         }
         Ok(())
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.work.stop.load(Ordering::Relaxed)
     }
 
     /// Runs the units of these tasks, and stores their results on the server.
@@ -149,14 +194,15 @@ impl Worker<'_> {
         let work = Work { units: &mine, ..*self.work };
         let result = work.run(show, &|unit, tally, elapsed| {
             let content = work.content(self.campaign, unit, tally);
-            let text = content.to_text(elapsed)?;
-            tasks.finish(&name_of(unit), &content.checksum()?, text.into_bytes())?;
+            let (text, checksum) = (content.to_text(elapsed)?, content.checksum()?);
+            self.patience.with(|| tasks.finish(&name_of(unit), &checksum, text.clone().into()))?;
             ran.fetch_add(unit.end - unit.start, Ordering::Relaxed);
             done.fetch_add(1, Ordering::Relaxed);
             Ok(())
         });
         if done.into_inner() < mine.len() as u64 {
-            tasks.give_back()?;
+            // The worker ends, so it does not wait for the server.
+            return result.and(tasks.give_back());
         }
         result
     }
@@ -169,22 +215,36 @@ impl Worker<'_> {
         Some(&units[at]).filter(|unit| name_of(unit) == name)
     }
 
-    /// Adds the names of the units that have a result to `done`, and writes their results into the
-    /// folder.
-    fn collect(&self, queue: &mut dyn Tasks, done: &mut BTreeSet<String>) -> Result<()> {
-        for (task, content) in queue.new_results()? {
-            let Some(unit) = self.unit(&task) else { continue };
-            if content.is_empty() {
-                let seeds = told(unit);
-                write_err(&format!(
-                    "The seeds {seeds} have no result: each worker that ran them was lost.\n"
-                ))?;
-            } else if let Some(out) = self.out {
+    /// Reads the new results. With a folder, each side gets those that only the other one has.
+    fn collect(&self, queue: &mut dyn Tasks, known: &mut Known) -> Result<()> {
+        let names = match self.out {
+            Some(out) => self.download(queue, out)?,
+            None => self.patience.with(|| queue.new_names())?,
+        };
+        let losses = Some(queue.losses());
+        let begins_anew = known.losses != losses;
+        if begins_anew {
+            *known = Known { losses, ..Known::default() };
+        }
+        for (task, is_real) in names.into_iter().filter(|(task, _)| self.unit(task).is_some()) {
+            if is_real { &mut known.done } else { &mut known.given_up }.insert(task);
+        }
+        match self.out {
+            Some(out) if begins_anew => self.upload(queue, out, &mut known.done),
+            _ => Ok(()),
+        }
+    }
+
+    /// Writes the new results into the folder. Returns what [`Tasks::new_names`] would.
+    fn download(&self, queue: &mut dyn Tasks, out: &Path) -> Result<Vec<(String, bool)>> {
+        let mut names = Vec::new();
+        for (task, content) in self.patience.with(|| queue.new_results())? {
+            if let Some(unit) = self.unit(&task).filter(|_| !content.is_empty()) {
                 self.keep(out, unit, &content)?;
             }
-            done.insert(task);
+            names.push((task, !content.is_empty()));
         }
-        Ok(())
+        Ok(names)
     }
 
     /// Writes a result into the folder. A second result for the same seeds differs from the first,
@@ -210,22 +270,18 @@ impl Worker<'_> {
     }
 
     /// Adds the results in the folder that the server does not have.
-    fn add_own_results(&self, queue: &dyn Tasks, done: &BTreeSet<String>) -> Result<()> {
-        let Some(out) = self.out else { return Ok(()) };
-        for unit in self.work.units.iter().filter(|unit| !done.contains(&name_of(unit))) {
-            let file = Named::new(out, self.campaign, unit);
-            if has_result(&file) {
+    fn upload(&self, queue: &dyn Tasks, out: &Path, done: &mut BTreeSet<String>) -> Result<()> {
+        for unit in self.work.units {
+            let (name, file) = (name_of(unit), Named::new(out, self.campaign, unit));
+            if !done.contains(&name) && has_result(&file) {
                 let checksum = file.read(Some(self.campaign))?.checksum()?;
-                queue.add_result(&name_of(unit), &checksum, fs::read(&file.path)?)?;
+                let content = fs::read(&file.path)?;
+                self.patience.with(|| queue.add_result(&name, &checksum, content.clone()))?;
+                done.insert(name);
             }
         }
         Ok(())
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "other workers are busy in the meantime")]
-fn pause() {
-    thread::sleep(PAUSE);
 }
 
 /// The address of the server. A file keeps its password away from other users of this machine, who
