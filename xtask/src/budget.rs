@@ -7,7 +7,6 @@
 //!    the median is taken.
 //! 2. Installed: see budget/installed.rs.
 
-mod cost;
 mod installed;
 
 use std::fs;
@@ -16,8 +15,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
+use crate::cost::{Cost, command, measured, row, seconds};
 use crate::tree::Tree;
-use cost::{Cost, command, measured, row, seconds};
 
 /// The time from an empty target folder to the end of the first command.
 const FIRST_COMMAND: Cost = Cost { wall: Duration::from_secs(60), cpu: Duration::from_secs(100) };

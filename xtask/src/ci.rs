@@ -8,9 +8,10 @@ use anyhow::Result;
 use crate::changed::Part::{Algorithms, Library, Readme, Search, Server, Viewer};
 use crate::changed::Touched;
 use crate::chaos::Chaos;
+use crate::nodes::Beside;
 use crate::plan::{self, Action, Step};
 use crate::tree::Tree;
-use crate::{concordance, course, guide, nodes, package, readme, tidy, web};
+use crate::{concordance, course, guide, package, readme, tidy, web};
 
 /// Runs the steps for what is touched; by default, for everything. Returns whether all passed.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
@@ -18,13 +19,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         Some(base) => Touched::since(tree, base.strip_prefix('='))?,
         None => Touched::everything(),
     };
-    let gate = Gate { tree, touched, chaos: Chaos::default() };
+    let gate = Gate { tree, touched, chaos: Chaos::default(), trials: Beside::default() };
     let mut steps = gate.reading();
     steps.extend(gate.lints());
-    steps.extend(gate.tests());
-    if !options.iter().any(|option| option == "--quick") {
-        steps.extend(gate.nodes());
-        steps.extend(gate.beside_chaos(gate.slow_steps()));
+    if options.iter().any(|option| option == "--quick") {
+        steps.extend(gate.tests());
+    } else {
+        let mut slow = gate.tests();
+        slow.extend(gate.beside_chaos(gate.slow_steps()));
+        steps.extend(gate.beside_trials(slow));
     }
     plan::follow("ci", steps)
 }
@@ -34,6 +37,7 @@ struct Gate<'a> {
     tree: &'a Tree,
     touched: Touched,
     chaos: Chaos,
+    trials: Beside,
 }
 
 /// The crate with the nodes. With the second package, the library has the features that it has in
@@ -149,13 +153,14 @@ impl Gate<'_> {
         steps
     }
 
-    fn nodes(&self) -> Option<Step<'_>> {
+    /// Runs the trials of the nodes during these steps, many of which use only one processor.
+    fn beside_trials<'a>(&'a self, steps: Vec<Step<'a>>) -> Vec<Step<'a>> {
         let Touched { nodes, modules, .. } = &self.touched;
         let options: Vec<String> = match (self.touched.has(&[Search]), self.touched.has(&[Library]))
         {
             (true, _) => Vec::new(),
             (_, true) => vec!["--recipes".into()],
-            _ if nodes.is_empty() && modules.is_empty() => return None,
+            _ if nodes.is_empty() && modules.is_empty() => return steps,
             _ => {
                 let chosen = [("only", nodes), ("using", modules)].into_iter();
                 let chosen = chosen.filter(|(_, names)| !names.is_empty());
@@ -163,7 +168,10 @@ impl Gate<'_> {
             }
         };
         let remedy = "Each line with ✗ names a node and its trial: see nodes/README.md.";
-        Some(call("nodes", move || nodes::run(self.tree, &options), remedy))
+        let start = move || self.trials.start(self.tree, &options);
+        let first = call("trials", start, "The driver of the trials does not build.");
+        let last = call("nodes", || self.trials.verdict(self.tree), remedy);
+        [first].into_iter().chain(steps).chain([last]).collect()
     }
 
     /// Runs real servers with faults during these steps.

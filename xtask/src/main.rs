@@ -14,6 +14,7 @@ mod changed;
 mod chaos;
 mod ci;
 mod concordance;
+mod cost;
 mod course;
 mod examples;
 mod fuzz;

@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
+use crate::cost::{Cost, children};
+
 /// A step, with advice for the case that it fails.
 pub(crate) struct Step<'a> {
     pub(crate) name: &'static str,
@@ -28,20 +30,19 @@ pub(crate) fn follow(title: &str, steps: Vec<Step<'_>>) -> Result<bool> {
     for (i, step) in steps.iter().enumerate() {
         println!("  {:>2} {:<12}{}", i + 1, step.name, step.action.describe());
     }
-    let started = Instant::now();
-    let mut times: Vec<(&str, Duration)> = Vec::new();
+    let mut times: Vec<(&str, Cost)> = Vec::new();
     let mut failed = None;
     for (i, step) in steps.into_iter().enumerate() {
         println!("\n[{}/{count}] {}: {}", i + 1, step.name, step.action.describe());
-        let begun = Instant::now();
+        let (begun, before) = (Instant::now(), children());
         let passed = step.action.perform()?;
-        times.push((step.name, begun.elapsed()));
+        times.push((step.name, Cost { wall: begun.elapsed(), cpu: children() - before }));
         if !passed {
             failed = Some((step.name, step.remedy));
             break;
         }
     }
-    print!("\n{}", table(&times, count, started.elapsed()));
+    print!("\n{}", table(&times, count));
     match failed {
         None => println!("{title}: passed"),
         Some((name, remedy)) => println!("{title}: {name} failed. {remedy}"),
@@ -49,12 +50,14 @@ pub(crate) fn follow(title: &str, steps: Vec<Step<'_>>) -> Result<bool> {
     Ok(failed.is_none())
 }
 
-fn table(times: &[(&str, Duration)], planned: usize, total: Duration) -> String {
-    let mut text = format!("{:<12}{:>10}\n", "step", "seconds");
-    for (name, time) in times {
-        text += &format!("{name:<12}{:>10}\n", seconds(*time));
+fn table(times: &[(&str, Cost)], planned: usize) -> String {
+    let row = |name: &str, wall: &str, cpu: &str| format!("{name:<12}{wall:>10}{cpu:>11}");
+    let mut text = row("step", "seconds", "processor") + "\n";
+    for (name, Cost { wall, cpu }) in times {
+        text += &(row(name, &seconds(*wall), &seconds(*cpu)) + "\n");
     }
-    text += &format!("{:<12}{:>10}", "in all", seconds(total));
+    let sum = |time: fn(&Cost) -> Duration| seconds(times.iter().map(|(_, it)| time(it)).sum());
+    text += &row("in all", &sum(|cost| cost.wall), &sum(|cost| cost.cpu));
     match planned - times.len() {
         0 => text + "\n",
         left => text + &format!("   {left} steps not reached\n"),
@@ -122,13 +125,13 @@ mod tests {
 
     #[test]
     fn the_table_says_what_was_not_reached() {
-        let times = [("format", Duration::from_millis(1_250))];
-        let text = table(&times, 3, Duration::from_millis(1_349));
+        let cost = Cost { wall: Duration::from_millis(1_250), cpu: Duration::from_secs(2) };
+        let text = table(&[("format", cost)], 3);
         assert_eq!(
             text,
-            "step           seconds\n\
-             format             1.3\n\
-             in all             1.3   2 steps not reached\n"
+            "step           seconds  processor\n\
+             format             1.3        2.0\n\
+             in all             1.3        2.0   2 steps not reached\n"
         );
     }
 

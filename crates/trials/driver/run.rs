@@ -12,9 +12,12 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_builder::workspace::Workspace;
 use splitbrain_builder::{Library, Speed};
 use splitbrain_interrupt::Interrupt;
-use splitbrain_trials::Outcome;
+use splitbrain_trials::{Job, Outcome};
 
 use crate::plan::Unit;
+
+/// A program with more jobs runs in several processes, so that it does not end long after the rest.
+const JOBS_MAX: usize = 100;
 
 /// What all units share.
 struct Bench<'a> {
@@ -63,20 +66,36 @@ impl Bench<'_> {
         linted.iter().try_for_each(|program| program.lint(&self.library))?;
         let file = program.compile(&self.library, self.stop)?.context("stopped")?;
         let compiled = begun.elapsed();
-        let list = self.folder.join(format!("{}.json", program.label));
-        fs::write(&list, serde_json::to_vec(jobs)?)?;
-        let output = Command::new(file).arg(list).output()?;
-        let lines = String::from_utf8(output.stdout)?;
-        let outcomes =
-            lines.lines().map(serde_json::from_str).collect::<Result<Vec<Outcome>, _>>()?;
-        let errors = String::from_utf8_lossy(&output.stderr);
-        ensure!(outcomes.len() == jobs.len(), "it ends early ({}): {errors}", output.status);
+        // A job that saves a recipe comes before those that read it.
+        let saves = jobs.iter().any(|job| job.trial.name() == "saved");
+        let count = if saves { 1 } else { jobs.len().div_ceil(JOBS_MAX).max(1) };
+        let outcomes = std::thread::scope(|scope| {
+            let start = |part: usize| {
+                let list = self.folder.join(format!("{}-{part}.json", program.label));
+                let (file, jobs) = (&file, jobs.iter().skip(part).step_by(count));
+                scope.spawn(move || work(file, &list, &jobs.collect::<Vec<_>>()))
+            };
+            let parts: Vec<_> = (0..count).map(start).collect();
+            let ended = parts.into_iter().map(|part| part.join().expect("no thread panics"));
+            ended.collect::<Result<Vec<_>>>()
+        })?;
         let [compiled, ran] = [compiled, begun.elapsed() - compiled].map(|time| time.as_millis());
         println!(
             "{:60} {:3} trials {ran:6} ms, compiled in {compiled:5} ms",
             program.label,
             jobs.len()
         );
-        Ok(outcomes)
+        Ok(outcomes.concat())
     }
+}
+
+/// Lets a program do these jobs, which it reads from the file `list`.
+fn work(program: &Path, list: &Path, jobs: &[&Job]) -> Result<Vec<Outcome>> {
+    fs::write(list, serde_json::to_vec(jobs)?)?;
+    let output = Command::new(program).arg(list).output()?;
+    let lines = String::from_utf8(output.stdout)?;
+    let outcomes = lines.lines().map(serde_json::from_str).collect::<Result<Vec<Outcome>, _>>()?;
+    let errors = String::from_utf8_lossy(&output.stderr);
+    ensure!(outcomes.len() == jobs.len(), "it ends early ({}): {errors}", output.status);
+    Ok(outcomes)
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 
-use super::cost::{Cost, command, measured, row, seconds};
+use crate::cost::{Cost, command, measured, row, seconds};
 use crate::tree::Tree;
 
 /// The processor time of the first three steps together, if no other commit is measured.

@@ -9,14 +9,14 @@ use anyhow::Result;
 
 /// The time that something takes.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Cost {
-    pub(super) wall: Duration,
+pub(crate) struct Cost {
+    pub(crate) wall: Duration,
     /// The time on all processors together; zero if the system does not report it.
-    pub(super) cpu: Duration,
+    pub(crate) cpu: Duration,
 }
 
 /// A program, started as from the shell of a new user.
-pub(super) fn command(program: impl AsRef<std::ffi::OsStr>, folder: &Path) -> Command {
+pub(crate) fn command(program: impl AsRef<std::ffi::OsStr>, folder: &Path) -> Command {
     let mut command = Command::new(program);
     command.current_dir(folder).stdout(Stdio::null());
     for (name, _) in std::env::vars_os() {
@@ -28,7 +28,7 @@ pub(super) fn command(program: impl AsRef<std::ffi::OsStr>, folder: &Path) -> Co
 }
 
 /// The processor time of all programs that this program has started and that have ended.
-fn children() -> Duration {
+pub(crate) fn children() -> Duration {
     let text = fs::read_to_string("/proc/self/stat").unwrap_or_default();
     // The name of the program is in brackets. The 14th and 15th field after it are these times, in
     // hundredths of a second.
@@ -37,17 +37,17 @@ fn children() -> Duration {
     Duration::from_millis(ticks * 10)
 }
 
-pub(super) fn measured(action: impl FnOnce() -> Result<()>) -> Result<Cost> {
+pub(crate) fn measured(action: impl FnOnce() -> Result<()>) -> Result<Cost> {
     let (begun, before) = (Instant::now(), children());
     action()?;
     Ok(Cost { wall: begun.elapsed(), cpu: children().saturating_sub(before) })
 }
 
 /// A line of the table of results.
-pub(super) fn row(name: &str, measured: &str, budget: &str) {
+pub(crate) fn row(name: &str, measured: &str, budget: &str) {
     println!("{name:<44}{measured:>12}{budget:>12}");
 }
 
-pub(super) fn seconds(time: Duration) -> String {
+pub(crate) fn seconds(time: Duration) -> String {
     format!("{:.1} s", time.as_secs_f64())
 }
