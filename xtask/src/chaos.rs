@@ -10,7 +10,8 @@ use std::process::{Child, Command, Stdio};
 use anyhow::{Context, Result};
 
 /// The options of `splitbrain chaos` for each run.
-const RUNS: [[&str; 2]; 2] = [["--minutes", "1"], ["--power-cuts", "20"]];
+const RUNS: [&[&str]; 3] =
+    [&["--minutes", "1"], &["--power-cuts", "20"], &["--minutes", "1", "--operator"]];
 
 /// The runs that are under way. Each ends by itself.
 #[derive(Default)]

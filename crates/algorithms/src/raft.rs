@@ -43,8 +43,8 @@
 //! COST        A command takes one round trip from the leader to a majority, and one sync on each;
 //!             the leader's own disk works in parallel. A read takes a round trip and no sync.
 //! CAVEATS     A server whose synced disk was damaged may break rules 1 and 4: it must be replaced
-//!             by a server with another name. Snapshots bound the log. The list of a leader's
-//!             waiting reads is bounded because clerks give up.
+//!             by a server with another name, or repaired (repair.rs). Snapshots bound the log. The
+//!             list of a leader's waiting reads is bounded because clerks give up.
 //! READ NEXT   types.rs → server.rs → election.rs → replication.rs → invariants.rs; then the
 //!             thesis: read.rs → snapshot.rs → membership.rs → transfer.rs → session.rs; at last
 //!             the node: machine.rs → clerk.rs → node.rs → churn.rs → reshuffle.rs
@@ -59,6 +59,7 @@ mod progress;
 mod election;
 mod membership;
 mod read;
+mod repair;
 mod replication;
 mod server;
 mod snapshot;

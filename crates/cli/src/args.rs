@@ -140,10 +140,18 @@ pub(crate) enum Command {
                       splitbrain credentials keys --peers n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001\n  \
                       splitbrain credentials keys --user ann --role read")]
     Credentials(options::credentials::Credentials),
+    /// Make a backup of running servers, or check one
+    #[command(
+        after_help = "Examples:\n  splitbrain backup monday.backup --from 127.0.0.1:7001\n  \
+                      splitbrain backup monday.backup --check\n  \
+                      splitbrain serve raft --id n1 --listen 127.0.0.1:7101 --data new --restore monday.backup"
+    )]
+    Backup(options::backup::Backup),
     /// Kill, pause and cut off real servers, and check the answers that clients get
     #[command(after_help = "Examples:\n  splitbrain chaos\n  \
                       splitbrain chaos --time-limit 600 --seed 7\n  \
                       splitbrain chaos --faults kill,disk\n  \
+                      splitbrain chaos --operator\n  \
                       splitbrain chaos --rolling-restart 5")]
     Chaos(options::chaos::Chaos),
     /// Run a built-in node in very many simulated clusters, on one machine or on many

@@ -16,8 +16,8 @@ use splitbrain_lab::{
     write_out,
 };
 use splitbrain_serve::chaos::{
-    Options, Progress, Run, Trouble, chaos_until_error, draw_faults, draw_power_cuts,
-    rolling_restart,
+    Action, HasError, Options, Progress, Run, Trouble, chaos_until_error, draw_faults,
+    draw_power_cuts, operate, rolling_restart,
 };
 
 use crate::options::chaos::Chaos;
@@ -45,30 +45,42 @@ pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
         seed: options.seed,
         folder: std::path::absolute(&folder)?,
     };
-    let mut next = NEWS;
-    let fault = if options.rolling_restart.is_some() { "restart" } else { "fault" };
-    let mut progress = |Progress { at, operations, faults }| {
-        if at.since(Time::ZERO) >= next {
-            let (operations, faults) =
-                (plural(operations as u64, "operation"), plural(faults as u64, fault));
-            _ = write_err(&format!("{:>4} s  {operations}, {faults}\n", next.as_secs()));
-            next += NEWS;
-        }
-    };
-    let result = match options.rolling_restart {
-        Some(rounds) => rolling_restart(&settings, rounds, &interrupt, &mut progress),
-        None => chaos_until_error(&settings, &interrupt, &mut progress, |history| {
-            LinKv::judge(history).validity() == Validity::Invalid
-        }),
-    };
-    let run = result.map_err(|error| {
+    let run = run(options, &settings, &interrupt).map_err(|error| {
         runs::discard(&session.runs, &folder);
         anyhow!("{error}")
     })?;
     tell(options, &session, &folder, &run)
 }
 
+/// Runs the servers, and tells of the progress.
+fn run(options: &Chaos, settings: &Options, interrupt: &Interrupt) -> std::io::Result<Run> {
+    let has_error: HasError = |history| LinKv::judge(history).validity() == Validity::Invalid;
+    let say = |at: Duration, text: &str| _ = write_err(&format!("{:>4} s  {text}\n", at.as_secs()));
+    let mut next = NEWS;
+    let fault = if options.rolling_restart.is_some() { "restart" } else { "fault" };
+    let mut progress = |Progress { at, operations, faults }| {
+        if at.since(Time::ZERO) >= next {
+            let operations = plural(operations as u64, "operation");
+            say(next, &format!("{operations}, {}", plural(faults as u64, fault)));
+            next += NEWS;
+        }
+    };
+    match (options.actions(), options.rolling_restart) {
+        (Some(actions), _) => {
+            let mut tell = |at: Time, action: &str| say(at.since(Time::ZERO), action);
+            operate(settings, actions, interrupt, &mut tell, has_error)
+        }
+        (_, Some(rounds)) => rolling_restart(settings, rounds, interrupt, &mut progress),
+        _ => chaos_until_error(settings, interrupt, &mut progress, has_error),
+    }
+}
+
 impl Chaos {
+    /// What the operator does, if there is one.
+    fn actions(&self) -> Option<&[Action]> {
+        self.operator.as_deref().map(|named| if named.is_empty() { Action::ALL } else { named })
+    }
+
     /// The duration of the run, and its faults.
     fn plan(&self, kinds: &BTreeSet<Trouble>) -> (Duration, Vec<Injection>) {
         if let Some(count) = self.power_cuts {
@@ -90,6 +102,9 @@ impl Chaos {
         let run = format!("{servers} for {} s, seed {seed}", time_limit.as_secs());
         if let Some(count) = self.power_cuts {
             return format!("{run}, {}", plural(count.into(), "power cut"));
+        }
+        if self.operator.is_some() {
+            return format!("{run}, an operator");
         }
         let names: Vec<&str> = faults.iter().map(|kind| kind.name()).collect();
         let names = if names.is_empty() { "none".into() } else { names.join(", ") };

@@ -5,7 +5,7 @@ use std::os::unix::fs::DirBuilderExt as _;
 
 use anyhow::{Context as _, Result, ensure};
 use splitbrain_lab::write_out;
-use splitbrain_serve::{Role, add_user, has_users, make_certificates};
+use splitbrain_serve::{Role, add_user, has_users, make_certificates_for};
 
 use crate::options::credentials::Credentials;
 
@@ -21,7 +21,7 @@ pub(crate) fn credentials(options: &Credentials) -> Result<u8> {
     made.with_context(|| folder.display().to_string())?;
     let mut text = String::new();
     if !peers.is_empty() {
-        for file in make_certificates(folder, peers, hosts)? {
+        for file in make_certificates_for(folder, peers, hosts)? {
             writeln!(text, "{}", file.display())?;
         }
     }
@@ -40,7 +40,8 @@ pub(crate) fn credentials(options: &Credentials) -> Result<u8> {
     Ok(0)
 }
 
-fn password() -> Result<String> {
+/// Reads a password from standard input.
+pub(crate) fn password() -> Result<String> {
     let mut line = String::new();
     std::io::stdin().read_line(&mut line)?;
     let password = line.trim_end_matches(['\r', '\n']);

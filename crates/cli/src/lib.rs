@@ -36,6 +36,8 @@ mod replay;
 
 // The other commands.
 #[cfg(feature = "whole")]
+mod backup;
+#[cfg(feature = "whole")]
 mod chaos;
 #[cfg(feature = "whole")]
 mod check;
@@ -152,6 +154,7 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Explain { id }) => explain(id.as_deref()),
         Some(Command::Serve(options)) => whole!(serve::serve(&options, library), options),
         Some(Command::Credentials(options)) => whole!(credentials::credentials(&options), options),
+        Some(Command::Backup(options)) => whole!(backup::backup(&options), options),
         Some(Command::Chaos(options)) => whole!(chaos::chaos(&options), options),
         Some(Command::Campaign { node, words }) => nodes::simulate(&node, &words.0, library),
         Some(Command::Merge(words)) => {

@@ -1,6 +1,7 @@
 //! The options of the commands. Every build of the program has them all, so it can show the help
 //! and refuse a misspelled option at once, even if it lacks the command itself.
 
+pub(crate) mod backup;
 pub(crate) mod chaos;
 pub(crate) mod check;
 pub(crate) mod credentials;

@@ -12,7 +12,9 @@ use splitbrain_core::NodeId;
 use splitbrain_course::commands as course;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_lab::write_out;
-use splitbrain_serve::{Clocks, Cluster, Join, Members, Origin, Protocol, Reach, Setup, TestDisk};
+use splitbrain_serve::{
+    Address, Begin, Clocks, Cluster, Members, Protection, Protocol, Reach, Settings, TestDisk,
+};
 
 use crate::missing::linked;
 use crate::node_library::NodeLibrary;
@@ -28,7 +30,16 @@ pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
     };
     let is_store = matches!(program, Program::Store);
     let protocol = if is_store { Protocol::Redis } else { Protocol::Json };
-    ensure!(is_store || options.record.is_none(), "only 'splitbrain serve raft' takes --record");
+    for (option, is_given) in [
+        ("record", options.record.is_some()),
+        ("credentials", options.credentials.is_some()),
+        ("join", options.join.is_some()),
+        ("force-new-cluster", options.force_new_cluster),
+        ("restore", options.restore.is_some()),
+        ("moved", options.moved),
+    ] {
+        ensure!(is_store || !is_given, "only 'splitbrain serve raft' takes --{option}");
+    }
     let Some(me) = options.id else {
         let (servers, arguments) =
             (options.cluster.unwrap_or(3), arguments(options, node, &program));
@@ -36,41 +47,20 @@ pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
         splitbrain_serve::run(&cluster, &interrupt, &mut |line| write_out(&format!("{line}\n")))?;
         return Ok(0);
     };
-    let credentials = options.credentials.as_deref();
-    ensure!(is_store || credentials.is_none(), "only 'splitbrain serve raft' takes --credentials");
-    let is_open = options.insecure || credentials.is_some();
-    let reach = if is_open { Reach::Anywhere } else { Reach::Loopback };
-    let members = if is_store && options.peers.is_empty() {
-        Members::without_peers(me, options.listen, options.join, reach)
-    } else {
-        Members::new(me, options.listen, &options.peers, reach)
-    };
-    let members = members.map_err(anyhow::Error::msg)?;
-    let is_for_store = options.join.is_some() || options.force_new_cluster;
-    ensure!(
-        is_store || !is_for_store,
-        "only the store 'raft' takes --join and --force-new-cluster"
-    );
-    let clocks = &Clocks::default();
+    let clocks = Clocks::default();
     if options.until_input_ends {
-        splitbrain_serve::until_input_ends(&interrupt, clocks);
+        splitbrain_serve::until_input_ends(&interrupt, &clocks);
     }
     let folder = options.data.join(&node).join(me.to_string());
     let mut program = match program {
         Program::Store => {
-            let disk = if options.test_disk { TestDisk::Yes } else { TestDisk::No };
-            let probes = options.probes.and_then(|first| first.checked_add(me.0));
-            let probes = probes.map(|port| SocketAddr::new(members.listen.ip(), port));
-            let (members, folder, origin) = (&members, folder.as_path(), origin(options));
-            let record = options.record.as_deref();
-            let setup =
-                Setup { members, folder, origin, credentials, probes, record, clocks, disk };
-            splitbrain_serve::serve_with(&setup, &interrupt)?;
+            splitbrain_serve::serve_store(&settings(options, me, folder, clocks), &interrupt)?;
             return Ok(0);
         }
         Program::File(program) => Command::new(program),
         Program::BuiltIn => built_in(&node, &folder)?,
     };
+    let members = members(options, me)?;
     program.env(nodes::DISK, &folder);
     let first = first_requests(&node, members.count());
     splitbrain_serve::relay(&node, &members, &mut program, &first, &interrupt)?;
@@ -95,13 +85,38 @@ fn arguments(options: &Serve, node: String, program: &Program) -> Vec<String> {
     arguments
 }
 
-/// Where a server of the store gets its data and its peers from.
-fn origin(options: &Serve) -> Origin {
-    match options.join {
-        Some(at) => Origin::Join(Join { at, replace: options.replace }),
-        None if options.force_new_cluster => Origin::Alone,
-        None => Origin::Own,
-    }
+/// The settings for a server of the store.
+fn settings(options: &Serve, me: NodeId, folder: PathBuf, clocks: Clocks) -> Settings {
+    let mut settings = Settings::new(me, folder);
+    settings.listen.clone_from(&options.listen);
+    settings.peers.clone_from(&options.peers);
+    settings.begin = match (&options.join, &options.restore) {
+        (Some(member), _) => Begin::Join(member.clone(), options.replace),
+        (_, Some(file)) => Begin::Restore(file.clone()),
+        _ if options.force_new_cluster => Begin::Alone,
+        _ if options.moved => Begin::Moved,
+        _ => Begin::Own,
+    };
+    settings.protection = match &options.credentials {
+        Some(folder) => Protection::Credentials(folder.clone()),
+        None if options.insecure => Protection::Insecure,
+        None => Protection::Remembered,
+    };
+    settings.probes = options.probes.and_then(|first| first.checked_add(me.0));
+    settings.record.clone_from(&options.record);
+    settings.clocks = clocks;
+    settings.disk = if options.test_disk { TestDisk::Yes } else { TestDisk::No };
+    settings
+}
+
+/// The members for a server of any other node. The names of hosts are resolved once.
+fn members(options: &Serve, me: NodeId) -> Result<Members> {
+    let resolved =
+        |at: &Address| -> Result<SocketAddr> { Ok(at.resolve().context(at.to_string())?[0]) };
+    let listen = options.listen.as_ref().map(resolved).transpose()?;
+    let peers = options.peers.iter().map(|(node, at)| Ok((*node, resolved(at)?)));
+    let reach = if options.insecure { Reach::Anywhere } else { Reach::Loopback };
+    Members::new(me, listen, &peers.collect::<Result<Vec<_>>>()?, reach).map_err(anyhow::Error::msg)
 }
 
 /// What is served, and under which name.

@@ -10,10 +10,12 @@
 //! CAVEATS     The seed gives the same faults and requests, but not the same run: the servers run
 //!             in real time.
 //! READ NEXT   plan.rs → servers.rs → cables.rs → clients.rs → requests.rs → record.rs → rolling.rs
-//!             → watch.rs
+//!             → operator.rs → watch.rs
 
 mod cables;
 mod clients;
+mod folders;
+mod operator;
 mod plan;
 mod record;
 mod requests;
@@ -35,6 +37,7 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 
+pub use operator::{Action, operate};
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use rolling::rolling_restart;
 pub use watch::HasError;
@@ -130,10 +133,19 @@ fn run(
     tell: &mut dyn FnMut(Progress),
     watch: Option<Watch>,
 ) -> io::Result<Run> {
-    let mut chaos = Chaos::started(options, interrupt)?;
+    let mut chaos = Chaos::started(options, Wiring::Cables, interrupt)?;
     chaos.suffer(tell, watch)?;
     chaos.read_all()?;
     Ok(chaos.finish())
+}
+
+/// How the servers reach one another.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wiring {
+    /// Through this process, which can cut their connections.
+    Cables,
+    /// As in any other cluster. They also answer probes.
+    Direct,
 }
 
 struct Chaos<'a> {
@@ -152,23 +164,30 @@ struct Chaos<'a> {
     look: Time,
     faults: Vec<Injection>,
     findings: Vec<Finding>,
+    /// An address for one more server.
+    spare: SocketAddr,
     /// Sockets that reserve the ports of servers that are down: see [`free_addresses`].
     _claims: Vec<UdpSocket>,
 }
 
 impl<'a> Chaos<'a> {
-    fn new(options: &'a Options, interrupt: &'a Interrupt) -> io::Result<Self> {
+    fn new(options: &'a Options, wiring: Wiring, interrupt: &'a Interrupt) -> io::Result<Self> {
         let poll = Poll::new()?;
-        let (addresses, claims) = free_addresses(options.servers)?;
-        let cables = Cables::new(&addresses, poll.registry())?;
+        let (mut addresses, claims) = free_addresses(2 * options.servers + 1)?;
+        let probes = addresses.split_off(options.servers.into());
+        let cables =
+            Cables::new(if wiring == Wiring::Direct { &[] } else { &addresses }, poll.registry())?;
         let mut servers = Vec::new();
         for (node, listen) in NodeId::all(options.servers).zip(&addresses) {
-            let others = NodeId::all(options.servers).map(|other| match other == node {
-                true => Ok(*listen),
-                false => cables.address(node, other),
-            });
-            let peers: Vec<SocketAddr> = others.collect::<io::Result<_>>()?;
-            servers.push(Server::new(options, node, *listen, &peers)?);
+            let find = |(other, address): (NodeId, &SocketAddr)| match wiring {
+                Wiring::Cables if other != node => cables.address(node, other),
+                _ => Ok(*address),
+            };
+            let peers = NodeId::all(options.servers).zip(&addresses).map(find);
+            let mut server =
+                Server::new(options, node, *listen, &peers.collect::<io::Result<Vec<_>>>()?)?;
+            server.probes = (wiring == Wiring::Direct).then_some(probes[node.index()]);
+            servers.push(server);
         }
         let mut rng = Key::new(options.seed).derive(100).rng();
         let mut chaos = Self {
@@ -186,6 +205,7 @@ impl<'a> Chaos<'a> {
             look: Time::ZERO,
             faults: Vec::new(),
             findings: Vec::new(),
+            spare: probes[addresses.len()],
             _claims: claims,
         };
         chaos.start_all()?;
@@ -193,8 +213,8 @@ impl<'a> Chaos<'a> {
     }
 
     /// Starts the servers, and waits until all of them answer.
-    fn started(options: &'a Options, interrupt: &'a Interrupt) -> io::Result<Self> {
-        let mut chaos = Self::new(options, interrupt)?;
+    fn started(options: &'a Options, wiring: Wiring, interrupt: &'a Interrupt) -> io::Result<Self> {
+        let mut chaos = Self::new(options, wiring, interrupt)?;
         if !chaos.until_all_answer(Time::ZERO)? && !interrupt.is_set() {
             let why = chaos.findings.pop();
             let why = why.map_or("a server does not answer".into(), |finding| finding.sentence);
@@ -270,8 +290,8 @@ impl<'a> Chaos<'a> {
     /// Notices new leaders, and servers that have ended.
     fn look_at_servers(&mut self) -> io::Result<()> {
         for server in &mut self.servers {
-            let node = server.node;
-            if server.news()?.contains(&format!("{node} is the leader")) {
+            let (node, name) = (server.node, server.name);
+            if server.news()?.contains(&format!("{name} is the leader")) {
                 self.leader = node;
                 let text = self.record.text(plan::LEADER);
                 self.record.event(node, EventKind::Role { text });
@@ -279,7 +299,7 @@ impl<'a> Chaos<'a> {
             if let Some(ended) = server.ended()? {
                 let why = self.record.text(ended.how.clone());
                 self.record.event(node, EventKind::Crash { why, lost: 0 });
-                let sentence = format!("{node} ended by itself: {}", ended.how);
+                let sentence = format!("{name} ended by itself: {}", ended.how);
                 self.findings.push(Finding::new(ended.id, sentence));
             }
         }
@@ -287,10 +307,12 @@ impl<'a> Chaos<'a> {
     }
 
     fn start_all(&mut self) -> io::Result<()> {
-        for server in &mut self.servers {
-            if server.start()? {
-                self.record.event(server.node, EventKind::Start);
-            }
+        NodeId::all(self.options.servers).try_for_each(|server| self.start(server))
+    }
+
+    fn start(&mut self, server: NodeId) -> io::Result<()> {
+        if self.servers[server.index()].start()? {
+            self.record.event(server, EventKind::Start);
         }
         Ok(())
     }

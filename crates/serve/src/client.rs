@@ -4,12 +4,14 @@
 //!             the effect of the ones before it.
 //! IDEA        Writes go to the store at once, because it keeps their order. A read waits until all
 //!             earlier writes are answered, and a write until all earlier reads are.
-//! READ NEXT   command.rs → transaction.rs → entry.rs → connecting.rs
+//! READ NEXT   command.rs → transaction.rs → scan.rs → entry.rs → connecting.rs
 
 mod command;
 mod connecting;
 mod entry;
 mod fixed;
+mod glob;
+mod scan;
 mod transaction;
 
 use std::collections::VecDeque;
@@ -23,6 +25,8 @@ use crate::store::{Answer, Request, Write};
 use command::{Does, Form, Shape};
 use entry::Then;
 pub(crate) use entry::is_of_browser;
+use scan::Scan;
+pub(crate) use scan::{Cursors, SharedCursors};
 use transaction::Transaction;
 
 /// The maximum number of requests without an answer.
@@ -33,6 +37,7 @@ const OPEN_FIRST: usize = 16;
 const ANSWERS_MAX: usize = 8 << 20;
 /// The most bytes of answers that may wait for a client that has not logged in.
 const STRANGER_OUTPUT_MAX: usize = 64 << 10;
+const LATE: &str = "CLUSTERDOWN no answer from a leader to an earlier request: nothing was written";
 
 /// What a client may ask about its server.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -71,12 +76,16 @@ pub(crate) struct Client {
     first: u32,
     /// Their maximum number. It depends on the length of the last answers.
     open_max: usize,
+    /// The number of bytes whose requests are refused: see [`Self::give_up`].
+    late: usize,
+    cursors: SharedCursors,
 }
 
 #[derive(Debug)]
 enum Open {
     Read(Shape),
     Write(Shape),
+    Scan(Scan),
     Exec(Vec<Form>),
     Answered(Reply),
 }
@@ -92,13 +101,36 @@ pub(crate) enum Next {
     Ask(usize, u32, Request),
     /// Check this password. The request had this length.
     Login(usize, Login),
+    /// Send a piece of a backup. The request had this length, and names this entry.
+    Backup(usize, u64),
+    /// The bytes are no request, or too long a one. Close the connection when the client knows why.
+    Refused,
     /// Close the connection.
     End,
 }
 
+impl Open {
+    const fn is_read(&self) -> bool {
+        matches!(self, Self::Read(_) | Self::Scan(_))
+    }
+}
+
+impl Next {
+    /// The length of the request, if one was taken.
+    pub(crate) const fn length(&self) -> Option<usize> {
+        match self {
+            Self::Answered(length)
+            | Self::Ask(length, ..)
+            | Self::Login(length, _)
+            | Self::Backup(length, _) => Some(*length),
+            Self::Wait | Self::Refused | Self::End => None,
+        }
+    }
+}
+
 impl Client {
     /// A new connection, with the role of all clients; `None` if they must log in.
-    pub(crate) const fn new(about: About, role: Option<Role>) -> Self {
+    pub(crate) const fn new(about: About, role: Option<Role>, cursors: SharedCursors) -> Self {
         Self {
             about,
             role,
@@ -111,6 +143,8 @@ impl Client {
             open: VecDeque::new(),
             first: 0,
             open_max: OPEN_FIRST,
+            late: 0,
+            cursors,
         }
     }
 
@@ -129,6 +163,12 @@ impl Client {
         self.open.is_empty() && self.entering.is_none()
     }
 
+    /// A request has got no answer from a leader. The requests in the next `bytes` bytes have
+    /// waited as long, and the client may soon send them again. So they must not be executed.
+    pub(crate) const fn give_up(&mut self, bytes: usize) {
+        self.late = bytes;
+    }
+
     /// Handles the first request in `input`.
     pub(crate) fn hear(&mut self, input: &[u8], output: &mut Vec<u8>) -> Next {
         if self.open.len() >= self.open_max || self.entering.is_some() {
@@ -138,15 +178,21 @@ impl Client {
             return Next::End;
         }
         let limits = if self.role.is_some() { &Limits::ALL } else { &Limits::STRANGER };
-        let (length, words) = match resp::request(input, limits) {
-            Ok(Some(request)) => request,
-            Ok(None) => return Next::Wait,
-            Err(_) if !self.is_idle() => return Next::Wait,
+        let next = match resp::request(input, limits, &mut Vec::new()) {
+            Ok(Some((length, words))) => self.handle(length, &words, output),
+            Ok(None) => Next::Wait,
+            Err(_) if !self.is_idle() => Next::Wait,
             Err(why) => {
                 Reply::Error(format!("ERR {why}")).write(self.version, output);
-                return Next::End;
+                Next::Refused
             }
         };
+        self.late = self.late.saturating_sub(next.length().unwrap_or(0));
+        next
+    }
+
+    /// Handles a request of this length.
+    fn handle(&mut self, length: usize, words: &[&[u8]], output: &mut Vec<u8>) -> Next {
         let Some((name, words)) = words.split_first() else { return Next::Answered(length) };
         if is_of_browser(name) {
             return Next::End;
@@ -161,39 +207,41 @@ impl Client {
         }
         let allowed = |does| self.may(&lower, &does).map(|()| does);
         let does = command::find(name, words).and_then(allowed);
-        if lower == "exec" && self.open.iter().any(|earlier| matches!(earlier, Open::Read(_))) {
+        if lower == "exec" && self.open.iter().any(Open::is_read) {
             return Next::Wait; // a transaction counts as a write
         }
-        let does = self.transact(&lower, does);
-        let does = does.unwrap_or_else(|why| Does::Reply(Reply::Error(why)));
-        let (open, request) = match does {
-            Does::Read(read, shape) => (Open::Read(shape), Request::Read(read)),
-            Does::Write(write, shape) => (Open::Write(shape), Request::Write(write)),
-            Does::Exec(requests, forms) => {
-                (Open::Exec(forms), Request::Write(Write::All(requests)))
-            }
-            Does::Reply(reply) => return self.answer_at_once(reply, length, output),
-            // These commands change how answers are written, so all earlier answers must be written
-            // first.
+        let asked = match self.transact(&lower, does) {
+            Err(why) => Err(why),
+            Ok(Does::Read(read, shape)) => Ok((Open::Read(shape), Request::Read(read))),
+            Ok(Does::Write(write, shape)) => Ok((Open::Write(shape), Request::Write(write))),
+            Ok(Does::Scan(scan)) => scan
+                .read(&self.cursors.borrow())
+                .map(|read| (Open::Scan(scan), Request::Read(read))),
+            Ok(Does::Exec(all, forms)) => Ok((Open::Exec(forms), Request::Write(Write::All(all)))),
+            Ok(Does::Reply(reply)) => return self.answer_at_once(reply, length, output),
+            // These commands write their answers themselves, or change how answers are written. So
+            // all earlier answers must be written first.
             _ if !self.is_idle() => return Next::Wait,
-            Does::Connect(how) => {
+            Ok(Does::Backup(since)) => return Next::Backup(length, since),
+            Ok(Does::Connect(how)) => {
                 let reply = self.connect(how, words);
                 return self.answer_at_once(reply, length, output);
             }
-            Does::Quit => {
+            Ok(Does::Quit) => {
                 Reply::Simple("OK").write(self.version, output);
                 return Next::End;
             }
         };
-        self.ask(length, open, request)
+        match asked.and_then(|asked| if self.late > 0 { Err(LATE.into()) } else { Ok(asked) }) {
+            Ok((open, request)) => self.ask(length, open, request),
+            Err(why) => self.answer_at_once(Reply::Error(why), length, output),
+        }
     }
 
     /// Gives a request to the store, unless earlier ones must be answered first.
     fn ask(&mut self, length: usize, open: Open, request: Request) -> Next {
-        let is_other_kind = |earlier: &Open| match earlier {
-            Open::Read(_) => matches!(open, Open::Write(_) | Open::Exec(_)),
-            Open::Write(_) | Open::Exec(_) => matches!(open, Open::Read(_)),
-            Open::Answered(_) => false,
+        let is_other_kind = |earlier: &Open| {
+            !matches!(earlier, Open::Answered(_)) && earlier.is_read() != open.is_read()
         };
         if self.open.iter().any(is_other_kind) {
             return Next::Wait;
@@ -236,7 +284,10 @@ impl Client {
         *open = Open::Answered(match (std::mem::replace(open, Open::Read(Shape::Plain)), answer) {
             (Open::Answered(earlier), _) => earlier,
             (Open::Exec(forms), Ok(Answer::All(answers))) => transaction::reply(forms, answers),
-            (Open::Exec(_), Ok(other)) => Shape::Plain.reply(other),
+            (Open::Scan(scan), Ok(Answer::Values(keys))) => {
+                scan.reply(keys, &mut self.cursors.borrow_mut())
+            }
+            (Open::Exec(_) | Open::Scan(_), Ok(other)) => Shape::Plain.reply(other),
             (Open::Read(shape) | Open::Write(shape), Ok(answer)) => shape.reply(answer),
             // Clients repeat a request after CLUSTERDOWN, so it must not have happened.
             (_, Err((code, why))) if code.is_definite() => {
@@ -271,8 +322,12 @@ mod tests {
 
     const ABOUT: About = About { node: NodeId(0), nodes: 3, port: 7001, connection: 9 };
 
-    const fn client() -> Client {
-        Client::new(ABOUT, Some(Role::Admin))
+    fn client() -> Client {
+        Client::new(ABOUT, Some(Role::Admin), Cursors::shared(0))
+    }
+
+    fn stranger() -> Client {
+        Client::new(ABOUT, None, Cursors::shared(0))
     }
 
     /// Gives the client these lines. Returns the numbers of the requests for the store, and the
@@ -286,7 +341,7 @@ mod tests {
                     lines = &lines[length..];
                 }
                 Next::Answered(length) => lines = &lines[length..],
-                Next::Wait | Next::Login(..) | Next::End => break,
+                _ => break,
             }
         }
         (asked, String::from_utf8(output).unwrap())
@@ -306,14 +361,14 @@ mod tests {
 
     #[test]
     fn a_stranger_can_only_log_in() {
-        let mut client = Client::new(ABOUT, None);
+        let mut client = stranger();
         for line in ["get a\n", "set a 1\n", "info\n", "hello 3\n", "client id\n", "ping\n"] {
             let (asked, output) = hear(&mut client, line);
             assert!(asked.is_empty() && output.starts_with("-NOAUTH "), "{line:?}: {output:?}");
         }
         let long = format!("*2\r\n$4\r\nauth\r\n${}\r\n", (16 << 10) + 1);
         for line in [long.as_str(), "*11\r\n"] {
-            let (_, output) = hear(&mut Client::new(ABOUT, None), line);
+            let (_, output) = hear(&mut stranger(), line);
             assert!(output.starts_with("-ERR Protocol error: unauthenticated"), "{output:?}");
         }
         let (_, output) = hear(&mut client, &"get a\n".repeat(100_000));
@@ -322,7 +377,7 @@ mod tests {
 
     #[test]
     fn a_login_gives_a_role() {
-        let mut client = Client::new(ABOUT, None);
+        let mut client = stranger();
         let (login, output) = log_in(&mut client, "auth wrong\n", None);
         assert_eq!((login.name.as_str(), login.password.as_slice()), ("default", &b"wrong"[..]));
         assert!(output.starts_with("-WRONGPASS "), "{output}");
@@ -423,8 +478,9 @@ mod tests {
             let answer = output.lines().last().unwrap_or_default();
             assert!(asked.is_empty() && answer.starts_with(last), "{lines:?}: {output:?}");
         }
-        let mut stranger = Client::new(ABOUT, None);
-        assert!(hear(&mut stranger, "multi\nexec\n").1.lines().all(|it| it.starts_with("-NOAUTH")));
+        assert!(
+            hear(&mut stranger(), "multi\nexec\n").1.lines().all(|it| it.starts_with("-NOAUTH"))
+        );
     }
 
     #[test]

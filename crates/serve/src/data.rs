@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use splitbrain_core::{Change, Disk as _};
 
 use crate::disk::{Folder, Log, read_old, replace_old};
-use crate::store::{Disk, Durable, Record};
+use crate::store::{Disk, Durable, Gap, Record};
 
 /// The data in a folder.
 #[derive(Debug)]
@@ -21,28 +21,39 @@ pub(crate) struct Data(Log<Folder>);
 const OLD_RECORDS: usize = 1_000;
 
 impl Data {
-    /// Opens the data. Returns it with the disk of the node, as it was after the last sync.
+    /// Opens the data. Returns it with the disk of the node, as it was after the last sync. If the
+    /// end of the log is lost, the disk says so.
     ///
     /// # Errors
     /// When it cannot be read or written, or when something is missing.
     pub(crate) fn open(files: Folder) -> io::Result<(Self, Disk)> {
-        let mut disk = Disk::default();
-        let old = read_old(&files)?;
-        if !old.is_empty() {
-            for frame in old {
-                disk.redo(unpack::<Change<Durable, Record>>(&frame)?);
-            }
+        if let Some(disk) = old(&files)? {
             let mut frames = vec![pack(&(Some(disk.get()), &[] as &[Record]))];
             let records = disk.log().chunks(OLD_RECORDS);
             frames.extend(records.map(|records| pack(&(None::<&Durable>, records))));
             return Ok((Self(replace_old(files, &frames)?), disk));
         }
-        let log = Log::open(files, &mut |frame| {
-            let (register, append) = unpack(frame)?;
-            disk.redo(Change { register, discard: 0, keep: u64::MAX, append });
-            Ok(())
-        })?;
+        let mut disk = Disk::default();
+        let log = Log::open(files, &mut |frame| redo(&mut disk, frame))?;
+        if log.is_short() {
+            disk.append(Record::Gap(Gap::End));
+        }
         Ok((Self(log), disk))
+    }
+
+    /// The same disk, without a change to the files.
+    ///
+    /// # Errors
+    /// As [`open`](Self::open).
+    pub(crate) fn look(files: Folder) -> io::Result<Disk> {
+        if let Some(disk) = old(&files)? {
+            return Ok(disk);
+        }
+        let mut disk = Disk::default();
+        if Log::look(files, &mut |frame| redo(&mut disk, frame))? {
+            disk.append(Record::Gap(Gap::End));
+        }
+        Ok(disk)
     }
 
     /// Makes the oldest `writes` unsynced writes durable.
@@ -65,6 +76,21 @@ impl Data {
         forget(disk, writes);
         Ok(())
     }
+}
+
+/// The disk in a log of an earlier version, if there is one.
+fn old(files: &Folder) -> io::Result<Option<Disk>> {
+    let (frames, mut disk) = (read_old(files)?, Disk::default());
+    for frame in &frames {
+        disk.redo(unpack::<Change<Durable, Record>>(frame)?);
+    }
+    Ok((!frames.is_empty()).then_some(disk))
+}
+
+fn redo(disk: &mut Disk, frame: &[u8]) -> io::Result<()> {
+    let (register, append) = unpack(frame)?;
+    disk.redo(Change { register, discard: 0, keep: u64::MAX, append });
+    Ok(())
 }
 
 /// Removes the oldest `writes` unsynced writes from memory. They are durable now, and the node does

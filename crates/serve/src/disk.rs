@@ -17,6 +17,6 @@ mod trial;
 
 pub(crate) use files::Folder;
 pub(crate) use frame::{contents, frame};
-pub(crate) use log::Log;
+pub(crate) use log::{Log, number as segment_number};
 pub(crate) use old::{read_old, replace_old};
 pub(crate) use trial::{ON_REQUEST, cut_power, set_broken};

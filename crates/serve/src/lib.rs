@@ -10,7 +10,7 @@
 //! CAVEATS     A server without certificates and passwords listens only on this machine, unless it
 //!             is told otherwise.
 //! READ NEXT   store.rs → disk.rs → data.rs → net.rs → security.rs → client.rs → clocks.rs →
-//!             server.rs → recording.rs → cluster.rs → chaos.rs
+//!             identity.rs → server.rs → backup.rs → recording.rs → cluster.rs → chaos.rs
 
 #![expect(
     clippy::disallowed_methods,
@@ -19,31 +19,40 @@
 #![expect(clippy::print_stderr, reason = "a server reports to its terminal or journal")]
 
 pub mod chaos;
+
+mod address;
+mod backup;
 mod client;
 mod clocks;
 mod cluster;
 mod data;
 mod disk;
+mod identity;
 mod join;
 mod members;
 mod net;
 mod probes;
 mod recording;
 mod relay;
+mod remote;
 mod resp;
 mod security;
 mod server;
+mod settings;
 mod store;
 #[cfg(feature = "fuzzing")]
 mod untrusted;
 
+pub use address::Address;
+pub use backup::{Contents, Source, back_up, check_backup};
 pub use clocks::Clocks;
 pub use cluster::{Cluster, Protocol, run, until_input_ends};
 pub use join::Join;
-pub use members::{Members, Reach, peer};
+pub use members::{Members, Reach, named_peer, peer};
 pub use recording::{MAGIC, Replayed, replay};
 pub use relay::relay;
-pub use security::{Role, add_user, has_users, make_certificates};
-pub use server::{Origin, Setup, TestDisk, serve, serve_with};
+pub use security::{Role, add_user, has_users, make_certificates, make_certificates_for};
+pub use server::{serve, serve_store, serve_with};
+pub use settings::{Begin, Origin, Protection, Settings, Setup, TestDisk};
 #[cfg(feature = "fuzzing")]
 pub use untrusted::read_untrusted;

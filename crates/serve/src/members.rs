@@ -4,6 +4,9 @@ use std::net::SocketAddr;
 
 use splitbrain_core::NodeId;
 
+use crate::Address;
+use crate::store::Addresses;
+
 /// One server, and the addresses of all.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Members {
@@ -36,21 +39,9 @@ impl Members {
         peers: &[(NodeId, SocketAddr)],
         reach: Reach,
     ) -> Result<Self, String> {
-        let own = peers.iter().find(|(node, _)| *node == me).map(|(_, address)| *address);
-        let listen = listen.or(own).ok_or_else(|| {
-            format!("where does {me} listen? Add --listen 127.0.0.1:7001, or {me} to --peers")
-        })?;
-        let mut all = peers.to_vec();
-        if own.is_none() {
-            all.push((me, listen));
-        }
-        all.sort_unstable_by_key(|(node, _)| *node);
-        for ((node, _), expected) in all.iter().zip(NodeId::all(u16::MAX)) {
-            if *node != expected {
-                return Err(format!("servers are called n1, n2, ...: {expected} is missing"));
-            }
-        }
+        let all = founders(me, listen, peers)?;
         let addresses: Vec<SocketAddr> = all.into_iter().map(|(_, address)| address).collect();
+        let listen = listen.unwrap_or(addresses[me.index()]);
         allowed(addresses.iter().chain([&listen]), reach)?;
         Ok(Self { me, listen, addresses })
     }
@@ -77,6 +68,10 @@ impl Members {
         u16::try_from(self.addresses.len()).unwrap_or(u16::MAX)
     }
 
+    pub(crate) fn by_name(&self) -> Addresses {
+        NodeId::all(self.count()).zip(self.addresses.iter().map(|at| (*at).into())).collect()
+    }
+
     /// All members, as the option `--peers` takes them.
     pub fn peers(&self) -> String {
         let members = NodeId::all(self.count()).zip(&self.addresses);
@@ -84,8 +79,30 @@ impl Members {
     }
 }
 
+/// The first servers of a cluster, in the order of their names. `listen` is the address of `me`,
+/// unless `peers` has one.
+pub(crate) fn founders<A: Clone>(
+    me: NodeId,
+    listen: Option<A>,
+    peers: &[(NodeId, A)],
+) -> Result<Vec<(NodeId, A)>, String> {
+    let mut all = peers.to_vec();
+    if all.iter().all(|(node, _)| *node != me) {
+        let why =
+            || format!("where does {me} listen? Add --listen 127.0.0.1:7001, or {me} to --peers");
+        all.push((me, listen.ok_or_else(why)?));
+    }
+    all.sort_unstable_by_key(|(node, _)| *node);
+    for ((node, _), expected) in all.iter().zip(NodeId::all(u16::MAX)) {
+        if *node != expected {
+            return Err(format!("servers are called n1, n2, ...: {expected} is missing"));
+        }
+    }
+    Ok(all)
+}
+
 /// Checks that servers may use these addresses.
-fn allowed<'a>(
+pub(crate) fn allowed<'a>(
     mut addresses: impl Iterator<Item = &'a SocketAddr>,
     reach: Reach,
 ) -> Result<(), String> {
@@ -106,13 +123,20 @@ fn allowed<'a>(
 /// # Errors
 /// If the text is something else.
 pub fn peer(text: &str) -> Result<(NodeId, SocketAddr), String> {
+    let (node, address) = named_peer(text)?;
+    let why = || format!("{address} is not an IP address with a port, such as 127.0.0.1:7002");
+    Ok((node, address.numeric().ok_or_else(why)?))
+}
+
+/// The same as [`peer`], but the address may have the name of a host: `n2=db2:7001`.
+///
+/// # Errors
+/// If the text is something else.
+pub fn named_peer(text: &str) -> Result<(NodeId, Address), String> {
     let (node, address) = text.split_once('=').ok_or("takes n2=127.0.0.1:7002,...")?;
-    let address = address.parse().map_err(|_| {
-        format!("{address:?} is not an address with a port, such as 127.0.0.1:7002")
-    })?;
-    match node.parse::<NodeId>()? {
-        NodeId::N0 => Err("the first server is called n1".into()),
-        node => Ok((node, address)),
+    match (address.parse()?, node.parse::<NodeId>()?) {
+        (_, NodeId::N0) => Err("the first server is called n1".into()),
+        (address, node) => Ok((node, address)),
     }
 }
 

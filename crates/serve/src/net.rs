@@ -5,13 +5,15 @@
 //! IDEA        [`Net::wait`] reads what has arrived, at most some hundred kilobytes from each
 //!             connection, and turns it into events. All answers are written together.
 //! RULES       1. A buffer grows with the bytes that arrive, never by a length that was announced.
-//!             2. A client whose requests are not handled yet is not read any further. A client
-//!                that does not read its answers is disconnected.
+//!             2. A client whose requests are not handled yet is not read any further, unless it
+//!                has answers to take: it may do that only after it has sent all its requests.
 //!             3. A message that does not fit into the queue of its link is dropped: nodes expect
 //!                that messages get lost.
-//! READ NEXT   socket.rs → link.rs → peers.rs → crowd.rs
+//! READ NEXT   socket.rs → greeting.rs → link.rs → peers.rs → crowd.rs
 
 mod crowd;
+pub(crate) mod frame;
+mod greeting;
 mod link;
 mod peers;
 mod socket;
@@ -25,12 +27,12 @@ use mio::net::TcpListener;
 use mio::{Events, Interest, Poll, Token, Waker};
 use splitbrain_core::NodeId;
 
-use crate::Members;
+use crate::Reach;
 use crate::security::Tls;
 use crowd::Crowd;
-pub(crate) use link::frame;
-use link::{Greeting, Link};
+use link::{Dialer, Link};
 
+pub(crate) use greeting::{ClusterId, Greeting};
 pub(crate) use socket::Socket;
 
 /// What has happened on the network.
@@ -53,6 +55,7 @@ pub(crate) struct Net {
     ready: Events,
     listener: TcpListener,
     greeting: Greeting,
+    reach: Reach,
     /// The settings for encrypted connections; `None` if they are not encrypted.
     tls: Option<Tls>,
     links: BTreeMap<usize, Link>,
@@ -92,28 +95,22 @@ const FIRST: u32 = 1 << 16;
 const READ_AT_ONCE: usize = 64 << 10;
 
 impl Net {
-    /// Listens on the address of this member, and connects to the others. `nodes` is the number of
-    /// servers, if it never changes.
+    /// Listens on this address. It has no peers before it [meets](Self::meet) them.
     ///
     /// # Errors
     /// When the address is in use, or the system refuses a socket.
-    pub(crate) fn open(service: &str, members: &Members, nodes: Option<u16>) -> io::Result<Self> {
+    pub(crate) fn open(greeting: Greeting, listen: SocketAddr, reach: Reach) -> io::Result<Self> {
         let poll = Poll::new()?;
-        let mut listener = TcpListener::bind(members.listen)?;
+        let mut listener = TcpListener::bind(listen)?;
         poll.registry().register(&mut listener, LISTENER, Interest::READABLE)?;
-        let greeting = Greeting::new(service, members.me, nodes);
-        let links = members.addresses.iter().zip(NodeId::all(members.count()));
-        let link = |(address, node): (&SocketAddr, NodeId)| {
-            (node.index(), Link::new(*address, greeting.to(node)))
-        };
-        let links = links.map(link).collect();
         Ok(Self {
             poll,
             ready: Events::with_capacity(1_024),
             listener,
             greeting,
+            reach,
             tls: None,
-            links,
+            links: BTreeMap::new(),
             former: BTreeMap::new(),
             incoming: BTreeMap::new(),
             crowd: Crowd::new(),
@@ -123,6 +120,11 @@ impl Net {
             events: VecDeque::new(),
             scratch: vec![0; READ_AT_ONCE],
         })
+    }
+
+    /// The addresses to which it connects.
+    pub(crate) const fn reach(&self) -> Reach {
+        self.reach
     }
 
     /// Encrypts all new connections. Peers must show their certificates.
@@ -158,12 +160,10 @@ impl Net {
     pub(crate) fn wait(&mut self, patience: Duration) -> io::Result<()> {
         let now = Instant::now();
         self.part(now);
-        for (number, link) in &mut self.links {
-            if *number != self.greeting.from.index() {
-                link.dial(now, self.poll.registry(), Token(*number), self.tls.as_ref());
-            }
-        }
-        let dials = self.links.values().filter_map(Link::next_dial);
+        let (registry, greeting) = (self.poll.registry(), &self.greeting);
+        let dialer = Dialer { registry, greeting, tls: self.tls.as_ref(), reach: self.reach };
+        self.links.values_mut().for_each(|link| link.dial(now, &dialer));
+        let dials = self.links.values().filter_map(|link| link.next_dial(now));
         let until_dial = dials.min().map_or(patience, |at| at.saturating_duration_since(now));
         let patience =
             if self.again.is_empty() { patience.min(until_dial) } else { Duration::ZERO };
@@ -186,7 +186,7 @@ impl Net {
                 }
                 _ => {
                     if let Some(link) = self.links.get_mut(&token.0) {
-                        link.progress(&mut self.scratch);
+                        link.progress(&mut self.scratch, &self.greeting);
                     }
                 }
             }
@@ -229,6 +229,13 @@ impl Net {
         }
     }
 
+    /// Reads from a client again, if that had stopped for lack of room, and there is room now.
+    pub(crate) fn resume(&mut self, number: u32) {
+        if self.incoming.get(&number).is_some_and(|incoming| incoming.socket.may_resume()) {
+            self.again.insert(number);
+        }
+    }
+
     /// Waits for the rest of a client's request, or for its login. If that takes too long, the
     /// connection is closed.
     pub(crate) fn expect(&mut self, number: u32) {
@@ -263,8 +270,11 @@ impl Net {
         self.flush_links();
         for number in std::mem::take(&mut self.outgoing) {
             let Some(incoming) = self.incoming.get_mut(&number) else { continue };
+            let was_backed_up = incoming.socket.is_backed_up();
             if incoming.socket.write().is_err() || incoming.socket.is_over() {
                 self.close(number);
+            } else if was_backed_up && !incoming.socket.is_backed_up() {
+                self.again.insert(number);
             }
             self.weigh(number);
         }
@@ -292,9 +302,6 @@ impl Net {
 
     /// Reads from a connection, and finds out what has arrived.
     fn hear(&mut self, number: u32) {
-        let former = &self.former;
-        let is_former = |peer| former.get(&peer).is_some_and(|until| *until <= Instant::now());
-        let is_crowded = self.is_crowded();
         let Some(incoming) = self.incoming.get_mut(&number) else { return };
         match incoming.socket.read(&mut self.scratch) {
             Ok(true) => _ = self.again.insert(number),
@@ -302,39 +309,10 @@ impl Net {
             Err(_) => return self.close(number),
         }
         self.outgoing.insert(number); // the news may be that there is room for output
-        if incoming.from == Who::Unknown {
-            match greeted(&self.greeting, &incoming.socket, self.tls.is_some()) {
-                Ok(None) if incoming.socket.has_ended() => return self.close(number),
-                Ok(None) => {
-                    if !incoming.socket.input().is_empty() {
-                        incoming.socket.expect();
-                    }
-                    return;
-                }
-                Ok(Some((0, _))) if is_crowded => {
-                    let why = b"-ERR max number of clients reached\r\n";
-                    incoming.socket.output().extend_from_slice(why);
-                    incoming.socket.end();
-                    return;
-                }
-                Ok(Some((0, _))) => incoming.from = Who::Client,
-                Ok(Some((_, peer))) if is_former(peer) => {
-                    incoming.socket.output().extend_from_slice(peers::refusal(peer).as_bytes());
-                    incoming.socket.end();
-                    return;
-                }
-                Ok(Some((length, peer))) => {
-                    incoming.socket.consume(length);
-                    incoming.socket.output().extend_from_slice(link::WELCOME);
-                    incoming.from = Who::Peer(peer);
-                }
-                Err(why) => {
-                    incoming.socket.output().extend_from_slice(format!("-{why}\n").as_bytes());
-                    incoming.socket.end();
-                    return;
-                }
-            }
+        if incoming.from == Who::Unknown && !self.recognise(number) {
+            return;
         }
+        let Some(incoming) = self.incoming.get_mut(&number) else { return };
         match incoming.from {
             Who::Peer(peer) => {
                 while let Some(message) = frame::next(incoming.socket.input()) {
@@ -362,20 +340,6 @@ impl Net {
     }
 }
 
-/// Reads the greeting as [`Greeting::read`] does. A peer with a certificate must have its name.
-fn greeted(
-    greeting: &Greeting,
-    socket: &Socket,
-    is_protected: bool,
-) -> Result<Option<(usize, NodeId)>, String> {
-    match greeting.read(socket.input())? {
-        Some((1.., peer)) if is_protected && !socket.is_of(peer) => {
-            Err(format!("the certificate is not that of {peer}"))
-        }
-        other => Ok(other),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::net::Ipv4Addr;
@@ -398,36 +362,62 @@ mod tests {
         Credentials::read(folder, NodeId(node)).unwrap().tls().clone()
     }
 
-    /// Connects n1 and n2 with these credentials, until they have exchanged messages. Otherwise
-    /// returns what both complain about.
-    fn connect(tls: [Tls; 2]) -> Result<(), [String; 2]> {
-        let free = || std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let addresses = [free(), free()].map(|listener| listener.local_addr().unwrap());
-        let mut servers = [0, 1].map(|me| {
-            let (me, listen) = (NodeId(me), addresses[usize::from(me)]);
-            let members = Members { me, listen, addresses: addresses.to_vec() };
-            Net::open("test", &members, Some(2)).unwrap()
-        });
-        let mut heard = [false; 2];
-        for (server, tls) in servers.iter_mut().zip(tls) {
-            server.protect(Some(tls));
+    /// n1 and n2 with these greetings. Both find the other by the name of this machine.
+    fn pair(greetings: [Greeting; 2]) -> [Net; 2] {
+        let any = (Ipv4Addr::LOCALHOST, 0).into();
+        let mut servers = greetings.map(|it| Net::open(it, any, Reach::Loopback).unwrap());
+        let named =
+            |it: &Net| format!("localhost:{}", it.address().unwrap().port()).parse().unwrap();
+        let peers = NodeId::all(2).zip(servers.iter().map(named)).collect();
+        for server in &mut servers {
+            server.meet(&peers, BTreeSet::new());
         }
+        servers
+    }
+
+    /// Lets them exchange this message. If that fails, returns what both complain about.
+    fn exchange(servers: &mut [Net; 2], message: &[u8]) -> Result<(), [String; 2]> {
+        let mut heard = [false; 2];
         loop {
             for (me, server) in servers.iter_mut().enumerate() {
-                server.send(NodeId(1 - u16::try_from(me).unwrap()), b"hello");
+                server.send(NodeId(1 - u16::try_from(me).unwrap()), message);
                 server.flush();
                 server.wait(Duration::from_millis(1)).unwrap();
+                server.name_cluster(|| 7);
                 while let Some(event) = server.next() {
-                    heard[me] |= matches!(event, Event::Message(_, text) if text == b"hello");
+                    heard[me] |= matches!(event, Event::Message(_, text) if text == message);
                 }
             }
-            let troubles = [0, 1].map(|me| servers[me].links[&(1 - me)].trouble().to_owned());
+            let troubles = [0, 1].map(|me| servers[me].links[&(1 - me)].troubles().concat());
             match heard {
                 [true, true] => return Ok(()),
                 [false, false] if troubles.iter().all(|it| !it.is_empty()) => return Err(troubles),
                 _ => {}
             }
         }
+    }
+
+    fn connect(tls: [Tls; 2]) -> Result<(), [String; 2]> {
+        let mut servers = pair([0, 1].map(|me| Greeting::new("test", NodeId(me), Some(2))));
+        for (server, tls) in servers.iter_mut().zip(tls) {
+            server.protect(Some(tls));
+        }
+        exchange(&mut servers, b"hello")
+    }
+
+    #[test]
+    fn a_cluster_gets_its_id_when_no_server_speaks_version_1() {
+        let [first, second] = [0, 1].map(|me| Greeting::of_store(NodeId(me), ClusterId::Old));
+        let mut servers = pair([first, Greeting::new("raft", NodeId(1), None)]);
+        assert_eq!(exchange(&mut servers, b"hello"), Ok(()));
+        assert_eq!(servers[0].cluster(), ClusterId::Old);
+        // The second server is updated. It even keeps its connection from the first one.
+        servers[1].greeting = second;
+        servers[1].links.values_mut().for_each(Link::redial);
+        while servers.iter().any(|server| server.cluster() != ClusterId::Known(7)) {
+            assert_eq!(exchange(&mut servers, b"hello"), Ok(()));
+        }
+        assert_eq!(exchange(&mut servers, &vec![1; 20 << 20]), Ok(()), "too long for version 1");
     }
 
     #[test]

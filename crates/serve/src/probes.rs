@@ -15,7 +15,7 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::store::State;
+use crate::store::{Hindrance, State};
 
 /// The figures of a server.
 #[derive(Clone, Debug)]
@@ -41,7 +41,7 @@ impl Figures {
     pub(crate) fn new() -> Self {
         Self {
             turned: Instant::now(),
-            state: State::default(),
+            state: State { hindrance: Some(Hindrance::NoLeader), ..State::default() },
             clients: 0,
             requests: 0,
             syncs: [0; SYNC_LIMITS_US.len() + 1],
@@ -70,8 +70,8 @@ impl Figures {
         match path {
             "/livez" => said(self.lives(), "ok", "the server hangs"),
             "/readyz" => {
-                let no = "the server knows no leader, or has not caught up";
-                said(self.lives() && self.state.is_ready, "ok", no)
+                let no = self.state.hindrance.map_or("the server hangs", Hindrance::text);
+                said(self.lives() && self.state.hindrance.is_none(), "ok", no)
             }
             "/metrics" => ("200 OK", self.metrics()),
             _ => ("404 Not Found", "there are /livez, /readyz and /metrics\n".into()),
@@ -80,9 +80,9 @@ impl Figures {
 
     fn metrics(&self) -> String {
         let mut text = String::new();
-        let State { is_ready, is_leader, term, committed, applied, keys } = self.state;
+        let State { hindrance, is_leader, term, committed, applied, keys, .. } = self.state;
         for (name, kind, help, value) in [
-            ("ready", "gauge", "Whether the server can serve clients", is_ready.into()),
+            ("ready", "gauge", "Whether the server can serve clients", hindrance.is_none().into()),
             ("leader", "gauge", "Whether the server is the leader", is_leader.into()),
             ("term", "gauge", "The current term", term),
             ("committed_index", "gauge", "The last committed entry", committed),
@@ -173,7 +173,7 @@ mod tests {
         let mut figures = Figures::new();
         assert_eq!(figures.answer("/livez").0, "200 OK");
         assert_eq!(figures.answer("/readyz").0, "503 Service Unavailable");
-        figures.state.is_ready = true;
+        figures.state.hindrance = None;
         assert_eq!(figures.answer("/readyz"), ("200 OK", "ok\n".into()));
         assert_eq!(figures.answer("/").0, "404 Not Found");
     }

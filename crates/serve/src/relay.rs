@@ -9,7 +9,7 @@
 //!             2. The program sees each connection as a client of its own.
 //! READ NEXT   splitbrain-maelstrom's guest.rs: a built-in node as such a program
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead as _, BufReader, BufWriter, Write as _};
 use std::process::{ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::mpsc::{Receiver, TryRecvError, channel};
@@ -21,9 +21,9 @@ use splitbrain_core::NodeId;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_maelstrom::protocol::{Envelope, Head, Init, shown, with_field, write_line};
 
-use crate::Members;
 use crate::client::is_of_browser;
-use crate::net::{Event, Net};
+use crate::net::{Event, Greeting, Net};
+use crate::{Members, Reach};
 
 /// The longest time without a look at the interrupt.
 const TURN: Duration = Duration::from_millis(200);
@@ -61,8 +61,11 @@ pub fn relay(
     interrupt: &Interrupt,
 ) -> io::Result<()> {
     let ended = || io::Error::other("the program of the node has ended");
-    let net = Net::open(service, members, Some(members.count()))
-        .map_err(|error| io::Error::other(format!("{}: {error}", members.listen)))?;
+    let greeting = Greeting::new(service, members.me, Some(members.count()));
+    let mut net =
+        Net::open(greeting, members.listen, Reach::Anywhere) // `members` were checked
+            .map_err(|error| io::Error::other(format!("{}: {error}", members.listen)))?;
+    net.meet(&members.by_name(), BTreeSet::new());
     let waker = net.waker()?;
     let mut process = program.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
     let (input, output) = (process.stdin.take(), process.stdout.take());

@@ -4,6 +4,8 @@
 //!                it before it has arrived.
 //!             2. A line of words is a request, too, for people with `nc`.
 
+mod inline;
+
 use crate::store::Bytes;
 
 /// The maximum number of words in a request.
@@ -38,16 +40,17 @@ impl Limits {
 /// A request: its length in bytes, and its words.
 pub(crate) type Words<'a> = (usize, Vec<&'a [u8]>);
 
-/// Reads the first request. `None` if it is not complete.
+/// Reads the first request. `None` if it is not complete. `room` is for words that had quotes.
 ///
 /// # Errors
 /// If the bytes are no request, or a limit is exceeded. The connection is of no use after that.
 pub(crate) fn request<'a>(
     bytes: &'a [u8],
     limits: &Limits,
+    room: &'a mut Vec<u8>,
 ) -> Result<Option<Words<'a>>, &'static str> {
     if bytes.first() != Some(&b'*') {
-        return words_of_line(bytes);
+        return words_of_line(bytes, room);
     }
     let Some((count, mut at)) = number(bytes, 0, "Protocol error: invalid multibulk length")?
     else {
@@ -103,13 +106,15 @@ fn number(
 }
 
 /// Reads a request that is a line of words (rule 2).
-fn words_of_line(bytes: &[u8]) -> Result<Option<Words<'_>>, &'static str> {
+fn words_of_line<'a>(
+    bytes: &[u8],
+    room: &'a mut Vec<u8>,
+) -> Result<Option<Words<'a>>, &'static str> {
     let Some(end) = bytes.iter().take(LINE_MAX).position(|byte| *byte == b'\n') else {
         let is_short = bytes.len() < LINE_MAX;
         return if is_short { Ok(None) } else { Err("Protocol error: too big inline request") };
     };
-    let words = bytes[..end].split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
-    Ok(Some((end + 1, words.collect())))
+    Ok(Some((end + 1, inline::words(&bytes[..end], room)?)))
 }
 
 /// An answer to a client.
@@ -176,7 +181,8 @@ mod tests {
 
     fn words(bytes: &[u8]) -> Result<Option<Vec<String>>, &'static str> {
         let text = |word: &&[u8]| word.escape_ascii().to_string();
-        Ok(request(bytes, &Limits::ALL)?.map(|(_, words)| words.iter().map(text).collect()))
+        Ok(request(bytes, &Limits::ALL, &mut Vec::new())?
+            .map(|(_, words)| words.iter().map(text).collect()))
     }
 
     #[test]
@@ -187,7 +193,7 @@ mod tests {
         }
         assert_eq!(words(set).unwrap().unwrap(), ["SET", "a", "\\r\\n\\x00\\xff"]);
         let two = [&set[..], b"PING\r\n"].concat();
-        assert_eq!(request(&two, &Limits::ALL).unwrap().unwrap().0, set.len());
+        assert_eq!(request(&two, &Limits::ALL, &mut Vec::new()).unwrap().unwrap().0, set.len());
         assert_eq!(words(b"  set  a 1\r\n").unwrap().unwrap(), ["set", "a", "1"]);
         assert_eq!(words(b"\r\n").unwrap().unwrap(), [""; 0]);
     }

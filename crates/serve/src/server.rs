@@ -9,39 +9,37 @@
 //!                disks of the followers work at the same time.
 //!             2. A failed write or sync ends the process: see disk/log.rs.
 //! CAVEATS     A slow disk makes the server silent, and its peers may elect another leader.
+//! READ NEXT   server/start.rs → server/clients.rs
+
+mod clients;
+mod start;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
-use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use splitbrain_core::{Choices, Context, Effect, Key, Node as _, NodeId, RequestId, Rng, Time};
+use splitbrain_core::{Context, Effect, NodeId, Rng, Time};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_maelstrom::Timers;
 
-use crate::client::{About, Client, Next};
+use crate::client::{About, Client, SharedCursors};
 use crate::data::{Data, pack, unpack};
-use crate::disk::Folder;
+use crate::identity::Identity;
 use crate::net::{Event, Net};
-use crate::probes::{Figures, answer_probes};
+use crate::probes::Figures;
 use crate::recording::{Input, Recorder};
-use crate::security::{Credentials, Door, Role};
-use crate::store::{Addresses, Disk, Message, Record, State, Store, Timer};
-use crate::{Clocks, Join, Members};
+use crate::security::Door;
+use crate::store::{Addresses, Hindrance, Message, State, Store, Timer};
+use crate::{Address, Clocks, Members, Origin, Settings, Setup, TestDisk};
+use clients::Backup;
 
 /// The longest time without a look at the interrupt.
 const TURN: Duration = Duration::from_millis(200);
 /// A server that is asked to end first hands over, and answers the open requests, for at most this
 /// time.
 const LEAVE_MAX: Duration = Duration::from_secs(4);
-/// The open requests of all clients together. More would only wait longer.
-const OPEN_MAX: usize = 4_096;
-/// Beyond this number of bytes in open requests, the server takes no new ones.
-const OPEN_BYTES_MAX: usize = 64 << 20;
-/// A client that leaves more bytes of answers unread gets no new ones.
-const ANSWERS_MAX: usize = 1 << 20;
 /// A sync that takes longer is reported: heartbeats come late then.
 const SLOW_SYNC: Duration = Duration::from_millis(100);
 
@@ -60,10 +58,15 @@ struct Server {
     clients: BTreeMap<u32, Client>,
     /// Clients whose requests must wait until some answers are sent.
     held: BTreeSet<u32>,
+    cursors: SharedCursors,
+    /// The backups that clients are fetching.
+    backups: BTreeMap<u32, Backup>,
     /// `None` if everybody may come in.
     door: Option<Door>,
     about: About,
     figures: Arc<Mutex<Figures>>,
+    folder: PathBuf,
+    identity: Identity,
     /// The addresses that a person has given. They count more than those in the log.
     given: Addresses,
     /// The addresses and the number of members for which [`Self::meet`] last changed the links.
@@ -82,139 +85,25 @@ pub fn serve(members: &Members, folder: &Path, interrupt: &Interrupt) -> io::Res
     serve_with(&setup, interrupt)
 }
 
-/// The settings of a server.
-#[derive(Clone, Copy, Debug)]
-pub struct Setup<'a> {
-    /// The server and its peers.
-    pub members: &'a Members,
-    /// The folder for its data.
-    pub folder: &'a Path,
-    /// Where it gets its data and its peers from.
-    pub origin: Origin,
-    /// The folder with its certificate and its users. Without, it trusts everybody.
-    pub credentials: Option<&'a Path>,
-    /// The address for `/livez`, `/readyz` and `/metrics`.
-    pub probes: Option<SocketAddr>,
-    /// The folder for recordings of its node.
-    pub record: Option<&'a Path>,
-    /// Its clocks.
-    pub clocks: &'a Clocks,
-    /// Whether its disk fails on request.
-    pub disk: TestDisk,
-}
-
-/// Where a server gets its data and its peers from.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Origin {
-    /// From its folder. If that is empty, its members begin a new cluster.
-    Own,
-    /// From a running cluster, if its folder is empty.
-    Join(Join),
-    /// From its folder, but it forgets its peers: the majority of them is lost.
-    Alone,
-}
-
-/// Whether a disk fails on request: see disk/trial.rs.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TestDisk {
-    /// It is an ordinary disk.
-    No,
-    /// `splitbrain chaos` may let it fail.
-    Yes,
-}
-
-/// Runs a server with these settings, as [`serve`] does.
+/// Runs a server with this setup, as [`serve_store`] does.
 ///
 /// # Errors
-/// As [`serve`], and when the address for probes is in use.
+/// As [`serve_store`].
 pub fn serve_with(setup: &Setup<'_>, interrupt: &Interrupt) -> io::Result<()> {
-    let Setup { members, folder, origin, credentials, probes, record, clocks, disk } = *setup;
-    let in_folder = |error: io::Error| io::Error::other(format!("{}: {error}", folder.display()));
-    let credentials = credentials.map(|from| Credentials::read(from, members.me)).transpose()?;
-    let figures = Arc::new(Mutex::new(Figures::new()));
-    if let Some(address) = probes {
-        answer_probes(address, Arc::clone(&figures))?;
-    }
-    let mut files = Folder::open(folder).map_err(in_folder)?;
-    if disk == TestDisk::Yes {
-        files = files.on_trial().map_err(in_folder)?;
-    }
-    let (data, mut disk) = Data::open(files).map_err(in_folder)?;
-    let known = Store::addresses_on(&disk);
-    let before = known.get(&members.me).filter(|_| members.listen.port() == 0);
-    let members = &Members { listen: *before.unwrap_or(&members.listen), ..members.clone() };
-    let mut net = Net::open("raft", members, None)
-        .map_err(|error| io::Error::other(format!("{}: {error}", members.listen)))?;
-    let given: Addresses = NodeId::all(members.count()).zip(members.addresses.clone()).collect();
-    net.protect(credentials.as_ref().map(|credentials| credentials.tls().clone()));
-    let waker = net.waker()?;
-    let door = credentials.map(|credentials| Door::new(credentials, waker));
-    begin(&mut disk, origin, members.me, &given, &net).map_err(in_folder)?;
-    let mut rng = Rng::new(entropy());
-    let (seed, wall) = (rng.next_u64(), clocks.wall());
-    let place = (members.me, members.count());
-    let recorder = record.map(|to| Recorder::begin(to, place, &disk, seed, wall)).transpose()?;
-    let choices = Choices::Random(Key::new(seed), 0);
-    let mut cx = Context::boot(members.me, members.count(), disk, choices);
-    cx.wind(Time::ZERO, wall);
-    let store = Store::start(&mut cx);
-    let port = net.address()?.port();
-    let nodes = u16::try_from(store.members().count()).unwrap_or(u16::MAX);
-    let about = About { node: members.me, nodes, port, connection: 0 };
-    let mut server = Server {
-        net,
-        data,
-        cx,
-        store,
-        timers: Timers::default(),
-        rng,
-        clocks: clocks.clone(),
-        to_itself: VecDeque::new(),
-        recorder,
-        clients: BTreeMap::new(),
-        held: BTreeSet::new(),
-        door,
-        about,
-        figures,
-        given,
-        met: (Addresses::new(), 0),
-    };
-    server.run(interrupt).map_err(in_folder)
+    serve_store(&setup.into(), interrupt)
 }
 
-/// Writes to the disk what the server must know of its cluster, if it is not there.
-fn begin(
-    disk: &mut Disk,
-    origin: Origin,
-    me: NodeId,
-    given: &Addresses,
-    net: &Net,
-) -> io::Result<()> {
-    match origin {
-        Origin::Alone => {
-            Store::leave_others(disk, me, net.address()?).map_err(io::Error::other)?;
-        }
-        _ if Store::knows_members(disk) || !given.is_empty() => {
-            if Store::addresses_on(disk).is_empty() {
-                disk.append(Record::Addresses(given.clone()));
-            }
-        }
-        Origin::Join(join) => Store::prepare(disk, join.ask(me, net.address()?, net.tls())?),
-        Origin::Own => {
-            return Err(io::Error::other(format!(
-                "{me} has no data. To begin a new cluster, name all its servers with --peers. To \
-                 add {me} to a running one, name any of its servers: --join 127.0.0.1:7001"
-            )));
-        }
-    }
-    Ok(())
+/// Runs a server of the store until it is interrupted, or removed from its cluster.
+///
+/// # Errors
+/// As [`serve`], and when the folder or an address does not fit the settings.
+pub fn serve_store(settings: &Settings, interrupt: &Interrupt) -> io::Result<()> {
+    Server::start(settings)?.run(interrupt).map_err(start::within(&settings.folder))
 }
 
 impl Server {
-    /// Performs the first effects of the node, and works until the end.
+    /// Works until the end.
     fn run(&mut self, interrupt: &Interrupt) -> io::Result<()> {
-        self.meet();
-        self.perform()?;
         while !interrupt.is_set() && !self.is_removed() {
             self.turn()?;
         }
@@ -228,6 +117,7 @@ impl Server {
         let until = |at| self.clocks.to_true(at - self.now()).min(TURN);
         let patience = self.timers.next().map_or(TURN, until);
         self.net.wait(patience)?;
+        self.remember_cluster()?;
         while let Some(event) = self.net.next() {
             match event {
                 Event::Message(from, bytes) => match unpack(&bytes) {
@@ -235,7 +125,10 @@ impl Server {
                     Err(error) => eprintln!("{}: a message of {from}: {error}", self.about.node),
                 },
                 Event::Client(number) => self.hear(number)?,
-                Event::Gone(number) => _ = self.clients.remove(&number),
+                Event::Gone(number) => {
+                    self.clients.remove(&number);
+                    self.backups.remove(&number);
+                }
                 Event::Lost(peer) => self.step(Input::Lost(peer))?,
             }
         }
@@ -253,9 +146,26 @@ impl Server {
         self.meet();
         let mut figures = self.figures.lock().unwrap_or_else(PoisonError::into_inner);
         figures.turned = Instant::now();
-        figures.state = self.store.state();
+        figures.state = self.state();
         figures.clients = self.clients.len() as u64;
         Ok(())
+    }
+
+    /// Saves what the server has learnt of its cluster's id, before any peer hears of it.
+    fn remember_cluster(&mut self) -> io::Result<()> {
+        self.net.name_cluster(|| self.rng.next_u64());
+        if self.identity.cluster == self.net.cluster() {
+            return Ok(());
+        }
+        self.identity.cluster = self.net.cluster();
+        self.identity.save(&self.folder)
+    }
+
+    /// The state of the node. To hear a leader is not enough if requests do not reach it.
+    fn state(&self) -> State {
+        let state = self.store.state();
+        let is_cut_off = !state.is_leader && !state.leader.is_some_and(|it| self.net.reaches(it));
+        State { hindrance: state.hindrance.or(is_cut_off.then_some(Hindrance::NoLeader)), ..state }
     }
 
     /// Answers the requests that have already arrived, even if they were not read yet. A leader
@@ -265,78 +175,11 @@ impl Server {
         loop {
             self.step(Input::HandOver)?;
             self.turn()?;
-            let State { is_leader, is_ready, .. } = self.store.state();
-            let is_replaced = !is_leader && (is_ready || !has_led);
+            let State { is_leader, leader, .. } = self.store.state();
+            let is_replaced = !is_leader && (leader.is_some() || !has_led);
             let may_end = is_replaced || self.is_removed() || !self.net.has_peers();
             if may_end && !self.has_open_requests() || asked.elapsed() > LEAVE_MAX {
                 return Ok(());
-            }
-        }
-    }
-
-    /// Handles the requests of a client, as far as they have arrived.
-    fn hear(&mut self, number: u32) -> io::Result<()> {
-        while let Some(socket) = self.net.client(number) {
-            let (open, bytes) = self.store.waiting();
-            let has_open = self.clients.get(&number).is_some_and(|client| !client.is_idle());
-            // A client without an open request may always ask, so nobody keeps the others out.
-            let is_full = bytes > OPEN_BYTES_MAX || open >= OPEN_MAX && has_open;
-            if is_full || socket.waiting() > ANSWERS_MAX {
-                self.held.insert(number);
-                break;
-            }
-            let about = About { connection: number, ..self.about };
-            let role = self.door.is_none().then_some(Role::Admin);
-            let client = self.clients.entry(number).or_insert_with(|| {
-                socket.restrain();
-                Client::new(about, role).with_certificate(socket.certificate().cloned())
-            });
-            let (input, output) = socket.buffers();
-            match client.hear(input, output) {
-                Next::Ask(length, sequence, request) => {
-                    socket.consume(length);
-                    let id = RequestId { client: number, sequence };
-                    self.figures.lock().unwrap_or_else(PoisonError::into_inner).requests += 1;
-                    self.step(Input::Request(id, request))?;
-                }
-                Next::Answered(length) => socket.consume(length),
-                Next::Login(length, login) => {
-                    socket.consume(length);
-                    if let Some(door) = &mut self.door {
-                        door.knock(number, login);
-                    }
-                }
-                Next::Wait => {
-                    let is_partial = client.is_idle() && !socket.input().is_empty();
-                    if socket.has_ended() && client.is_idle() {
-                        socket.end();
-                    } else if is_partial || client.is_stranger() {
-                        self.net.expect(number);
-                    }
-                    break;
-                }
-                Next::End => {
-                    socket.end();
-                    break;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Answers the clients whose passwords were checked, and takes new certificates.
-    fn let_in(&mut self) {
-        let Some(door) = &mut self.door else { return };
-        if let Some(tls) = door.renewed() {
-            self.net.protect(Some(tls));
-        }
-        for (number, role) in door.results() {
-            if let Some(client) = self.clients.get_mut(&number)
-                && let Some(socket) = self.net.client(number)
-            {
-                client.entered(role, socket.output());
-                socket.settle();
-                self.net.answered(number);
             }
         }
     }
@@ -369,16 +212,7 @@ impl Server {
             match effect {
                 Effect::Send { to, message, .. } if to == me => self.to_itself.push_back(message),
                 Effect::Send { to, message, .. } => self.net.send(to, &pack(&message)),
-                Effect::Reply {
-                    request: RequestId { client: number, sequence }, answer, ..
-                } => {
-                    if let Some(client) = self.clients.get_mut(&number)
-                        && let Some(socket) = self.net.client(number)
-                    {
-                        client.answered(sequence, answer, socket.output());
-                        self.net.answered(number);
-                    }
-                }
+                Effect::Reply { request, answer, .. } => self.answer(request, answer),
                 Effect::SetTimer { timer, low, high } => {
                     let after = Duration::from_nanos(self.rng.between(low, high));
                     self.timers.arm(timer, self.now() + after);
@@ -426,7 +260,7 @@ impl Server {
         self.met = (addresses.clone(), members.count());
         self.about.nodes = u16::try_from(members.count()).unwrap_or(u16::MAX);
         let given =
-            |(node, at): (&NodeId, &SocketAddr)| (*node, *self.given.get(node).unwrap_or(at));
+            |(node, at): (&NodeId, &Address)| (*node, self.given.get(node).unwrap_or(at).clone());
         self.net.meet(&addresses.iter().map(given).collect(), members.former().collect());
     }
 
@@ -442,18 +276,7 @@ impl Server {
         }
     }
 
-    fn has_open_requests(&self) -> bool {
-        self.net.is_busy()
-            || !self.held.is_empty()
-            || self.clients.values().any(|client| !client.is_idle())
-    }
-
     fn now(&self) -> Time {
         self.clocks.now()
     }
-}
-
-/// A seed that differs from process to process.
-fn entropy() -> u64 {
-    Key::new(Clocks::default().wall().as_nanos()).derive(u64::from(std::process::id())).at(0)
 }

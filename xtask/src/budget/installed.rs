@@ -31,7 +31,8 @@ pub(super) fn run(tree: &Tree, folder: &Path, against: Option<&str>) -> Result<b
         let Some(bug) = bug.into_iter().find(is_simulated) else { continue };
         let name = format!("{node}/{}", bug[bugs.len()..].trim_end_matches(".patch"));
         for slowest in &mut slowest {
-            let cost = user.types(&["sim", &name, "--seed=0", "--shrink=0"], &user.folder)?;
+            let short = ["sim", &name, "--seed=0", "--shrink=0", "--operations=1"];
+            let cost = user.types(&short, &user.folder)?;
             *slowest = (*slowest).max((cost.cpu, node));
         }
     }

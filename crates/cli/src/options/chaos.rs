@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::values::Trouble;
+use super::values::{Action, Trouble};
 
 #[derive(Args, Debug)]
 pub(crate) struct Chaos {
@@ -35,6 +35,11 @@ pub(crate) struct Chaos {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     #[arg(conflicts_with_all = ["faults", "time_limit", "minutes", "rolling_restart"])]
     pub(crate) power_cuts: Option<u32>,
+    /// In place of faults: do what operators do. All of it, or only these actions: restore,
+    /// cut-log, delete, wrong-folder, try-backup, fewer-options, replace
+    #[arg(long, value_name = "ACTIONS", value_delimiter = ',', num_args = 0..=1)]
+    #[arg(conflicts_with_all = ["faults", "rolling_restart", "power_cuts"])]
+    pub(crate) operator: Option<Vec<Action>>,
     /// The number of servers
     #[arg(long, default_value_t = 3, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=9))]

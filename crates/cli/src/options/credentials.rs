@@ -10,7 +10,7 @@ use super::values::{Peer, Role, peer};
 pub(crate) struct Credentials {
     /// The folder for the files; it is made if it is missing
     pub(crate) folder: PathBuf,
-    /// Make certificates for these servers: n1=10.0.0.1:7001,n2=...
+    /// Make certificates for these servers: n1=10.0.0.1:7001,n2=db2:7001,...
     #[arg(long, value_name = "SERVERS", value_delimiter = ',', value_parser = peer)]
     pub(crate) peers: Vec<Peer>,
     /// Further names or addresses by which clients find these servers

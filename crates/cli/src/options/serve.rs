@@ -1,12 +1,11 @@
 //! The options of `splitbrain serve`.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Args;
 use splitbrain_core::NodeId;
 
-use super::values::{Peer, peer};
+use super::values::{Address, Peer, peer};
 
 pub(crate) const DATA: &str = ".splitbrain/serve";
 
@@ -28,15 +27,15 @@ pub(crate) struct Serve {
     /// The address on which the server listens [default: its address in --peers, or that of its
     /// last start]
     #[arg(long, value_name = "ADDRESS", requires = "id")]
-    pub(crate) listen: Option<SocketAddr>,
-    /// The addresses of all servers of the cluster: n1=127.0.0.1:7001,n2=... With raft, needed only
-    /// for the first start
+    pub(crate) listen: Option<Address>,
+    /// The addresses of all servers of the cluster: n1=127.0.0.1:7001,n2=db2:7001,... With raft,
+    /// needed only for the first start
     #[arg(long, value_name = "SERVERS", requires = "id", value_delimiter = ',')]
     #[arg(value_parser = peer)]
     pub(crate) peers: Vec<Peer>,
     /// With raft: join the running cluster that has a server at this address
     #[arg(long, value_name = "ADDRESS", requires = "id", conflicts_with = "peers")]
-    pub(crate) join: Option<SocketAddr>,
+    pub(crate) join: Option<Address>,
     /// The server that leaves the cluster when the new one has all data
     #[arg(long, value_name = "NAME", requires = "join")]
     pub(crate) replace: Option<NodeId>,
@@ -44,6 +43,13 @@ pub(crate) struct Serve {
     /// server
     #[arg(long, requires = "id", conflicts_with_all = ["peers", "join"])]
     pub(crate) force_new_cluster: bool,
+    /// With raft: begin a new cluster of this one server, with a file of 'splitbrain backup'
+    #[arg(long, value_name = "FILE", requires = "id")]
+    #[arg(conflicts_with_all = ["peers", "join", "force_new_cluster"])]
+    pub(crate) restore: Option<PathBuf>,
+    /// With raft: the server's folder was copied here after its last stop, and lacks nothing
+    #[arg(long, requires = "id", conflicts_with_all = ["join", "force_new_cluster", "restore"])]
+    pub(crate) moved: bool,
     /// Serve this program, which speaks Maelstrom's protocol, in place of a built-in node
     #[arg(long, value_name = "PROGRAM")]
     pub(crate) bin: Option<PathBuf>,
@@ -57,10 +63,11 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "FOLDER")]
     pub(crate) record: Option<PathBuf>,
     /// With raft: encrypt all connections, and ask clients for passwords. 'splitbrain credentials'
-    /// makes this folder. Other machines can reach the server then
+    /// makes this folder. Other machines can reach the server then [default: the folder of its last
+    /// start]
     #[arg(long, value_name = "FOLDER", requires = "id")]
     pub(crate) credentials: Option<PathBuf>,
-    /// Allow addresses of other machines, without passwords and encryption
+    /// Allow addresses of other machines, without passwords and encryption. Needed at each start
     #[arg(long, requires = "id", conflicts_with = "credentials")]
     pub(crate) insecure: bool,
     /// Stop when standard input ends

@@ -11,10 +11,10 @@ mod typed {
     use splitbrain_check::object::ASSUMPTIONS;
     pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
     use splitbrain_runner::nearest;
-    pub(crate) use splitbrain_serve::chaos::Trouble;
-    pub(crate) use splitbrain_serve::{Role, peer};
+    pub(crate) use splitbrain_serve::chaos::{Action, Trouble};
+    pub(crate) use splitbrain_serve::{Address, Role, named_peer as peer};
 
-    pub(crate) type Peer = (splitbrain_core::NodeId, std::net::SocketAddr);
+    pub(crate) type Peer = (splitbrain_core::NodeId, Address);
 
     pub(crate) fn assumption(name: &str) -> Result<String, String> {
         match nearest(name, ASSUMPTIONS) {
@@ -27,6 +27,7 @@ mod typed {
 
 #[cfg(not(feature = "whole"))]
 mod texts {
+    pub(crate) use {String as Action, String as Address};
     pub(crate) use {String as Concurrency, String as Distribution, String as Peer};
     pub(crate) use {String as Role, String as Trouble, text as assumption, text as peer};
 

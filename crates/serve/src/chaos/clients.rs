@@ -91,9 +91,13 @@ impl Clients {
 
     /// The first server that has answered no request since `since`.
     pub(super) fn silent(&self, since: Time) -> Option<NodeId> {
-        let is_silent = |answered: &Option<Time>| answered.is_none_or(|at| at < since);
-        let place = self.answered.iter().position(is_silent)?;
-        u16::try_from(place).ok().map(NodeId)
+        let count = u16::try_from(self.servers.len()).unwrap_or(u16::MAX);
+        NodeId::all(count).find(|server| !self.has_answered(*server, since))
+    }
+
+    /// Whether a server has answered a request that began at this time or later.
+    pub(super) fn has_answered(&self, server: NodeId, since: Time) -> bool {
+        self.answered[server.index()].is_some_and(|at| at >= since)
     }
 
     /// From now on, the clients only read each key once more.

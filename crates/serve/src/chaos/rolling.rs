@@ -18,7 +18,7 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 
-use super::{Chaos, Options, Progress, Run, SETTLE_MAX};
+use super::{Chaos, Options, Progress, Run, SETTLE_MAX, Wiring};
 
 /// The clients wait this long for an answer: longer than a server does before it gives up.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -34,7 +34,7 @@ pub fn rolling_restart(
     interrupt: &Interrupt,
     tell: &mut dyn FnMut(Progress),
 ) -> io::Result<Run> {
-    let mut chaos = Chaos::started(options, interrupt)?;
+    let mut chaos = Chaos::started(options, Wiring::Cables, interrupt)?;
     chaos.clients.patience = PATIENCE;
     chaos.roll(rounds, tell)?;
     chaos.read_all()?;

@@ -24,12 +24,22 @@ use crate::disk::{cut_power, set_broken};
 /// A server, whether it runs or not.
 #[derive(Debug)]
 pub(super) struct Server {
+    /// The name of the first server at this address, and that of the current one.
     pub(super) node: NodeId,
+    pub(super) name: NodeId,
+    /// What it is told of its cluster when it starts.
+    pub(super) place: Place,
+    /// The address for `/readyz`, if it has one.
+    pub(super) probes: Option<SocketAddr>,
+    listen: SocketAddr,
+    /// The value of `--peers`.
+    peers: String,
+    /// The arguments that never change.
     command: Vec<String>,
     program: PathBuf,
     process: Option<Child>,
-    /// The folder of its log on disk.
-    disk: PathBuf,
+    /// The folder with the data of all servers.
+    data: PathBuf,
     /// The file with its messages for people, and how much of it was read.
     output: PathBuf,
     read: u64,
@@ -41,6 +51,19 @@ pub(super) struct Server {
     clock: ClockError,
     /// Whether it was asked to end.
     is_leaving: bool,
+}
+
+/// What a server is told of its cluster.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Place {
+    /// Its own address, and those of the first servers.
+    Founder,
+    /// Its own address, and that of a member.
+    Joins(SocketAddr),
+    /// Its own address, and that it begins a new cluster.
+    Alone,
+    /// Nothing.
+    Remembered,
 }
 
 /// The end of a server that nobody had asked for.
@@ -61,45 +84,74 @@ impl Server {
         listen: SocketAddr,
         peers: &[SocketAddr],
     ) -> io::Result<Self> {
-        let data = options.folder.join("data");
-        let disk = data.join("raft").join(node.to_string());
-        fs::create_dir_all(&disk)?;
         let logs = options.folder.join("server-logs");
         fs::create_dir_all(&logs)?;
         let peers: Vec<String> = NodeId::all(options.servers)
             .zip(peers)
             .map(|(peer, address)| format!("{peer}={address}"))
             .collect();
-        let mut command = options.arguments.clone();
-        let data = data.display().to_string();
-        let record = options.folder.join("recordings").display().to_string();
-        let (id, listen, peers) = (node.to_string(), listen.to_string(), peers.join(","));
-        for (option, value) in [
-            ("--id", id),
-            ("--listen", listen),
-            ("--peers", peers),
-            ("--data", data),
-            ("--record", record),
-        ] {
-            command.extend([option.to_owned(), value]);
+        let (mut command, data) = (options.arguments.clone(), options.folder.join("data"));
+        for (option, folder) in
+            [("--data", &data), ("--record", &options.folder.join("recordings"))]
+        {
+            command.extend([option.to_owned(), folder.display().to_string()]);
         }
         command.extend(["--until-input-ends".to_owned(), "--test-disk".to_owned()]);
         let output = logs.join(format!("{node}.log"));
         File::create(&output)?;
         let program = options.program.clone();
-        Ok(Self {
+        let server = Self {
             node,
+            name: node,
+            place: Place::Founder,
+            probes: None,
+            listen,
+            peers: peers.join(","),
             command,
             program,
             process: None,
-            disk,
+            data,
             output,
             read: 0,
             held: 0,
             broken: 0,
             clock: ClockError::default(),
             is_leaving: false,
-        })
+        };
+        fs::create_dir_all(server.disk())?;
+        Ok(server)
+    }
+
+    /// The folder of its log on disk.
+    pub(super) fn disk(&self) -> PathBuf {
+        self.data.join("raft").join(self.name.to_string())
+    }
+
+    /// The arguments that name it and its cluster.
+    fn names(&self) -> Vec<String> {
+        let listen = format!("--listen {}", self.listen);
+        let place = match self.place {
+            Place::Founder => format!("{listen} --peers {}", self.peers),
+            Place::Joins(member) => format!("{listen} --join {member}"),
+            Place::Alone => format!("{listen} --force-new-cluster"),
+            Place::Remembered => String::new(),
+        };
+        // The option takes the port of n1.
+        let probes = self.probes.map(|at| format!("--probes {}", at.port() - self.name.0));
+        let all = format!("--id {} {place} {}", self.name, probes.unwrap_or_default());
+        all.split_whitespace().map(String::from).collect()
+    }
+
+    /// Replaces this server, which has ended, by a new one that joins at the address of a member.
+    pub(super) fn succeed(&mut self, name: NodeId, member: SocketAddr) -> io::Result<()> {
+        fs::remove_dir_all(self.disk())?;
+        (self.name, self.place) = (name, Place::Joins(member));
+        fs::create_dir_all(self.disk())
+    }
+
+    /// Lets it end by itself.
+    pub(super) const fn expect_end(&mut self) {
+        self.is_leaving = true;
     }
 
     /// Starts it, unless it runs or a fault keeps it down. Returns whether it was started.
@@ -109,7 +161,7 @@ impl Server {
         }
         let output = File::options().append(true).open(&self.output)?;
         let mut command = Command::new(&self.program);
-        command.args(&self.command).process_group(0); // rule 2
+        command.args(&self.command).args(self.names()).process_group(0); // rule 2
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(output);
         let named = |error| io::Error::other(format!("{}: {error}", self.program.display()));
         self.process = Some(command.spawn().map_err(named)?);
@@ -145,20 +197,20 @@ impl Server {
 
     /// Deletes what the server had not synced, as a power cut does. The server must be down.
     pub(super) fn cut_power(&self, rng: &mut Rng) -> io::Result<()> {
-        cut_power(&self.disk, rng)
+        cut_power(&self.disk(), rng)
     }
 
     /// Deletes the server's whole folder. The server must be down.
     pub(super) fn wipe(&self) -> io::Result<()> {
-        fs::remove_dir_all(&self.disk)?;
-        fs::create_dir(&self.disk)?;
-        set_broken(&self.disk, self.broken > 0)
+        fs::remove_dir_all(self.disk())?;
+        fs::create_dir(self.disk())?;
+        set_broken(&self.disk(), self.broken > 0)
     }
 
     /// Lets its disk fail, or ends one fault that does.
     pub(super) fn break_disk(&mut self, is_broken: bool) -> io::Result<()> {
         self.broken = if is_broken { self.broken + 1 } else { self.broken - 1 };
-        set_broken(&self.disk, self.broken > 0)
+        set_broken(&self.disk(), self.broken > 0)
     }
 
     /// Adds a fault to the error of its clocks (`sign` 1), or removes it (`sign` -1).
@@ -199,7 +251,7 @@ impl Server {
                 ("NODE-PANIC", format!("{message}, at {}", place.trim_end_matches(':')))
             }
             _ => {
-                let why = last.replace(&format!("{}: ", self.disk.display()), "");
+                let why = last.replace(&format!("{}: ", self.disk().display()), "");
                 ("PROTO-EXIT", why.trim_start_matches("error: ").into())
             }
         };

@@ -3,6 +3,7 @@
 use splitbrain_core::NodeId;
 
 use super::fixed::fixed;
+use super::scan::Scan;
 use crate::resp::Reply;
 use crate::store::{Answer, Bytes, Change, Condition, Read, Request, Write};
 
@@ -13,6 +14,10 @@ pub(super) enum Does {
     Read(Read, Shape),
     /// The store answers.
     Write(Write, Shape),
+    /// The store answers with keys.
+    Scan(Scan),
+    /// The server sends a piece of a state that has the entry with this index.
+    Backup(u64),
     /// The answer is always the same.
     Reply(Reply),
     /// It ends a transaction, and the store answers.
@@ -80,7 +85,8 @@ impl Shape {
 /// All commands, each with its smallest and largest number of arguments.
 pub(super) const COMMANDS: &[(&str, usize, usize)] = &[
     ("append", 2, 2),
-    ("auth", 1, 2),
+    ("auth", 1, MANY),
+    ("backup", 0, 1),
     ("client", 1, MANY),
     ("command", 0, MANY),
     ("config", 1, MANY),
@@ -101,8 +107,9 @@ pub(super) const COMMANDS: &[(&str, usize, usize)] = &[
     ("mget", 1, MANY),
     ("mset", 2, MANY),
     ("multi", 0, 0),
-    ("ping", 0, 1),
+    ("ping", 0, MANY),
     ("quit", 0, MANY),
+    ("scan", 1, MANY),
     ("select", 1, 1),
     ("set", 2, MANY),
     ("setnx", 2, 2),
@@ -115,7 +122,8 @@ const MANY: usize = usize::MAX;
 /// The meaning of a command with these arguments.
 ///
 /// # Errors
-/// The text of the error for the client. Some clients look for the words of Redis in it.
+/// If there is no such command, or not with so many arguments or these options. Other errors are
+/// answers: as in Redis, they do not cancel a transaction. Some clients look for Redis' words.
 pub(super) fn find(name: &[u8], words: &[&[u8]]) -> Result<Does, String> {
     let lower = String::from_utf8_lossy(name).to_lowercase();
     let Some((name, least, most)) = COMMANDS.iter().find(|(known, ..)| *known == lower) else {
@@ -127,11 +135,18 @@ pub(super) fn find(name: &[u8], words: &[&[u8]]) -> Result<Does, String> {
     if !(least..=most).contains(&&words.len()) {
         return Err(wrong_number(name));
     }
+    if *name == "set" {
+        supported(&words[2..])?;
+    }
+    Ok(meaning(name, words).unwrap_or_else(|why| Does::Reply(Reply::Error(why))))
+}
+
+fn meaning(name: &str, words: &[&[u8]]) -> Result<Does, String> {
     let bytes = |at: usize| Bytes::from(words[at]);
     let all = || words.iter().copied().map(Bytes::from).collect();
     let write = |write| Ok(Does::Write(write, Shape::Plain));
     let read = |read| Ok(Does::Read(read, Shape::Plain));
-    match *name {
+    match name {
         "get" => read(Read::Get(bytes(0))),
         "mget" => read(Read::GetAll(all())),
         "exists" => read(Read::Exist(all())),
@@ -140,6 +155,10 @@ pub(super) fn find(name: &[u8], words: &[&[u8]]) -> Result<Does, String> {
         "type" => Ok(Does::Read(Read::Exist(all()), Shape::Type)),
         "set" => write(Write::Set(bytes(0), bytes(1), condition(&words[2..])?)),
         "setnx" => Ok(Does::Write(Write::Set(bytes(0), bytes(1), Condition::Missing), Shape::Flag)),
+        "scan" => Scan::parse(words).map(Does::Scan),
+        "backup" if words.is_empty() => read(Read::Position),
+        "backup" => Ok(Does::Backup(amount(&bytes(0))?.cast_unsigned())),
+        "ping" if words.len() > 1 => Err(wrong_number(name)),
         "mset" if words.len() % 2 == 1 => Err(wrong_number(name)),
         "mset" => {
             let pair = |pair: &[&[u8]]| (pair[0].into(), pair[1].into());
@@ -152,7 +171,7 @@ pub(super) fn find(name: &[u8], words: &[&[u8]]) -> Result<Does, String> {
         "decr" => write(Write::Add(bytes(0), -1)),
         "incrby" => write(Write::Add(bytes(0), amount(&bytes(1))?)),
         "decrby" => {
-            let amount = amount(&bytes(1))?.checked_neg().ok_or(NO_NUMBER)?;
+            let amount = amount(&bytes(1))?.checked_neg().ok_or("ERR decrement would overflow")?;
             write(Write::Add(bytes(0), amount))
         }
         "del" | "unlink" => write(Write::Delete(all())),
@@ -181,10 +200,7 @@ fn change(words: &[&[u8]]) -> Result<Change, String> {
         Ok(node) if node != NodeId::N0 => Ok(node),
         _ => Err(format!("ERR servers are called n1, n2, ..., and not {word:?}")),
     };
-    let address = |word: &str| {
-        let why = |_| format!("ERR {word:?} is not an address with a port, such as 127.0.0.1:7004");
-        word.parse().map_err(why)
-    };
+    let address = |word: &str| word.parse().map_err(|why| format!("ERR {why}"));
     let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
     match (words[0].to_ascii_lowercase().as_str(), &words[1..]) {
         ("remove", [node]) => Ok(Change::Remove(server(node)?)),
@@ -199,17 +215,30 @@ fn change(words: &[&[u8]]) -> Result<Change, String> {
     }
 }
 
+/// Refuses the options of `SET` that Redis has and the store lacks.
+fn supported(mut options: &[&[u8]]) -> Result<(), String> {
+    while let [option, rest @ ..] = options {
+        let option = String::from_utf8_lossy(option).to_lowercase();
+        if ["ex", "px", "exat", "pxat", "keepttl", "get"].contains(&option.as_str()) {
+            return Err(format!(
+                "ERR option '{option}' is not supported: SET key value [NX | XX | IFEQ value]"
+            ));
+        }
+        options = if option == "ifeq" { rest.get(1..).unwrap_or_default() } else { rest };
+    }
+    Ok(())
+}
+
 /// The condition after `SET key value`.
 fn condition(words: &[&[u8]]) -> Result<Condition, String> {
-    let Some((option, rest)) = words.split_first() else { return Ok(Condition::Always) };
-    match (&*option.to_ascii_lowercase(), rest) {
-        (b"nx", []) => Ok(Condition::Missing),
-        (b"xx", []) => Ok(Condition::Present),
-        (b"ifeq", [value]) => Ok(Condition::Equal((*value).into())),
-        (b"nx" | b"xx" | b"ifeq", _) => Err("ERR syntax error".into()),
-        _ => Err(format!(
-            "ERR option '{}' is not supported: SET key value [NX | XX | IFEQ value]",
-            option[..option.len().min(128)].escape_ascii()
-        )),
+    let all_are = |option: &[u8]| words.iter().all(|word| word.eq_ignore_ascii_case(option));
+    match words {
+        [] => Ok(Condition::Always),
+        _ if all_are(b"nx") => Ok(Condition::Missing),
+        _ if all_are(b"xx") => Ok(Condition::Present),
+        [option, value] if option.eq_ignore_ascii_case(b"ifeq") => {
+            Ok(Condition::Equal((*value).into()))
+        }
+        _ => Err("ERR syntax error".into()),
     }
 }

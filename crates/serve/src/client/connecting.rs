@@ -3,6 +3,7 @@
 use super::command::Connect;
 use super::{About, Client};
 use crate::resp::Reply;
+use crate::store::Bytes;
 
 /// The version of Redis whose commands and answers these are.
 const REDIS: &str = "7.0.0";
@@ -24,6 +25,9 @@ impl Client {
             version = match *word {
                 b"2" => 2,
                 b"3" => 3,
+                _ if Bytes::from(*word).integer().is_none() => {
+                    return Err("ERR Protocol version is not an integer or out of range".into());
+                }
                 _ => return Err("NOPROTO unsupported protocol version".into()),
             };
             rest = options;
@@ -57,6 +61,9 @@ impl Client {
             ("id", []) => Reply::Number(self.about.connection.into()),
             ("getname", []) if self.name.is_empty() => Reply::Null,
             ("getname", []) => Reply::Text(self.name.as_slice().into()),
+            ("setname", [name]) if !name.iter().all(u8::is_ascii_graphic) => Reply::Error(
+                "ERR Client names cannot contain spaces, newlines or special characters.".into(),
+            ),
             ("setname", [name]) => {
                 self.name = name.to_vec();
                 Reply::Simple("OK")

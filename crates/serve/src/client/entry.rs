@@ -18,7 +18,7 @@ const OF_BROWSERS: [&str; 2] = ["post", "host:"];
 /// The user of those who type only a password.
 const DEFAULT: &str = "default";
 /// Commands for operators.
-const OF_ADMINS: [&str; 2] = ["config", "members"];
+const OF_ADMINS: [&str; 3] = ["backup", "config", "members"];
 
 /// What follows after a login.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -1,6 +1,8 @@
 //! The commands whose answers never change.
 
+use super::glob;
 use crate::resp::Reply;
+use crate::store::Bytes;
 
 /// The answer to a command that does not depend on the connection. `commands` is the table of all
 /// commands.
@@ -17,8 +19,14 @@ pub(super) fn fixed(
         ("ping", None) => Ok(Reply::Simple("PONG")),
         ("ping" | "echo", Some(_)) => Ok(Reply::Text(words[0].into())),
         ("select", Some("0")) => Ok(Reply::Simple("OK")),
+        ("select", _) if Bytes::from(words[0]).integer().is_none() => {
+            Err("ERR value is not an integer or out of range".into())
+        }
         ("select", _) => Err("ERR DB index is out of range".into()),
         ("auth", _) => Err("ERR this server has no passwords".into()),
+        ("config", Some("get")) if words.len() == 1 => {
+            Err("ERR wrong number of arguments for 'config|get' command".into())
+        }
         ("config", Some("get")) => Ok(Reply::Map(settings(&words[1..]))),
         ("config", _) => Err("ERR the server takes its settings from its command line".into()),
         ("command", Some("count")) => {
@@ -36,6 +44,8 @@ pub(super) fn fixed(
 /// The settings that `redis-benchmark` prints.
 fn settings(words: &[&[u8]]) -> Vec<(Reply, Reply)> {
     let known = [("save", ""), ("appendonly", "yes"), ("maxmemory", "0"), ("databases", "1")];
-    let is_asked = |(name, _): &(&str, &str)| words.contains(&name.as_bytes());
+    let is_asked = |(name, _): &(&str, &str)| {
+        words.iter().any(|word| glob::matches(&word.to_ascii_lowercase(), name.as_bytes()))
+    };
     known.into_iter().filter(is_asked).map(|(name, value)| (name.into(), value.into())).collect()
 }

@@ -1,13 +1,14 @@
 //! Transactions: the commands between MULTI and EXEC become one entry of the log.
 //!
-//! RULES       1. A command with an error cancels the whole transaction, as in Redis.
+//! RULES       1. A command that is unknown, forbidden or has the wrong number of arguments cancels
+//!                the whole transaction. Any other error is one of the answers, as in Redis.
 //!             2. All commands of a transaction together must stay within the limits for one
 //!                request.
 
 use super::Client;
 use super::command::{Does, Form};
 use crate::resp::{REQUEST_MAX, Reply, WORDS_MAX};
-use crate::store::{Answer, Request, Write};
+use crate::store::{Answer, Read, Request, Write};
 
 /// The commands so far.
 #[derive(Debug, Default)]
@@ -30,7 +31,17 @@ impl Client {
     ) -> Result<Does, String> {
         let ok = || Ok(Does::Reply(Reply::Simple("OK")));
         match (name, &mut self.transaction) {
-            ("multi" | "exec" | "discard" | "quit", _) if does.is_err() => does,
+            ("exec", any) if does.is_err() => does.map_err(|why| match why.strip_prefix("ERR ") {
+                Some(why) => {
+                    *any = None;
+                    format!("EXECABORT Transaction discarded because of: {why}")
+                }
+                None => why,
+            }),
+            (_, any) if does.is_err() => {
+                any.iter_mut().for_each(|transaction| transaction.has_failed = true); // rule 1
+                does
+            }
             ("multi", Some(_)) => Err("ERR MULTI calls can not be nested".into()),
             ("multi", none) => {
                 *none = Some(Transaction::default());
@@ -46,7 +57,7 @@ impl Client {
             ("quit", _) | (_, None) => does,
             (_, Some(transaction)) => {
                 let queued = transaction.queue(name, does);
-                transaction.has_failed |= queued.is_err(); // rule 1
+                transaction.has_failed |= queued.is_err();
                 queued.map(|()| Does::Reply(Reply::Simple("QUEUED")))
             }
         }
@@ -56,15 +67,18 @@ impl Client {
 impl Transaction {
     fn queue(&mut self, name: &str, does: Result<Does, String>) -> Result<(), String> {
         let (request, shape) = match does? {
-            Does::Write(Write::Members(_), _) => return Err(unsupported(name)),
+            Does::Write(Write::Members(_), _)
+            | Does::Read(Read::Position, _)
+            | Does::Scan(_)
+            | Does::Backup(_)
+            | Does::Exec(..)
+            | Does::Connect(_)
+            | Does::Quit => return Err(format!("ERR '{name}' is not supported in a transaction")),
             Does::Read(read, shape) => (Request::Read(read), shape),
             Does::Write(write, shape) => (Request::Write(write), shape),
             Does::Reply(reply) => {
                 self.forms.push(Form::Fixed(reply));
                 return self.check();
-            }
-            Does::Exec(..) | Does::Connect(_) | Does::Quit => {
-                return Err(unsupported(name));
             }
         };
         self.bytes += request.bytes();
@@ -88,10 +102,6 @@ impl Transaction {
         }
         Ok(Does::Exec(self.requests, self.forms))
     }
-}
-
-fn unsupported(name: &str) -> String {
-    format!("ERR '{name}' is not supported in a transaction")
 }
 
 /// The answers to all commands of a transaction.

@@ -8,6 +8,7 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::Duration;
 
+use super::frame::MARK_FILE;
 use super::trial::Trial;
 
 /// The files of one folder. Only the file that was created last is written to.
@@ -60,6 +61,11 @@ pub(crate) trait Files {
     /// # Errors
     /// When that fails.
     fn sync_names(&mut self) -> io::Result<()>;
+    /// Overwrites the beginning of the file [`MARK_FILE`], without a sync.
+    ///
+    /// # Errors
+    /// When that fails.
+    fn mark(&mut self, bytes: &[u8]) -> io::Result<()>;
 }
 
 /// A folder of the file system. A lock keeps a second process out.
@@ -71,8 +77,10 @@ pub(crate) struct Folder {
     trial: Option<Trial>,
     /// Sends files to the thread that deletes them.
     remover: Option<Sender<PathBuf>>,
+    /// The file [`MARK_FILE`], once it was written.
+    mark: Option<File>,
     /// It is locked as long as it is open.
-    _lock: File,
+    lock: Option<File>,
 }
 
 /// A file that only grows.
@@ -167,7 +175,15 @@ impl Folder {
             fs::TryLockError::WouldBlock => io::Error::other("another server uses this folder"),
             fs::TryLockError::Error(error) => error,
         })?;
-        Ok(Self { path: path.to_owned(), current: None, trial: None, remover: None, _lock: lock })
+        let mut folder = Self::to_read(path);
+        folder.lock = Some(lock);
+        Ok(folder)
+    }
+
+    /// A folder that is only read.
+    pub(crate) fn to_read(path: &Path) -> Self {
+        let path = path.to_owned();
+        Self { path, current: None, trial: None, remover: None, mark: None, lock: None }
     }
 
     /// Lets the disk fail on request.
@@ -236,5 +252,25 @@ impl Files for Folder {
 
     fn sync_names(&mut self) -> io::Result<()> {
         File::open(&self.path)?.sync_all()
+    }
+
+    fn mark(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let file = match &self.mark {
+            Some(file) => file,
+            None => {
+                let mut options = File::options();
+                options.write(true).create(true).truncate(false);
+                self.mark.insert(options.open(self.path.join(MARK_FILE))?)
+            }
+        };
+        file.write_all_at(bytes, 0)
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        if let Some(mark) = &self.mark {
+            _ = mark.sync_data(); // an error: the mark may stay older than it could be
+        }
     }
 }

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use splitbrain_core::Rng;
 
 use super::files::Files;
+use super::frame::MARK_FILE;
 
 /// The bytes that a disk writes at once.
 const SECTOR: usize = 8;
@@ -28,6 +29,8 @@ struct World {
     current: usize,
     /// The number of changes until the power fails.
     left: u64,
+    /// The mark, and what a power cut may leave of it: any earlier one.
+    marks: Vec<Vec<u8>>,
 }
 
 #[derive(Default, Debug)]
@@ -87,6 +90,7 @@ impl Forgetful {
         if rng.below(3) == 0 {
             return;
         }
+        world.marks.truncate(usize::try_from(rng.below(world.marks.len() as u64 + 1)).unwrap_or(0));
         for Content { bytes, synced } in &mut world.contents {
             let unsynced = (bytes.len() - *synced) as u64;
             bytes.truncate(*synced + usize::try_from(rng.below(unsynced + 1)).unwrap_or(0));
@@ -105,6 +109,12 @@ impl Forgetful {
         world.names.clone_from(&world.durable_names);
     }
 
+    /// Cuts a file to this length.
+    pub(super) fn cut(&self, name: &str, length: usize) {
+        let world = &mut *self.0.borrow_mut();
+        world.contents[world.names[name]].bytes.truncate(length);
+    }
+
     /// Damages a byte of a file.
     pub(super) fn flip(&self, name: &str, at: usize) {
         let world = &mut *self.0.borrow_mut();
@@ -119,6 +129,9 @@ impl Files for Forgetful {
 
     fn read(&self, name: &str) -> io::Result<Vec<u8>> {
         let world = self.0.borrow();
+        if name == MARK_FILE {
+            return world.marks.last().cloned().ok_or_else(|| io::ErrorKind::NotFound.into());
+        }
         let file = world.names.get(name).ok_or(io::ErrorKind::NotFound)?;
         Ok([&*world.contents[*file].bytes, &[0; 3 * SECTOR]].concat())
     }
@@ -161,6 +174,13 @@ impl Files for Forgetful {
 
     fn forget(&mut self, name: &str) -> io::Result<()> {
         self.remove(name)
+    }
+
+    fn mark(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let world = &mut *self.0.borrow_mut();
+        world.step()?;
+        world.marks.push(bytes.into());
+        Ok(())
     }
 
     fn sync_names(&mut self) -> io::Result<()> {

@@ -11,6 +11,8 @@
 
 use std::fmt;
 
+/// The file whose only frame says how far the log was synced: see log.rs.
+pub(super) const MARK_FILE: &str = "end";
 /// The first bytes of a frame.
 const MARK: [u8; 4] = *b"\xf5log";
 /// The mark, the length, the number of the frame, and the checksum.

@@ -14,12 +14,17 @@
 //!                of the operating system only, left there by a killed process: a power cut could
 //!                still take it, after the server has acted on it.
 //!             4. After an error, the server must stop. Its next start reads what is on the disk.
+//!             5. After each sync, and before anybody hears of it, a second file gets the position
+//!                of the end: the *mark*. A log that ends before its mark has lost synced data.
+//! CAVEATS     The mark is synced only when the server ends: a second sync would double the time of
+//!             each write. So after a power cut it may be old. A loss between an old mark and the
+//!             end looks like a write that the power cut has torn.
 //! READ NEXT   old.rs: the logs of earlier versions
 
 use std::io;
 
 use super::files::Files;
-use super::frame::{self, contents, frame};
+use super::frame::{self, MARK_FILE, contents, frame};
 
 /// The log of a server, in these files.
 #[derive(Debug)]
@@ -35,7 +40,12 @@ pub(crate) struct Log<F> {
     oldest: u64,
     /// The segment in which the newest state begins. It may be incomplete.
     state: u64,
+    /// Whether it ends before its mark.
+    is_short: bool,
 }
+
+/// Gets the content of a frame.
+pub(crate) type Each<'a> = &'a mut dyn FnMut(&[u8]) -> io::Result<()>;
 
 /// A segment that is longer than this is followed by another one.
 const BYTES_MAX: usize = 64 << 20;
@@ -44,17 +54,9 @@ impl<F: Files> Log<F> {
     /// Opens the log, and gives the content of all frames to `each`. It makes all of them durable.
     ///
     /// # Errors
-    /// When the files cannot be read or written, or when the disk has lost data that was synced.
-    pub(crate) fn open(
-        files: F,
-        each: &mut dyn FnMut(&[u8]) -> io::Result<()>,
-    ) -> io::Result<Self> {
-        let mut segments: Vec<u64> =
-            files.names()?.iter().filter_map(|name| number(name)).collect();
-        segments.sort_unstable();
-        let segment = segments.last().copied().unwrap_or(0);
-        let (frames, bytes, needed, oldest) = (0, 0, 1, segments.first().copied().unwrap_or(1));
-        let mut log = Self { files, segment, frames, bytes, needed, oldest, state: 1 };
+    /// When the files cannot be read or written, or when the disk has lost data before the end.
+    pub(crate) fn open(files: F, each: Each<'_>) -> io::Result<Self> {
+        let (mut log, bytes) = Self::read(files, each)?;
         let names = log.files.names()?;
         let fresh: Vec<_> = names.iter().filter(|name| name.ends_with(".new")).collect();
         for name in &fresh {
@@ -64,14 +66,37 @@ impl<F: Files> Log<F> {
             // Otherwise, a power cut could leave such a file under the name of the next segment.
             log.files.sync_names()?;
         }
-        if segment == 0 {
+        if log.segment == 0 {
             log.begin()?;
             return Ok(log);
         }
+        log.replace(&bytes[..log.bytes])?; // rule 3
+        Ok(log)
+    }
+
+    /// Gives the content of all frames to `each`, and changes nothing. Returns whether the disk has
+    /// lost the end of the log.
+    ///
+    /// # Errors
+    /// As [`open`](Self::open).
+    pub(crate) fn look(files: F, each: Each<'_>) -> io::Result<bool> {
+        Ok(Self::read(files, each)?.0.is_short)
+    }
+
+    /// Reads the log. Returns it with the bytes of its last segment.
+    fn read(files: F, each: Each<'_>) -> io::Result<(Self, Vec<u8>)> {
+        let marked = marked(&files);
+        let segments: Vec<u64> = files.names()?.iter().filter_map(|name| number(name)).collect();
+        let segment = segments.iter().max().copied().unwrap_or(0);
+        let oldest = segments.iter().min().copied().unwrap_or(1);
+        let (frames, bytes, needed, state, is_short) = (0, 0, 1, 1, marked > (0, 0));
+        let mut log = Self { files, segment, frames, bytes, needed, oldest, state, is_short };
+        if segment == 0 {
+            return Ok((log, Vec::new()));
+        }
         let bytes = log.files.read(&name(segment))?;
         let own = contents(segment, &bytes).map_err(|rot| lost(segment, &rot))?;
-        let (needed, mut counted) = head(segment, &own)?;
-        log.needed = needed;
+        let (needed, counted) = head(segment, &own)?;
         for earlier in needed..segment {
             let bytes = log.files.read(&name(earlier)).map_err(|error| lost(earlier, &error))?;
             let frames = contents(earlier, &bytes).map_err(|rot| lost(earlier, &rot))?;
@@ -80,23 +105,22 @@ impl<F: Files> Log<F> {
                 return Err(lost(earlier - 1, &"its end is missing"));
             }
             log.frames = frames.len() as u64;
-            for frame in &frames[1..] {
-                each(frame)?;
-            }
+            frames[1..].iter().try_for_each(|frame| each(frame))?;
         }
-        if needed == segment {
-            counted = log.frames;
-        }
-        if counted != log.frames {
+        if needed < segment && counted != log.frames {
             return Err(lost(segment - 1, &"its end is missing"));
         }
-        for frame in &own[1..] {
-            each(frame)?;
-        }
-        log.frames = own.len() as u64;
-        log.replace(&bytes[..frame::length(&own)])?; // rule 3
-        log.state = log.needed;
-        Ok(log)
+        log.is_short = (segment, own.len() as u64) < marked; // rule 5
+        own[1..].iter().try_for_each(|frame| each(frame))?;
+        (log.needed, log.state) = (needed, needed);
+        (log.frames, log.bytes) = (own.len() as u64, frame::length(&own));
+        Ok((log, bytes))
+    }
+
+    /// Whether the disk has lost frames at the end that were synced. The next change must say so,
+    /// because the log forgets it then.
+    pub(crate) const fn is_short(&self) -> bool {
+        self.is_short
     }
 
     /// Appends a change, and makes it durable.
@@ -104,7 +128,8 @@ impl<F: Files> Log<F> {
     /// # Errors
     /// When that fails (rule 4).
     pub(crate) fn write(&mut self, change: &[u8]) -> io::Result<()> {
-        if self.bytes > BYTES_MAX {
+        // A short log must not pass its mark before it has the change that tells of the loss.
+        if self.bytes > BYTES_MAX && !self.is_short {
             self.begin()?;
         }
         let frame = frame(self.segment, self.frames, change).map_err(io::Error::other)?;
@@ -112,6 +137,7 @@ impl<F: Files> Log<F> {
         self.files.sync()?;
         self.frames += 1;
         self.bytes += frame.len();
+        self.mark()?;
         self.forget_one()
     }
 
@@ -149,6 +175,13 @@ impl<F: Files> Log<F> {
         self.replace(&first)
     }
 
+    /// Notes the position of the end (rule 5).
+    fn mark(&mut self) -> io::Result<()> {
+        self.is_short = false;
+        let position = [self.segment.to_le_bytes(), self.frames.to_le_bytes()].concat();
+        self.files.mark(&frame(0, 0, &position).map_err(io::Error::other)?)
+    }
+
     /// Writes the whole current segment.
     fn replace(&mut self, bytes: &[u8]) -> io::Result<()> {
         let fresh = format!("{}.new", self.segment);
@@ -171,13 +204,21 @@ impl<F: Files> Log<F> {
     }
 }
 
+/// The segment and the number of its frames that the mark names; zeros without a readable mark.
+fn marked(files: &impl Files) -> (u64, u64) {
+    let bytes = files.read(MARK_FILE).unwrap_or_default();
+    contents(0, &bytes).ok().and_then(|frames| numbers(&frames)).unwrap_or_default()
+}
+
 /// The oldest segment that was needed when this one began, and the number of frames before it.
 fn head(segment: u64, frames: &[&[u8]]) -> io::Result<(u64, u64)> {
-    let numbers = frames.first().and_then(|head| {
-        let (needed, rest) = head.split_first_chunk()?;
-        Some((u64::from_le_bytes(*needed), u64::from_le_bytes(*rest.first_chunk()?)))
-    });
-    numbers.ok_or_else(|| lost(segment, &"its first data is damaged"))
+    numbers(frames).ok_or_else(|| lost(segment, &"its first data is damaged"))
+}
+
+/// The two numbers in the first frame.
+fn numbers(frames: &[&[u8]]) -> Option<(u64, u64)> {
+    let (first, rest) = frames.first()?.split_first_chunk()?;
+    Some((u64::from_le_bytes(*first), u64::from_le_bytes(*rest.first_chunk()?)))
 }
 
 /// The error of a server whose disk has lost data.
@@ -194,7 +235,7 @@ fn name(segment: u64) -> String {
     format!("{segment}.part")
 }
 
-pub(super) fn number(name: &str) -> Option<u64> {
+pub(crate) fn number(name: &str) -> Option<u64> {
     name.strip_suffix(".part")?.parse().ok()
 }
 
@@ -231,6 +272,7 @@ mod tests {
         let mut length = u8::try_from(found.len()).expect("a short test");
         assert_eq!(found, state(length), "nothing is out of order");
         assert!(length >= *promised, "{promised} values were promised, {length} are there");
+        assert!(!log.is_short(), "a torn write is no loss");
         *promised = length;
         let mut has_state = false;
         for _ in 0..rng.below(10) {
@@ -298,6 +340,30 @@ mod tests {
         }
         assert_eq!(disk.names().unwrap(), ["11.part", "12.part"]);
         assert_eq!(open(&disk).unwrap().1, state(30));
+    }
+
+    #[test]
+    fn a_lost_end_is_noticed_until_the_next_change() {
+        let harms: [fn(&mut Forgetful); 3] = [
+            |disk| disk.cut("2.part", 57),
+            |disk| disk.flip("2.part", 77),
+            |disk| disk.remove("2.part").unwrap(),
+        ];
+        for harm in harms {
+            let mut disk = Forgetful::default();
+            disk.fail_after(u64::MAX);
+            let (mut log, _) = open(&disk).unwrap();
+            log.write(&[0]).unwrap();
+            log.begin().unwrap();
+            (1..3).for_each(|value| log.write(&[value]).unwrap());
+            assert!(!open(&disk).unwrap().0.is_short());
+            harm(&mut disk);
+            assert!(open(&disk).unwrap().0.is_short());
+            let (mut log, found) = open(&disk).unwrap();
+            assert!(log.is_short() && found.len() < 3, "{found:?}");
+            log.write(b"the loss").unwrap();
+            assert!(!open(&disk).unwrap().0.is_short());
+        }
     }
 
     #[test]

@@ -14,6 +14,8 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_core::Rng;
 
+use super::frame::MARK_FILE;
+
 const SYNCED: &str = "synced";
 const BROKEN: &str = "broken";
 /// The bytes that a disk writes at once.
@@ -84,6 +86,7 @@ pub(crate) fn set_broken(folder: &Path, is_broken: bool) -> io::Result<()> {
 /// Takes away what a killed server had not synced: all of it, or any part.
 pub(crate) fn cut_power(folder: &Path, rng: &mut Rng) -> io::Result<()> {
     let Ok(noted) = fs::read_to_string(folder.join(SYNCED)) else { return Ok(()) };
+    _ = fs::remove_file(folder.join(MARK_FILE)); // it is not synced; an error: there is none
     let mut noted = noted.split(' ').map(|number| number.parse().unwrap_or(0));
     let (last, length): (u64, u64) = (noted.next().unwrap_or(0), noted.next().unwrap_or(0));
     for entry in fs::read_dir(folder)? {

@@ -5,7 +5,8 @@
 //!             other servers out.
 //! IDEA        The clients share one amount of memory for their buffers. If it is exceeded, the
 //!             client with the largest buffers is disconnected, as in Redis.
-//! RULES       1. A client has some time to send the rest of a request, or to log in.
+//! RULES       1. A client has some time to send the rest of a request, to log in, or to take
+//!                an answer when it cannot send any more.
 //!             2. When there are too many connections, a new one takes the place of the oldest that
 //!                has sent nothing. So a peer always gets in.
 //!             3. The server limits its connections, because each one counts as an open file, and
@@ -85,9 +86,16 @@ impl Net {
         }
         self.crowd.looked = now;
         let is_late = |since: Instant| now.duration_since(since) > REST_MAX;
-        let late =
-            self.incoming.iter().filter(|(_, it)| it.socket.unfinished().is_some_and(is_late));
-        let late: Vec<u32> = late.map(|(number, _)| *number).collect();
+        let mut late = Vec::new();
+        for (number, incoming) in &self.incoming {
+            if incoming.socket.stalled().is_some_and(is_late) {
+                let me = self.greeting.from;
+                eprintln!("{me}: a client sends more and more, but reads no answer: it is cut off");
+                late.push(*number);
+            } else if incoming.socket.unfinished().is_some_and(is_late) {
+                late.push(*number);
+            }
+        }
         for number in late {
             self.close(number);
         }

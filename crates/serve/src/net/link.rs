@@ -3,279 +3,259 @@
 //! RULES       1. The first line is a greeting, and the peer confirms it. So no message reaches a
 //!                program that only happens to have the address of a peer.
 //!             2. Without a connection, messages are dropped. Old messages would be of no use.
-//! MESSAGES    `SPLITBRAIN 1 SERVICE NODES FROM TO`, for example `SPLITBRAIN 1 raft 3 n1 n2`. Then
-//!             frames: the length of a message in four bytes, and the message. NODES is `any` if
-//!             the number of servers may change.
+//!             3. The name of a host is resolved for each connection, by another thread. A
+//!                connection whose other end is gone ends within seconds, so a peer may move.
+//!             4. People learn each reason for a missing connection once, and of its end.
 
 use std::io;
 use std::net::SocketAddr;
+use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use mio::net::TcpStream;
 use mio::{Registry, Token};
+use socket2::{SockRef, TcpKeepalive};
 use splitbrain_core::NodeId;
 
-use super::Socket;
+use super::greeting::{ClusterId, Greeting};
+use super::{Socket, frame};
+use crate::members::allowed;
 use crate::security::Tls;
+use crate::{Address, Reach};
 
-/// The answer to a greeting.
-pub(super) const WELCOME: &[u8] = b"+OK\n";
-/// The maximum number of bytes that wait for a peer.
+/// If more bytes than this wait for a peer, further messages are dropped.
 const QUEUE_MAX: usize = 32 << 20;
 /// The pause before the second attempt to connect. It doubles each time.
 const PAUSE: Duration = Duration::from_millis(10);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
+/// The time between two looks at the thread that resolves a name.
+const LOOK: Duration = Duration::from_millis(2);
+/// A peer that is silent for this time is gone.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// A peer that is missing for a shorter time is no news: it starts, or starts again.
+const QUIET: Duration = Duration::from_secs(2);
+/// The maximum number of reasons that are shown for one outage.
+const SHOWN_MAX: usize = 16;
 
 /// The connection to one peer.
 #[derive(Debug)]
 pub(super) struct Link {
-    address: SocketAddr,
-    greeting: String,
+    me: NodeId,
+    peer: NodeId,
+    address: Address,
     state: State,
     pause: Duration,
-    /// The last reason for a missing connection, so that each is shown once.
-    trouble: String,
+    /// The number of attempts that have failed in a row, and the time of the first.
+    failed: Option<(usize, Instant)>,
+    /// Whether this attempt, or this connection, uses version 1 because the peer refused version 2.
+    is_fallback: bool,
+    /// The reasons for a missing connection that were shown.
+    troubles: Vec<String>,
+}
+
+/// What all links of a server need to connect.
+pub(super) struct Dialer<'a> {
+    pub(super) registry: &'a Registry,
+    pub(super) greeting: &'a Greeting,
+    pub(super) tls: Option<&'a Tls>,
+    pub(super) reach: Reach,
 }
 
 #[derive(Debug)]
 enum State {
-    /// There is no connection. The next attempt is at this time; `None` for the first.
-    Closed(Option<Instant>),
-    /// The peer has not confirmed the greeting yet.
-    Greeting(Socket),
-    Open(Socket),
+    /// There is no connection. The next attempt is at this time.
+    Closed(Instant),
+    Resolving(JoinHandle<io::Result<Vec<SocketAddr>>>),
+    /// The peer has not confirmed the greeting yet, and must do so by this time.
+    Greeting(Socket, Instant),
+    /// The peer has named this cluster, unless it speaks version 1.
+    Open(Socket, Option<ClusterId>),
 }
 
 impl Link {
-    pub(super) const fn new(address: SocketAddr, greeting: String) -> Self {
-        Self { address, greeting, state: State::Closed(None), pause: PAUSE, trouble: String::new() }
+    pub(super) fn new(me: NodeId, peer: NodeId, address: Address) -> Self {
+        let (state, troubles) = (State::Closed(Instant::now()), Vec::new());
+        Self { me, peer, address, state, pause: PAUSE, failed: None, is_fallback: false, troubles }
     }
 
     /// The address of the peer.
-    pub(super) const fn address(&self) -> SocketAddr {
-        self.address
+    pub(super) const fn address(&self) -> &Address {
+        &self.address
     }
 
-    /// The time of the next attempt to connect, if there is no connection.
-    pub(super) const fn next_dial(&self) -> Option<Instant> {
-        if let State::Closed(at) = self.state { at } else { None }
+    /// The time for the next call of [`dial`](Self::dial), if there is no connection.
+    pub(super) fn next_dial(&self, now: Instant) -> Option<Instant> {
+        match self.state {
+            State::Closed(at) | State::Greeting(_, at) => Some(at),
+            State::Resolving(_) => Some(now + LOOK),
+            State::Open(..) => None,
+        }
     }
 
     /// Whether messages reach the peer.
     pub(super) const fn is_open(&self) -> bool {
-        matches!(self.state, State::Open(_))
+        matches!(self.state, State::Open(..))
     }
 
-    /// The last reason for a missing connection, if there was one.
-    pub(super) fn trouble(&self) -> &str {
-        &self.trouble
+    /// What the peer has said of its cluster on this connection.
+    pub(super) const fn cluster(&self) -> Option<ClusterId> {
+        if let State::Open(_, cluster) = self.state { cluster } else { None }
     }
 
-    /// Connects, if it is time. The token is the place of the peer among the servers.
-    pub(super) fn dial(
-        &mut self,
-        now: Instant,
-        registry: &Registry,
-        token: Token,
-        tls: Option<&Tls>,
-    ) {
-        if !matches!(self.state, State::Closed(at) if at.is_none_or(|at| at <= now)) {
+    /// Whether it speaks version 1 for the sake of its peer.
+    pub(super) const fn is_fallback(&self) -> bool {
+        self.is_fallback
+    }
+
+    /// The reasons for a missing connection.
+    pub(super) fn troubles(&self) -> &[String] {
+        &self.troubles
+    }
+
+    /// Ends the connection, and begins another one at once.
+    pub(super) fn redial(&mut self) {
+        (self.state, self.is_fallback) = (State::Closed(Instant::now()), false);
+    }
+
+    /// Takes the next step towards a connection, if it is time.
+    pub(super) fn dial(&mut self, now: Instant, dialer: &Dialer<'_>) {
+        let is_due = match &self.state {
+            State::Resolving(thread) => thread.is_finished(),
+            _ => self.next_dial(now).is_some_and(|at| at <= now),
+        };
+        if !is_due {
             return;
         }
-        let connected = TcpStream::connect(self.address).and_then(|stream| {
-            let mut socket = Socket::new(stream);
-            if let Some(tls) = tls {
-                let peer = u16::try_from(token.0).map_err(io::Error::other)?;
-                socket.protect(tls.dial(NodeId(peer))?);
+        let next = match std::mem::replace(&mut self.state, State::Closed(now)) {
+            State::Resolving(thread) => {
+                let found = thread.join().unwrap_or_else(|_| Err(io::ErrorKind::Other.into()));
+                found.and_then(|found| self.connect(&found, dialer))
             }
-            socket.register(registry, token)?;
-            socket.output().extend_from_slice(self.greeting.as_bytes());
-            Ok(socket)
-        });
-        match connected {
-            Ok(socket) => self.state = State::Greeting(socket),
-            Err(_) => self.close(),
+            State::Greeting(..) => Err(io::Error::other("it does not answer")),
+            _ => match (self.address.numeric(), self.address.clone()) {
+                (Some(address), _) => self.connect(&[address], dialer),
+                (None, name) => {
+                    thread::Builder::new().spawn(move || name.resolve()).map(State::Resolving)
+                }
+            },
+        };
+        match next {
+            Ok(state) => self.state = state,
+            Err(error) => self.fail(&error),
         }
+    }
+
+    /// Connects to one of these addresses: after a failure, to the next one.
+    fn connect(&self, addresses: &[SocketAddr], dialer: &Dialer<'_>) -> io::Result<State> {
+        let address = addresses[self.failed.map_or(0, |(count, _)| count) % addresses.len()];
+        allowed([&address].into_iter(), dialer.reach).map_err(io::Error::other)?;
+        let stream = TcpStream::connect(address)?;
+        let options = SockRef::from(&stream); // rule 3; without them, it only takes longer
+        _ = options.set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE_MAX));
+        #[cfg(target_os = "linux")]
+        let _ = options.set_tcp_user_timeout(Some(SILENCE_MAX));
+        let mut socket = Socket::new(stream);
+        socket.trust();
+        if let Some(tls) = dialer.tls {
+            socket.protect(tls.dial(self.peer)?);
+        }
+        socket.register(dialer.registry, Token(self.peer.index()))?;
+        let older = dialer.greeting.in_version_1().filter(|_| self.is_fallback);
+        let line = older.as_ref().unwrap_or(dialer.greeting).to(self.peer);
+        socket.output().extend_from_slice(line.as_bytes());
+        Ok(State::Greeting(socket, Instant::now() + SILENCE_MAX))
     }
 
     /// Continues after news from the socket.
-    pub(super) fn progress(&mut self, scratch: &mut [u8]) {
-        let (State::Greeting(socket) | State::Open(socket)) = &mut self.state else { return };
+    pub(super) fn progress(&mut self, scratch: &mut [u8], greeting: &Greeting) {
+        let (State::Greeting(socket, _) | State::Open(socket, _)) = &mut self.state else { return };
         let mut exchange = || {
             socket.write()?;
             socket.read(scratch)?;
             socket.write() // the handshake may have answers
         };
         if let Err(error) = exchange() {
-            if error.kind() == io::ErrorKind::InvalidData {
-                self.show(&error.to_string());
+            return self.fail(&error);
+        }
+        let Some(line) = socket.input().strip_suffix(b"\n") else {
+            if socket.has_ended() {
+                self.fail(&closed());
             }
-            return self.close();
-        }
-        let (has_ended, is_welcome) = (socket.has_ended(), socket.input() == WELCOME);
-        if socket.input().ends_with(b"\n") && !is_welcome {
-            let why = String::from_utf8_lossy(socket.input());
-            let why = why.trim().trim_start_matches('-').escape_debug().to_string();
-            self.show(&format!("it refuses the connection: {why}"));
-        }
-        if has_ended {
-            return self.close();
-        }
-        if is_welcome && let State::Greeting(_) = self.state {
-            let State::Greeting(mut socket) =
-                std::mem::replace(&mut self.state, State::Closed(None))
-            else {
-                return;
-            };
-            socket.consume(WELCOME.len());
-            self.state = State::Open(socket);
-            self.pause = PAUSE;
+            return;
+        };
+        let line = String::from_utf8_lossy(line).into_owned();
+        match line.strip_prefix("+OK").filter(|cluster| !cluster.contains('\n')) {
+            Some(_) if socket.has_ended() => self.fail(&closed()),
+            Some(cluster) => self.open(cluster.trim().parse().ok()),
+            None => self.refused(line.trim().trim_start_matches('-'), greeting),
         }
     }
 
-    /// Shows why there is no connection, but not twice.
-    fn show(&mut self, why: &str) {
-        if self.trouble != why {
-            eprintln!("{}: {why}", self.address);
-            why.clone_into(&mut self.trouble);
+    fn open(&mut self, cluster: Option<ClusterId>) {
+        let (State::Greeting(mut socket, _) | State::Open(mut socket, _)) =
+            std::mem::replace(&mut self.state, State::Closed(Instant::now()))
+        else {
+            return;
+        };
+        socket.consume(socket.input().len());
+        (self.state, self.pause, self.failed) = (State::Open(socket, cluster), PAUSE, None);
+        if !std::mem::take(&mut self.troubles).is_empty() {
+            eprintln!("{} reaches {} now", self.me, self.peer);
+        }
+    }
+
+    fn refused(&mut self, why: &str, greeting: &Greeting) {
+        let may_fall_back = greeting.in_version_1().is_some_and(|older| older != *greeting);
+        if may_fall_back && !self.is_fallback && why == greeting.refusal_of(self.peer) {
+            self.redial();
+            self.is_fallback = true;
+            return;
+        }
+        let why = format!("it refuses the connection: {}", why.escape_debug());
+        self.fail(&io::Error::new(io::ErrorKind::InvalidData, why));
+    }
+
+    /// Ends an attempt or a connection.
+    fn fail(&mut self, error: &io::Error) {
+        let now = Instant::now();
+        let (count, since) = self.failed.get_or_insert((0, now));
+        *count += 1;
+        if error.kind() == io::ErrorKind::InvalidData || now.duration_since(*since) >= QUIET {
+            self.show(error.to_string());
+        }
+        (self.state, self.is_fallback) = (State::Closed(now + self.pause), false);
+        self.pause = (self.pause * 2).min(PAUSE_MAX);
+    }
+
+    /// Shows why messages do not reach the peer (rule 4).
+    fn show(&mut self, why: String) {
+        if !self.troubles.contains(&why) {
+            eprintln!("{} does not reach {} at {}: {why}", self.me, self.peer, self.address);
+            self.troubles.truncate(SHOWN_MAX);
+            self.troubles.push(why);
         }
     }
 
     /// Appends a message to the queue, if there is room.
     pub(super) fn send(&mut self, message: &[u8]) {
-        let State::Open(socket) = &mut self.state else { return }; // rule 2
-        if message.len() <= frame::BYTES_MAX && socket.waiting() + message.len() <= QUEUE_MAX {
+        let State::Open(socket, cluster) = &mut self.state else { return }; // rule 2
+        let most = if cluster.is_some() { frame::BYTES_MAX } else { frame::FIRST_BYTES_MAX };
+        if message.len() > most {
+            self.show(format!("it takes no message of more than {} MiB", most >> 20));
+        } else if socket.waiting() <= QUEUE_MAX {
             frame::write(message, socket.output());
         }
     }
 
     pub(super) fn flush(&mut self) {
-        if let State::Open(socket) = &mut self.state
-            && socket.write().is_err()
+        if let State::Open(socket, _) = &mut self.state
+            && let Err(error) = socket.write()
         {
-            self.close();
+            self.fail(&error);
         }
-    }
-
-    fn close(&mut self) {
-        self.state = State::Closed(Some(Instant::now() + self.pause));
-        self.pause = (self.pause * 2).min(PAUSE_MAX);
     }
 }
 
-/// Who greets: a server of this service, in a cluster of this size.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Greeting {
-    service: String,
-    /// The number of servers, if it never changes.
-    nodes: Option<u16>,
-    /// The server itself.
-    pub(crate) from: NodeId,
-}
-
-const MAGIC: &[u8] = b"SPLITBRAIN ";
-const GREETING_MAX: usize = 200;
-
-impl Greeting {
-    /// The greeting of the server `from`.
-    pub(crate) fn new(service: &str, from: NodeId, nodes: Option<u16>) -> Self {
-        Self { service: service.into(), nodes, from }
-    }
-
-    /// The line for a peer.
-    pub(crate) fn to(&self, to: NodeId) -> String {
-        let nodes = self.nodes.map_or_else(|| "any".into(), |nodes| nodes.to_string());
-        format!("SPLITBRAIN 1 {} {nodes} {} {to}\n", self.service, self.from)
-    }
-
-    /// Reads the first bytes of a connection. Returns the length of the greeting and the sender; 0
-    /// and this server if a client has connected; `None` if that is not clear yet.
-    ///
-    /// # Errors
-    /// If the greeting is not meant for this server.
-    pub(crate) fn read(&self, bytes: &[u8]) -> Result<Option<(usize, NodeId)>, String> {
-        let known = bytes.len().min(MAGIC.len());
-        if known > 0 && bytes[..known] != MAGIC[..known] {
-            return Ok(Some((0, self.from)));
-        }
-        let Some(end) = bytes.iter().take(GREETING_MAX).position(|byte| *byte == b'\n') else {
-            return if bytes.len() < GREETING_MAX { Ok(None) } else { Err("too long".into()) };
-        };
-        let line = String::from_utf8_lossy(&bytes[..=end]);
-        let sender = line.split(' ').nth(4).and_then(|sender| sender.parse::<NodeId>().ok());
-        let sender = sender.filter(|from| {
-            let is_peer = *from != self.from && from.0 < self.nodes.unwrap_or(NodeId::N0.0);
-            is_peer && Self { from: *from, ..self.clone() }.to(self.from) == line
-        });
-        let of = self.nodes.map_or_else(String::new, |nodes| format!("{nodes} servers of "));
-        let me = format!("this is {} of {of}{}", self.from, self.service);
-        sender.map(|sender| Some((end + 1, sender))).ok_or(me)
-    }
-}
-
-/// Messages on a link.
-pub(crate) mod frame {
-    /// The number of bytes before a message.
-    pub(crate) const HEAD: usize = 4;
-    /// The maximum length of a message. All messages of the store are shorter.
-    pub(crate) const BYTES_MAX: usize = 12 << 20;
-
-    /// Appends a message with its length.
-    pub(crate) fn write(message: &[u8], to: &mut Vec<u8>) {
-        let length = u32::try_from(message.len()).unwrap_or(u32::MAX);
-        to.extend_from_slice(&length.to_le_bytes());
-        to.extend_from_slice(message);
-    }
-
-    /// The first message, if it is complete.
-    pub(crate) fn next(bytes: &[u8]) -> Option<&[u8]> {
-        let (length, rest) = bytes.split_first_chunk()?;
-        rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)
-    }
-
-    /// Whether a message begins here that no server would send.
-    pub(crate) fn is_too_long(bytes: &[u8]) -> bool {
-        let length = bytes.first_chunk().map_or(0, |length| u32::from_le_bytes(*length));
-        length as usize > BYTES_MAX
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_peer_of_this_server_is_welcome() {
-        let me = Greeting::new("raft", NodeId(1), Some(3));
-        let read = |text: &str| me.read(text.as_bytes());
-        let peer = Greeting::new("raft", NodeId(2), Some(3));
-        let line = peer.to(NodeId(1));
-        assert_eq!(line, "SPLITBRAIN 1 raft 3 n3 n2\n");
-        assert_eq!(read(&format!("{line}more")), Ok(Some((line.len(), NodeId(2)))));
-        for client in ["PING\r\n", "*1\r\n", "S3", "SET a 1\r\n", "{"] {
-            assert_eq!(read(client), Ok(Some((0, NodeId(1)))), "{client:?}");
-        }
-        for (unclear, _) in line.char_indices() {
-            assert_eq!(read(&line[..unclear]), Ok(None), "{unclear} letters");
-        }
-        for wrong in [peer.to(NodeId(0)), me.to(NodeId(1)), line.replace("raft", "abd")] {
-            assert_eq!(read(&wrong), Err("this is n2 of 3 servers of raft".into()), "{wrong:?}");
-        }
-        assert!(read(&"SPLITBRAIN ".repeat(40)).is_err());
-        let changing = |from| Greeting::new("raft", NodeId(from), None);
-        let line = changing(6).to(NodeId(1));
-        assert_eq!(changing(1).read(line.as_bytes()), Ok(Some((line.len(), NodeId(6)))));
-        assert_eq!(me.read(line.as_bytes()), Err("this is n2 of 3 servers of raft".into()));
-    }
-
-    #[test]
-    fn messages_come_out_as_they_went_in() {
-        let mut bytes = Vec::new();
-        frame::write(b"one", &mut bytes);
-        frame::write(b"", &mut bytes);
-        assert_eq!(frame::next(&bytes), Some(&b"one"[..]));
-        assert_eq!(frame::next(&bytes[frame::HEAD + 3..]), Some(&b""[..]));
-        assert_eq!((frame::next(&bytes[..6]), frame::next(&[255; 9])), (None, None));
-        assert!(frame::is_too_long(&[255; 9]) && !frame::is_too_long(&bytes));
-    }
+fn closed() -> io::Error {
+    io::Error::other("it has closed the connection")
 }

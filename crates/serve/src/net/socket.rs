@@ -1,6 +1,7 @@
 //! A connection that never blocks, with its buffers.
 
 use std::io::{self, Read as _, Write as _};
+use std::net::Shutdown;
 use std::time::Instant;
 
 use mio::net::TcpStream;
@@ -19,16 +20,37 @@ const OUTPUT_MAX: usize = 64 << 20;
 /// The most bytes that are read before it is the turn of another connection. Also the most that a
 /// client may send ahead, unless the server waits for the rest of a request.
 const TURN: usize = 256 << 10;
+/// A client that leaves more bytes of answers unread gets no new ones.
+const UNREAD_MAX: usize = 1 << 20;
+/// The most that such a client may send ahead. Many read only after they have sent all requests.
+const AHEAD_MAX: usize = 64 << 20;
+
+/// How much the other side may send before it is handled.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Intake {
+    /// The longest request.
+    Usual,
+    /// No more than necessary.
+    Restrained,
+    /// A whole message of any length.
+    Trusted,
+    /// Anything, because it is thrown away.
+    Discarded,
+}
 
 /// A connection.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the two directions end independently")]
 pub(crate) struct Socket {
     stream: TcpStream,
     /// The state of the encryption, if there is one.
     tls: Option<Box<Connection>>,
     input: Vec<u8>,
-    /// Whether it reads no more than necessary.
-    is_restrained: bool,
+    intake: Intake,
+    /// Whether the last read has stopped for lack of room.
+    is_full: bool,
+    /// Since when a client has taken no answer, although it cannot send any more.
+    stalled: Option<Instant>,
     /// Since when the server waits for the rest of a request or for a login.
     unfinished: Option<Instant>,
     /// The number of bytes of `input` that were handled.
@@ -52,7 +74,9 @@ impl Socket {
             stream,
             tls: None,
             input: Vec::new(),
-            is_restrained: false,
+            intake: Intake::Usual,
+            is_full: false,
+            stalled: None,
             unfinished: None,
             handled: 0,
             output: Vec::new(),
@@ -94,16 +118,18 @@ impl Socket {
     /// Reads what has arrived. Returns whether there may be more.
     pub(crate) fn read(&mut self, scratch: &mut [u8]) -> io::Result<bool> {
         let mut turn = 0;
-        let is_short = self.is_restrained && self.unfinished.is_none();
-        let input_max = if is_short { TURN } else { INPUT_MAX };
         while turn < TURN && !self.has_ended {
-            if self.input.len() - self.handled >= input_max {
-                return Ok(false); // it is read again after the next answer
+            self.is_full = !self.has_room();
+            if self.is_full {
+                self.stalled = self.stalled.or_else(|| self.is_backed_up().then(Instant::now));
+                return Ok(false); // it is read again when there is room
             }
             match self.read_some(scratch) {
                 Ok(0) => self.has_ended = true,
                 Ok(length) => {
-                    self.input.extend_from_slice(&scratch[..length]);
+                    if self.intake != Intake::Discarded {
+                        self.input.extend_from_slice(&scratch[..length]);
+                    }
                     turn += length;
                     // Less than there is room for: the system has no more, and will report the next
                     // bytes.
@@ -119,23 +145,52 @@ impl Socket {
         Ok(!self.has_ended)
     }
 
+    fn has_room(&self) -> bool {
+        self.input().len()
+            < match self.intake {
+                Intake::Restrained if self.is_backed_up() => AHEAD_MAX,
+                Intake::Restrained if self.unfinished.is_none() => TURN,
+                Intake::Restrained | Intake::Usual => INPUT_MAX,
+                Intake::Trusted | Intake::Discarded => usize::MAX,
+            }
+    }
+
+    /// Whether the last read has stopped for lack of room, and there is room now.
+    pub(crate) fn may_resume(&self) -> bool {
+        self.is_full && self.has_room()
+    }
+
+    /// Whether the other side has left so many answers unread that it gets no new ones.
+    pub(crate) const fn is_backed_up(&self) -> bool {
+        self.waiting() > UNREAD_MAX
+    }
+
+    /// Since when the other side can neither send nor takes any answer.
+    pub(crate) const fn stalled(&self) -> Option<Instant> {
+        self.stalled
+    }
+
     /// Writes as much output as the system takes.
     pub(crate) fn write(&mut self) -> io::Result<()> {
         while self.has_output() {
             match self.write_some() {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-                Ok(_) => {}
+                Ok(_) => self.stalled = None,
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
         }
         let left = self.output.len() - self.written;
-        if left == 0 || self.written > TURN {
+        if left == 0 || self.written > TURN.max(left) {
             discard(&mut self.output, self.written);
             self.written = 0;
         }
-        if left > OUTPUT_MAX { Err(io::ErrorKind::TimedOut.into()) } else { Ok(()) }
+        if self.intake == Intake::Discarded && !self.has_output() {
+            _ = self.stream.shutdown(Shutdown::Write); // an error: it has been done before
+        }
+        let is_too_much = left > OUTPUT_MAX && self.intake != Intake::Trusted;
+        if is_too_much { Err(io::ErrorKind::TimedOut.into()) } else { Ok(()) }
     }
 
     fn read_some(&mut self, to: &mut [u8]) -> io::Result<usize> {
@@ -185,7 +240,12 @@ impl Socket {
 
     /// Reads no more than necessary from now on.
     pub(crate) const fn restrain(&mut self) {
-        self.is_restrained = true;
+        self.intake = Intake::Restrained;
+    }
+
+    /// Sends and takes messages of any length from now on.
+    pub(crate) const fn trust(&mut self) {
+        self.intake = Intake::Trusted;
     }
 
     /// Waits for the rest of a request. Returns whether this is news.
@@ -214,7 +274,7 @@ impl Socket {
     pub(crate) fn consume(&mut self, length: usize) {
         self.settle();
         self.handled += length;
-        if self.handled == self.input.len() || self.handled > TURN {
+        if self.handled == self.input.len() || self.handled > TURN.max(self.input().len()) {
             discard(&mut self.input, self.handled);
             self.handled = 0;
         }
@@ -245,9 +305,18 @@ impl Socket {
         self.ends = true;
     }
 
+    /// Closes the connection when the other side has sent everything, too. A client that still
+    /// sends would otherwise get a broken pipe, and not the last answer.
+    pub(crate) fn end_after_input(&mut self) {
+        self.consume(self.input().len());
+        (self.intake, self.ends) = (Intake::Discarded, true);
+        self.expect();
+    }
+
     /// Whether the connection can be closed.
     pub(crate) fn is_over(&self) -> bool {
-        self.ends && self.waiting() == 0 && !self.has_output()
+        let lingers = self.intake == Intake::Discarded && !self.has_ended;
+        self.ends && !lingers && self.waiting() == 0 && !self.has_output()
     }
 }
 

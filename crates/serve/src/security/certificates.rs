@@ -26,6 +26,7 @@ use splitbrain_core::NodeId;
 
 use super::users::hex;
 use super::{in_file, write_secret};
+use crate::Address;
 
 /// The certificate of the authority, and its key.
 const AUTHORITY: [&str; 2] = ["ca.pem", "ca.key"];
@@ -50,16 +51,7 @@ impl Tls {
     )]
     pub(super) fn read(folder: &Path, me: NodeId) -> io::Result<Self> {
         let [authority, own, key] = files(folder, me);
-        let certificates = |file: &Path| -> io::Result<Vec<CertificateDer<'static>>> {
-            let all = CertificateDer::pem_file_iter(file).and_then(Iterator::collect);
-            let all: Vec<_> = all.map_err(|error| in_file(file, error))?;
-            if all.is_empty() { Err(in_file(file, "there is no certificate")) } else { Ok(all) }
-        };
-        let mut roots = RootCertStore::empty();
-        for certificate in certificates(&authority)? {
-            roots.add(certificate).map_err(|error| in_file(&authority, error))?;
-        }
-        let (roots, chain) = (Arc::new(roots), certificates(&own)?);
+        let (roots, chain) = (roots(&authority)?, certificates(&own)?);
         if !is_of(&chain[0], me) {
             return Err(in_file(&own, format!("this is not the certificate of {me}")));
         }
@@ -97,16 +89,9 @@ impl Tls {
         connection.map(Connection::from).map_err(io::Error::other)
     }
 
-    /// A blocking connection to any server of the cluster. The server's certificate must be valid
-    /// for the address `at`.
-    pub(crate) fn connect(
-        &self,
-        stream: TcpStream,
-        at: SocketAddr,
-    ) -> io::Result<StreamOwned<ClientConnection, TcpStream>> {
-        let name = ServerName::IpAddress(at.ip().into());
-        let connection = ClientConnection::new(Arc::clone(&self.client), name);
-        Ok(StreamOwned::new(connection.map_err(io::Error::other)?, stream))
+    /// The settings for a connection to any server of the cluster.
+    pub(crate) fn client(&self) -> Arc<ClientConfig> {
+        Arc::clone(&self.client)
     }
 
     /// A connection to a peer, which must show its certificate.
@@ -114,6 +99,40 @@ impl Tls {
         let connection = ClientConnection::new(Arc::clone(&self.client), name(peer));
         connection.map(Connection::from).map_err(io::Error::other)
     }
+}
+
+/// The settings of a client that trusts the authority in this file.
+#[expect(deprecated, reason = "as in `Tls::read`")]
+pub(crate) fn client_of(authority: &Path) -> io::Result<Arc<ClientConfig>> {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let client =
+        ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let client = client.map_err(io::Error::other)?.with_root_certificates(roots(authority)?);
+    Ok(Arc::new(client.with_no_client_auth()))
+}
+
+/// Encrypts a blocking connection. The server's certificate must be valid for the address `at`.
+pub(crate) fn encrypted(
+    stream: TcpStream,
+    client: Arc<ClientConfig>,
+    at: &Address,
+) -> io::Result<StreamOwned<ClientConnection, TcpStream>> {
+    let name = ServerName::try_from(at.host()).map_err(io::Error::other)?;
+    Ok(StreamOwned::new(ClientConnection::new(client, name).map_err(io::Error::other)?, stream))
+}
+
+fn certificates(file: &Path) -> io::Result<Vec<CertificateDer<'static>>> {
+    let all = CertificateDer::pem_file_iter(file).and_then(Iterator::collect);
+    let all: Vec<_> = all.map_err(|error| in_file(file, error))?;
+    if all.is_empty() { Err(in_file(file, "there is no certificate")) } else { Ok(all) }
+}
+
+fn roots(authority: &Path) -> io::Result<Arc<RootCertStore>> {
+    let mut roots = RootCertStore::empty();
+    for certificate in certificates(authority)? {
+        roots.add(certificate).map_err(|error| in_file(authority, error))?;
+    }
+    Ok(Arc::new(roots))
 }
 
 /// Whether a certificate has the name of this server. The handshake has checked the rest.
@@ -136,6 +155,19 @@ pub fn make_certificates(
     servers: &[(NodeId, SocketAddr)],
     hosts: &[String],
 ) -> io::Result<Vec<PathBuf>> {
+    let servers: Vec<_> = servers.iter().map(|(node, at)| (*node, (*at).into())).collect();
+    make_certificates_for(folder, &servers, hosts)
+}
+
+/// The same as [`make_certificates`], but addresses may have the names of hosts.
+///
+/// # Errors
+/// When a name is wrong, or a file cannot be read or written.
+pub fn make_certificates_for(
+    folder: &Path,
+    servers: &[(NodeId, Address)],
+    hosts: &[String],
+) -> io::Result<Vec<PathBuf>> {
     let [certificate, key] = AUTHORITY.map(|file| folder.join(file));
     let mut made = Vec::new();
     let signer = match (certificate.exists(), key.exists()) {
@@ -156,11 +188,16 @@ pub fn make_certificates(
     }
     let issuer = Issuer::new(authority(&signer), signer);
     for (node, address) in servers {
-        if let Some(host) = hosts.iter().find(|host| host.parse::<NodeId>().is_ok()) {
+        let own = [node.to_string(), address.host(), "localhost".into()];
+        let names = [&own[..], hosts].concat();
+        // With such a name, the server could speak for another one.
+        let is_other = |name: &&String| {
+            let name = name.trim_end_matches('.').to_ascii_lowercase();
+            name.parse::<NodeId>().is_ok_and(|other| other != *node)
+        };
+        if let Some(host) = names.iter().find(is_other) {
             return Err(io::Error::other(format!("{host:?} is the name of a server, not a host")));
         }
-        let own = [node.to_string(), address.ip().to_string(), "localhost".into()];
-        let names = [&own[..], hosts].concat();
         let secret = KeyPair::generate().map_err(io::Error::other)?;
         let signed = server(*node, names).and_then(|it| it.signed_by(&secret, &issuer));
         let signed = signed.map_err(io::Error::other)?;

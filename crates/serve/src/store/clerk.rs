@@ -4,8 +4,8 @@
 //!             leader may change. Hundreds of clients do not wait for one another.
 //! IDEA        The same as in the reference library (raft/clerk.rs): a session, and numbered
 //!             requests that may be repeated. But each request has its own time of repetition, and
-//!             waits twice as long each time. So an overloaded leader does not get more and more
-//!             work.
+//!             waits twice as long each time, up to a limit. So an overloaded leader does not get
+//!             more and more work.
 //! RULES       1. A write is repeated under the same number, so it is executed once.
 //!             2. A write that was never sent has certainly not happened. Otherwise, if the clerk
 //!                gives up, the outcome is unknown.
@@ -20,8 +20,11 @@ use splitbrain_core::{ErrorCode, RequestId};
 use super::machine::{Applied, Execute};
 use super::request::{Answer, Read, Request};
 
-/// The number of periods after which the clerk gives up.
-const PERIODS_MAX: u32 = 40;
+/// The number of periods after which the clerk gives up: four seconds. Client libraries often wait
+/// for five, and then send a request again, which would be executed twice.
+const PERIODS_MAX: u32 = 26;
+/// The most periods between two repetitions.
+const PAUSE_MAX: u32 = 8;
 /// The maximum number of requests that are repeated in one period.
 const REPEATED_MAX: usize = 256;
 
@@ -157,7 +160,7 @@ impl Clerk {
             if pending.waited > PERIODS_MAX {
                 late.push(*sequence);
             } else if pending.waited >= pending.repeat && due.len() < REPEATED_MAX {
-                pending.repeat = pending.waited * 2;
+                pending.repeat = pending.waited + pending.waited.min(PAUSE_MAX);
                 due.push(*sequence);
             }
         }
@@ -247,7 +250,7 @@ mod tests {
             let is_first = |ask: &Ask| matches!(ask, Ask::Write(it) if it.sequence == first);
             repeated.extend(asks.iter().any(is_first).then_some(period));
         }
-        assert_eq!(repeated, [2, 4, 8, 16, 32]);
+        assert_eq!(repeated, [2, 4, 8, 16, 24]);
         let (_, given_up) = clerk.period();
         assert_eq!(given_up.first(), Some(&(id(0, 0), Err(UNKNOWN))));
     }

@@ -17,6 +17,9 @@ use super::membership::{Addresses, Membership};
 use super::request::{ANSWER_BYTES_MAX, Answer, Condition, Read, Request, VALUE_BYTES_MAX, Write};
 use super::values::{Pair, Values};
 
+/// The words of Redis.
+const OVERFLOW: &str = "increment or decrement would overflow";
+
 /// A command in the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(crate) enum Command {
@@ -132,7 +135,22 @@ impl Machine {
             Read::Length(key) => number(self.values.get(key).map_or(0, Bytes::len)),
             Read::Count => number(self.values.len()),
             Read::Members => Answer::Values(self.members.list()),
+            Read::Keys(after, count) => Answer::Values(self.keys_after(after.as_ref(), *count)),
+            Read::Position => Answer::Refused, // only the node knows it
         }
+    }
+
+    fn keys_after(&self, after: Option<&Bytes>, count: u32) -> Vec<Option<Bytes>> {
+        let (mut keys, mut bytes) = (Vec::new(), 0);
+        for (key, _) in self.values.iter_after(after) {
+            if keys.len() >= count as usize || bytes > VALUE_BYTES_MAX {
+                return keys;
+            }
+            bytes += key.len();
+            keys.push(Some(key.clone()));
+        }
+        keys.push(None);
+        keys
     }
 
     /// The number of keys.
@@ -185,8 +203,9 @@ impl Machine {
             }
             Write::Add(key, amount) => {
                 let current = self.values.get(key).map_or(Some(0), Bytes::integer);
-                let Some(sum) = current.and_then(|current| current.checked_add(*amount)) else {
-                    return Answer::NoNumber;
+                let Some(current) = current else { return Answer::NoNumber };
+                let Some(sum) = current.checked_add(*amount) else {
+                    return Answer::Impossible(OVERFLOW.into());
                 };
                 self.put(key, sum.into());
                 Answer::Number(sum)
@@ -196,7 +215,7 @@ impl Machine {
                 let deleted = keys.iter().filter(|key| self.delete(key)).count();
                 Answer::Number(i64::try_from(deleted).unwrap_or(i64::MAX))
             }
-            Write::Members(change) => self.members.change(*change),
+            Write::Members(change) => self.members.change(change.clone()),
         }
     }
 
@@ -206,11 +225,13 @@ impl Machine {
         let execute = |request: &Request| {
             let answer = match request {
                 Request::Read(read) => self.read(read),
-                Request::Write(write) => self.write(write),
+                Request::Write(write) => return self.write(write), // it has happened, and says so
             };
+            let has_values = matches!(answer, Answer::Value(_) | Answer::Values(_));
             match room.checked_sub(answer.bytes()) {
                 Some(rest) => room = rest,
-                None => return Answer::TooLong,
+                None if has_values => return Answer::TooLong,
+                None => {}
             }
             answer
         };
@@ -336,7 +357,7 @@ mod tests {
             (set("2", Condition::Equal(bytes("x"))), Answer::Refused),
             (set("2", Condition::Equal(bytes("1"))), Answer::Done),
             (Write::Add(bytes("a"), 40), Answer::Number(42)),
-            (Write::Add(bytes("a"), i64::MAX), Answer::NoNumber),
+            (Write::Add(bytes("a"), i64::MAX), Answer::Impossible(OVERFLOW.into())),
             (Write::Append(bytes("a"), bytes("x")), Answer::Number(3)),
             (Write::Add(bytes("a"), 1), Answer::NoNumber),
             (Write::Append(bytes("a"), vec![0; VALUE_BYTES_MAX].into()), Answer::TooLong),
@@ -359,6 +380,16 @@ mod tests {
             assert_eq!(machine.write(&write), answer, "{write:?}");
         }
         assert_eq!((machine.bytes(), machine.digest()), (0, 0), "nothing is left");
+    }
+
+    #[test]
+    fn a_write_of_a_full_transaction_gets_its_answer() {
+        let mut machine = machine();
+        machine.put(&bytes("big"), vec![0; VALUE_BYTES_MAX].into());
+        let mut requests = vec![Request::Read(Read::Get(bytes("big"))); 9];
+        requests.push(Request::Write(Write::Add(bytes("a"), 1)));
+        let answers = machine.execute_all(&requests);
+        assert_eq!(answers[8..], [Answer::TooLong, Answer::Number(1)]);
     }
 
     #[test]

@@ -11,7 +11,6 @@
 //! READ NEXT   node/operating.rs
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::raft::Configuration;
@@ -19,18 +18,19 @@ use splitbrain_core::NodeId;
 
 use super::Bytes;
 use super::request::Answer;
+use crate::Address;
 
 /// The addresses at which servers find one another.
-pub(crate) type Addresses = BTreeMap<NodeId, SocketAddr>;
+pub(crate) type Addresses = BTreeMap<NodeId, Address>;
 
 /// The maximum number of members. More voters would only make each write slower.
 const MEMBERS_MAX: usize = 9;
 
 /// A change that a person requests.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(crate) enum Change {
     /// The server at this address wants to be a member, perhaps in place of another one.
-    Join(NodeId, SocketAddr, Option<NodeId>),
+    Join(NodeId, Address, Option<NodeId>),
     /// This member shall go.
     Remove(NodeId),
     /// The change in progress shall end, if it is not decided yet.
@@ -94,7 +94,7 @@ impl Membership {
     pub(super) fn learn(&mut self, addresses: &Addresses) {
         for (node, address) in addresses {
             if self.is_member(*node) {
-                self.addresses.insert(*node, *address);
+                self.addresses.insert(*node, address.clone());
             }
         }
     }
@@ -113,7 +113,7 @@ impl Membership {
         begun.map_or_else(Answer::Impossible, |()| Answer::Done)
     }
 
-    fn join(&mut self, node: NodeId, address: SocketAddr, instead: Option<NodeId>) -> Answer {
+    fn join(&mut self, node: NodeId, address: Address, instead: Option<NodeId>) -> Answer {
         if self.is_member(node) && self.addresses.get(&node) == Some(&address) {
             return self.invitation(false);
         }
@@ -215,7 +215,7 @@ impl Membership {
     pub(super) fn list(&self) -> Vec<Option<Bytes>> {
         let members = self.configuration.members().into_iter().chain(self.joins);
         let line = |node: NodeId| {
-            let address = self.addresses.get(&node).map_or("unknown".into(), SocketAddr::to_string);
+            let address = self.addresses.get(&node).map_or("unknown".into(), Address::to_string);
             let state = match self.configuration.is_voter(node) {
                 _ if self.leaves == Some(node) => "leaving",
                 true => "voter",
@@ -256,8 +256,8 @@ impl Invitation {
 mod tests {
     use super::*;
 
-    fn at(port: u16) -> SocketAddr {
-        SocketAddr::from(([127, 0, 0, 1], port))
+    fn at(port: u16) -> Address {
+        std::net::SocketAddr::from(([127, 0, 0, 1], port)).into()
     }
 
     fn three() -> Membership {
@@ -267,8 +267,8 @@ mod tests {
         members
     }
 
-    fn refused(members: &mut Membership, change: Change) -> String {
-        match members.change(change) {
+    fn refused(members: &mut Membership, change: &Change) -> String {
+        match members.change(change.clone()) {
             Answer::Impossible(why) => why,
             other => panic!("{change:?}: {other:?}"),
         }
@@ -278,7 +278,7 @@ mod tests {
     fn a_server_joins_and_another_one_leaves() {
         let mut members = three();
         let join = Change::Join(NodeId(3), at(4), Some(NodeId(0)));
-        let Answer::Values(lines) = members.change(join) else { panic!("it may join") };
+        let Answer::Values(lines) = members.change(join.clone()) else { panic!("it may join") };
         let text = |line: Option<Bytes>| String::from_utf8(line.unwrap().as_slice().into());
         let lines: Vec<String> = lines.into_iter().map(|line| text(line).unwrap()).collect();
         let invitation = Invitation::read(&lines).unwrap();
@@ -286,7 +286,7 @@ mod tests {
         assert_eq!(invitation.addresses.get(&NodeId(3)), Some(&at(4)));
         let Answer::Values(again) = members.change(join) else { panic!("it joins already") };
         assert_eq!(again[0], Some(Bytes::from(&b"known"[..])));
-        let busy = refused(&mut members, Change::Remove(NodeId(1)));
+        let busy = refused(&mut members, &Change::Remove(NodeId(1)));
         assert!(busy.starts_with("n4 is replacing n1"), "{busy}");
         members.configured(&Configuration::of([1, 2, 3].map(NodeId)));
         assert!(!members.is_changing() && members.is_former(NodeId(0)));
@@ -303,14 +303,14 @@ mod tests {
             (Change::Remove(NodeId(7)), "n8 is no member"),
             (Change::Cancel, "no change is in progress"),
         ] {
-            let said = refused(&mut three(), change);
+            let said = refused(&mut three(), &change);
             assert!(said.starts_with(why), "{said}");
         }
         let mut members = three();
         members.change(Change::Remove(NodeId(2)));
         members.configured(&Configuration::of(NodeId::all(2)));
-        assert!(refused(&mut members, join(2, 3)).starts_with("n3 was a member before"));
+        assert!(refused(&mut members, &join(2, 3)).starts_with("n3 was a member before"));
         members.configured(&Configuration::of(NodeId::all(1)));
-        assert!(refused(&mut members, Change::Remove(NodeId(0))).contains("the only server"));
+        assert!(refused(&mut members, &Change::Remove(NodeId(0))).contains("the only server"));
     }
 }

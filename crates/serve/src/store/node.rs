@@ -10,41 +10,46 @@
 //!                is newer than the term in the register.
 //!             3. The log on disk is only appended to. An entry replaces the earlier one with its
 //!                index, and all after that one. See node/saving.rs for the state.
-//! MESSAGES    Raft: between servers. Ask: from a clerk to the leader. Told: back. Join and
-//!             Standing: see node/joining.rs. Removed: see node/operating.rs. Fetch and Piece: see
-//!             node/fetching.rs.
-//! READ NEXT   node/work.rs → node/asking.rs → node/joining.rs → node/operating.rs →
-//!             node/saving.rs → node/leaving.rs
+//! MESSAGES    Raft: between servers. Ask: from a clerk to the leader. Told: back. Join,
+//!             Standing and Damaged: see node/joining.rs. Removed: see node/operating.rs. Fetch and
+//!             Piece: see node/fetching.rs.
+//! READ NEXT   node/work.rs → node/asking.rs → node/recovery.rs → node/joining.rs →
+//!             node/operating.rs → node/saving.rs → node/leaving.rs → node/readiness.rs
 
 mod asking;
 mod fetching;
 mod joining;
 mod leaving;
 mod operating;
+mod readiness;
+mod recovery;
 mod saving;
 mod work;
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::raft::invariants::Said;
 use splitbrain_algorithms::raft::{
-    self, Configuration, Entry, Index, LogId, Options, Output, Owner, Patience, Payload, Raft,
-    Recovered, Snapshot, Term,
+    self, Configuration, Entry, Index, LogId, Options, Output, Owner, Patience, Raft, Recovered,
+    Snapshot, Term,
 };
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Response, Wal, ms};
 
 use super::clerk::{Ask, Clerk};
 use super::machine::{Applied, Command, Machine};
-use super::membership::{Addresses, Invitation, Membership};
+use super::membership::{Addresses, Membership};
 use super::request::{Answer, Read, Request, Strings};
-use super::values::Pair;
+use super::values::{Pair, Values};
 use super::{Bytes, wire};
 use fetching::{Fetching, Piece};
 use joining::{Joining, Standing};
+use recovery::{Found, recover};
 use saving::{Earlier, Frozen, Garbage, Saved, Saving};
+
+pub(crate) use readiness::{Hindrance, State};
+pub(crate) use recovery::Gap;
 
 /// The minimum time without a leader before an election [raft §5.2]. A sync may take hundreds of
 /// milliseconds, and the leader is silent in that time.
@@ -119,20 +124,10 @@ pub(crate) struct Store {
     told_addresses: Term,
     /// The leader, if this server is no member any more. It still answers this server's clients.
     removed: Option<NodeId>,
+    /// The highest commit index that a leader has named.
+    leader_commit: Index,
     said: Said,
     role: &'static str,
-}
-
-/// What people and their tools may know of a server.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(crate) struct State {
-    /// Whether it can serve clients: it knows a leader, and has applied what is committed.
-    pub(crate) is_ready: bool,
-    pub(crate) is_leader: bool,
-    pub(crate) term: u64,
-    pub(crate) committed: u64,
-    pub(crate) applied: u64,
-    pub(crate) keys: u64,
 }
 
 /// The register of the disk, next to the log.
@@ -163,6 +158,8 @@ pub(crate) enum Record {
     Piece(Vec<Pair>),
     /// Its end. It replaces everything before its begin.
     Saved(Box<Saved>),
+    /// The server may lack data, and has not joined the others again.
+    Gap(Gap),
 }
 
 /// A message between nodes.
@@ -174,9 +171,9 @@ pub(crate) enum Message {
     Ask(u64, Vec<Ask>),
     /// Results for the clerk in this boot of the receiver.
     Told(u64, Vec<Applied>),
-    /// The sender has no data. The number identifies its boot.
+    /// The sender may lack data. The number identifies its boot.
     Join(u64),
-    /// What a server without data must know.
+    /// What such a server must know.
     Standing(Standing),
     /// The receiver is no member any more. This is the leader.
     Removed(NodeId),
@@ -184,6 +181,8 @@ pub(crate) enum Message {
     Fetch(LogId, Option<Bytes>),
     /// Some of these values.
     Piece(Box<Piece>),
+    /// The same as `Standing`, from a server that has lost the end of its log.
+    Damaged(Standing),
 }
 
 /// The timers of a node.
@@ -249,73 +248,23 @@ impl Host for Store {
 
 /// The handlers, for any host.
 impl Store {
-    /// Prepares the empty disk of a server that joins a running cluster.
-    pub(crate) fn prepare(disk: &mut Disk, invitation: Invitation) {
-        let Invitation { is_new, founders, addresses } = invitation;
-        disk.append(if is_new { Record::Member } else { Record::Newcomer });
-        disk.append(Record::Addresses(addresses));
-        disk.append(Record::Base(Snapshot::initial(Configuration::of(founders)), Vec::new()));
-    }
-
-    /// Whether this disk has the members of the cluster.
-    pub(crate) fn knows_members(disk: &Disk) -> bool {
-        disk.log().iter().any(|record| matches!(record, Record::Base(..) | Record::Saved(_)))
-    }
-
-    /// The addresses on this disk.
-    pub(crate) fn addresses_on(disk: &Disk) -> Addresses {
-        let addresses = disk.log().iter().rev().find_map(|record| match record {
-            Record::Addresses(addresses) => Some(addresses.clone()),
-            _ => None,
-        });
-        addresses.unwrap_or_default()
-    }
-
-    /// Makes this server the only member of its cluster, with all entries of its log. It may have
-    /// a new address.
-    ///
-    /// # Errors
-    /// If it does not have all data itself.
-    pub(crate) fn leave_others(
-        disk: &mut Disk,
-        me: NodeId,
-        address: SocketAddr,
-    ) -> Result<(), &'static str> {
-        let Found { snapshot, log, is_newcomer, .. } = recover(disk.log());
-        if !Self::knows_members(disk) || is_newcomer {
-            return Err("this folder does not have all data: use that of another server");
-        }
-        let last = log.last().map_or(snapshot.last_included.index, |(index, _)| *index);
-        let term = disk.get().current_term;
-        let alone = Payload::Configuration(Box::new(Configuration::of([me])));
-        disk.append(Record::Entry(last.next(), Entry { term, payload: alone }));
-        if !address.ip().is_unspecified() {
-            let payload = Payload::Command(Command::Addresses([(me, address)].into()));
-            disk.append(Record::Entry(last.next().next(), Entry { term, payload }));
-        }
-        Ok(())
-    }
-
     /// Handles the first boot and every recovery.
     pub(crate) fn boot<H: Host>(cx: &mut Context<H>) -> Self {
         let mut durable = cx.disk.get().clone();
-        if durable.boot == 0 {
-            // The server may have lost its disk. Answers to its earlier requests must not look like
-            // answers to new ones, so the boots are counted from a random number.
-            durable.boot = u64::from(cx.choose(u32::MAX)) << 24;
-            if !Self::knows_members(&cx.disk) {
+        if !Self::knows_members(&cx.disk) {
+            if durable.boot == 0 {
                 cx.disk.append(Record::Newcomer);
             }
-        }
-        if !Self::knows_members(&cx.disk) {
             Self::save_founders(cx);
         }
-        durable.boot += 1;
+        // The disk may have forgotten earlier boots. Answers to their requests must not look like
+        // answers to new ones, so the number grows by a random step.
+        durable.boot = durable.boot.wrapping_add(1 + (u64::from(cx.choose(u32::MAX)) << 8));
         cx.disk.set(durable.clone());
         cx.sync();
         let mut out = Output::default();
         let Durable { current_term, voted_for, boot } = durable;
-        let Found { snapshot, machine, log, addresses, is_newcomer, .. } = recover(cx.disk.log());
+        let Found { snapshot, machine, log, addresses, .. } = recover(cx.disk.log());
         let found = Recovered { current_term, voted_for, snapshot, log };
         let raft = Raft::start(cx.id(), H::LIMITS.raft, found, &mut out);
         let at = raft.log().base();
@@ -330,7 +279,7 @@ impl Store {
             saving: None,
             fetching: None,
             garbage: Garbage::default(),
-            joining: is_newcomer.then(|| Joining::Asking(BTreeMap::new())),
+            joining: Self::gap_on(&cx.disk).map(Joining::new),
             owner,
             clerk: Clerk::new(owner),
             out,
@@ -343,6 +292,7 @@ impl Store {
             addresses,
             told_addresses: Term::default(),
             removed: None,
+            leader_commit: Index(0),
             said: Said::default(),
             role: "",
         };
@@ -387,14 +337,17 @@ impl Store {
         }
         match message {
             Message::Raft(message) if self.may_hear(&message) => {
+                self.hear_commit(&message);
+                self.hear_refusal(cx, from, &message);
                 let message = self.with_values(cx, from, message);
                 self.raft.on_message(from, message, &mut self.out);
             }
-            Message::Raft(_) => {}
+            Message::Raft(_) => self.ask_sender(cx, from),
             Message::Ask(boot, asks) => self.on_ask(Owner { node: from, boot }, asks),
             Message::Told(boot, results) => self.on_told(cx, boot, results),
             Message::Join(boot) => self.on_join(cx, from, boot),
-            Message::Standing(standing) => self.on_standing(cx, from, standing),
+            Message::Standing(standing) => self.on_standing(cx, from, standing, None),
+            Message::Damaged(standing) => self.on_standing(cx, from, standing, Some(Gap::End)),
             Message::Removed(leader) => self.on_removed(cx, leader),
             Message::Fetch(at, after) => self.on_fetch(cx, from, at, after),
             Message::Piece(piece) => self.on_piece(cx, from, *piece),
@@ -405,7 +358,8 @@ impl Store {
     /// Handles an expired timer.
     pub(crate) fn handle_timer(&mut self, cx: &mut Context<impl Host>, timer: Timer) {
         match timer {
-            Timer::Election if self.joining.is_some() || self.removed.is_some() => {}
+            Timer::Election if self.removed.is_some() => {}
+            Timer::Election if self.joining.is_some() => self.raft.miss_leader(),
             Timer::Election => self.raft.on_election_timeout(&mut self.out),
             Timer::Heartbeat => self.raft.on_heartbeat_timeout(&mut self.out),
             Timer::Work => return self.work(cx),
@@ -416,19 +370,9 @@ impl Store {
         self.plan_work(cx);
     }
 
-    /// Its state, for people.
-    pub(crate) fn state(&self) -> State {
-        let (committed, applied) = (self.raft.commit_index(), self.raft.last_applied());
-        let takes_part = self.joining.is_none() && self.removed.is_none();
-        let has_caught_up = takes_part && applied == committed;
-        State {
-            is_ready: has_caught_up && self.raft.leader().is_some(),
-            is_leader: self.raft.is_leader(),
-            term: self.raft.current_term().0,
-            committed: committed.0,
-            applied: applied.0,
-            keys: self.machine.keys(),
-        }
+    /// Its keys and values, if it has applied this entry. The copy shares their memory.
+    pub(crate) fn values_since(&self, index: u64) -> Option<Values> {
+        (self.raft.last_applied().0 >= index).then(|| self.machine.clone().into_values())
     }
 
     /// The members of the cluster.
@@ -467,56 +411,4 @@ impl Store {
             cx.set_timer(Timer::Heartbeat, HEARTBEAT);
         }
     }
-}
-
-/// What is on a disk.
-#[derive(Default)]
-struct Found {
-    snapshot: Snapshot,
-    machine: Machine,
-    log: Vec<(Index, Entry<Command>)>,
-    addresses: Addresses,
-    /// Whether the server has begun without data, and has not joined the others yet.
-    is_newcomer: bool,
-    /// The values of a state whose end is missing.
-    pieces: Machine,
-}
-
-/// Reads the records of a disk (rule 3).
-fn recover(records: &[Record]) -> Found {
-    let mut found = Found::default();
-    for record in records {
-        match record {
-            Record::Base(base, after) => {
-                let machine = Machine::from_bytes(&base.data);
-                found.machine = machine.unwrap_or_else(|why| panic!("{why}"));
-                found.machine.members.restored(&base.configuration);
-                found.snapshot = Snapshot { data: Vec::new(), ..base.clone() };
-                found.log.clone_from(after);
-            }
-            Record::Entry(index, entry) => {
-                while found.log.last().is_some_and(|(last, _)| last >= index) {
-                    found.log.pop();
-                }
-                found.log.push((*index, entry.clone()));
-            }
-            Record::Begin(_) => found.pieces = Machine::default(),
-            Record::Piece(pairs) => found.pieces.take(pairs.clone()),
-            Record::Saved(saved) => {
-                found.machine = std::mem::take(&mut found.pieces);
-                found.machine.complete(saved.rest.clone());
-                found.snapshot = saved.snapshot();
-                let is_covered = |(index, _): &(Index, _)| *index <= saved.at.index;
-                let covered = match saved.earlier {
-                    Earlier::Continue => found.log.partition_point(is_covered),
-                    Earlier::Gone => found.log.len(),
-                };
-                found.log.drain(..covered);
-            }
-            Record::Addresses(addresses) => found.addresses.clone_from(addresses),
-            Record::Newcomer => found.is_newcomer = true,
-            Record::Member => found.is_newcomer = false,
-        }
-    }
-    found
 }

@@ -38,6 +38,11 @@ pub(crate) enum Read {
     Count,
     /// The members of the cluster: a line for each.
     Members,
+    /// At most this number of keys: those after a key, or the first ones. After the last key of the
+    /// store comes a missing value.
+    Keys(Option<Bytes>, u32),
+    /// The index of an entry that comes after all acknowledged writes.
+    Position,
 }
 
 /// A change.
@@ -85,11 +90,11 @@ pub(crate) enum Answer {
     Value(Option<Bytes>),
     /// The values, where there are any.
     Values(Vec<Option<Bytes>>),
-    /// The value is no integer, or the result would be too large. Nothing was changed.
+    /// The value is no integer. Nothing was changed.
     NoNumber,
     /// The value would be longer than [`VALUE_BYTES_MAX`]. Nothing was changed.
     TooLong,
-    /// The members cannot be changed like this, for this reason.
+    /// It cannot be done, for this reason. Nothing was changed.
     Impossible(String),
     /// The answers to [`Write::All`].
     All(Vec<Self>),
@@ -97,10 +102,19 @@ pub(crate) enum Answer {
 
 /// The maximum length of a value.
 pub(crate) const VALUE_BYTES_MAX: usize = 1 << 20;
-/// The maximum length of all values in an answer. It must fit into a message between servers.
+/// The maximum length of all values in an answer.
 pub(crate) const ANSWER_BYTES_MAX: usize = 8 << 20;
 
 impl Request {
+    /// Whether servers with version 1 of the protocol can read it.
+    pub(crate) const fn is_of_version_1(&self) -> bool {
+        match self {
+            Self::Read(Read::Keys(..) | Read::Position) => false,
+            Self::Write(Write::Members(Change::Join(_, at, _))) => at.numeric().is_some(),
+            _ => true,
+        }
+    }
+
     /// The number of bytes in its keys and values.
     pub(crate) fn bytes(&self) -> usize {
         match self {
@@ -129,7 +143,8 @@ impl Read {
         match self {
             Self::Get(key) | Self::Length(key) => key.len(),
             Self::GetAll(keys) | Self::Exist(keys) => keys.iter().map(Bytes::len).sum(),
-            Self::Count | Self::Members => 0,
+            Self::Keys(after, _) => after.as_ref().map_or(0, Bytes::len),
+            Self::Count | Self::Members | Self::Position => 0,
         }
     }
 }

@@ -85,20 +85,23 @@ impl Values {
         self.parts.values().flat_map(|part| part.iter())
     }
 
-    /// The next pairs after a key, or from the first one on: about `bytes` bytes of them. None if
-    /// there are no more.
-    pub(crate) fn after(&self, key: Option<&Bytes>, bytes: usize) -> Vec<Pair> {
+    /// The pairs after a key, or from the first one on.
+    pub(crate) fn iter_after(&self, key: Option<&Bytes>) -> impl Iterator<Item = &Pair> {
         let first = key.and_then(|key| self.parts.range::<Bytes, _>(..=key).next_back());
         let from = first.map_or_else(Bytes::default, |(name, _)| name.clone());
         let pairs = self.parts.range::<Bytes, _>(from..).flat_map(|(_, part)| part.iter());
+        pairs.skip_while(move |(other, _)| key.is_some_and(|key| other <= key))
+    }
+
+    /// About `bytes` bytes of these pairs. None if there are no more.
+    pub(crate) fn after(&self, key: Option<&Bytes>, bytes: usize) -> Vec<Pair> {
         let mut total = 0;
-        let is_next = |(other, _): &&Pair| key.is_none_or(|key| other > key);
         let is_in = |(key, value): &&Pair| {
             let has_room = total < bytes;
             total += key.len() + value.len();
             has_room
         };
-        pairs.skip_while(|pair| !is_next(pair)).take_while(is_in).cloned().collect()
+        self.iter_after(key).take_while(is_in).cloned().collect()
     }
 
     /// Frees a few parts. Returns whether there are more: freeing millions of values takes time.

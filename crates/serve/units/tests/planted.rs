@@ -8,7 +8,9 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::Judge as _;
-use splitbrain_serve_units::chaos::{Options, chaos, chaos_until_error, draw_power_cuts};
+use splitbrain_serve_units::chaos::{
+    Action, Options, chaos, chaos_until_error, draw_power_cuts, operate,
+};
 use splitbrain_serve_units::{planted, simulated};
 
 /// Cargo builds this program together with the tests.
@@ -134,6 +136,16 @@ fn a_run_ends_before_its_last_fault_if_an_answer_is_wrong() {
 #[test]
 fn a_vote_without_data_is_found() {
     is_found("votes-without-data", &lost_folder(500));
+}
+
+#[test]
+fn a_lost_end_of_the_log_that_is_missed_is_found_by_an_operator() {
+    let has_error = |history: &History<LinKv>| !LinKv::judge(history).findings.is_empty();
+    let options =
+        Options { time_limit: ms(120_000), ..options("misses-a-lost-end", 0, Vec::new()) };
+    let run =
+        operate(&options, &[Action::CutLog], &Interrupt::default(), &mut |_, _| {}, has_error);
+    assert!(has_error(&run.expect("the servers start").history));
 }
 
 /// This bug needs changes of the members, so the simulator finds it.

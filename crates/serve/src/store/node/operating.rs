@@ -8,7 +8,7 @@
 //! RULES       1. A new server first learns. It votes when it has nearly the whole log.
 //!             2. A replaced server goes in the same step in which the new one begins to vote.
 //!             3. A change waits until a majority of the new voters answers.
-//!             4. A leader that shall go hands over the leadership first [thesis §4.2.2].
+//!             4. A leader that shall go hands over to another voter first [thesis §4.2.2].
 //!             5. A server that is no member any more is told so. It then votes for nobody, and
 //!                passes its clients' requests to the leader until it ends.
 //! MESSAGES    Removed: to a former member.
@@ -26,7 +26,7 @@ impl Store {
     /// Takes the next step towards the members that people want.
     pub(super) fn operate<H: Host>(&mut self, cx: &mut Context<H>) {
         self.tell_addresses();
-        let Some((voters, learners)) = self.next_members(H::LIMITS.raft.message_bytes) else {
+        let Some((mut voters, learners)) = self.next_members(H::LIMITS.raft.message_bytes) else {
             return;
         };
         let Role::Leader(leader) = self.raft.role() else { return };
@@ -38,12 +38,13 @@ impl Store {
             return; // rule 3
         }
         if !voters.contains(&me) {
-            let voters = voters.iter().filter(|voter| answers(**voter));
+            let staying = voters.intersection(&self.raft.configuration().voters);
             let stored = |voter: &&NodeId| peers.get(voter).map(|progress| progress.match_index);
-            if let Some(next) = voters.max_by_key(stored).copied() {
-                let _ = self.raft.transfer(next, &mut self.out); // rule 4; it leads
+            if let Some(next) = staying.filter(|voter| answers(**voter)).max_by_key(stored) {
+                let _ = self.raft.transfer(*next, &mut self.out); // rule 4; it leads
+                return;
             }
-            return;
+            voters.insert(me); // only the new server can follow it, and must vote for that
         }
         let is_new = voters.difference(&self.raft.configuration().voters).next().is_some();
         if self.raft.change(voters, &learners, &mut self.out) == Ok(true) {
@@ -89,7 +90,7 @@ impl Store {
             members.is_member(**node) && !members.addresses().contains_key(node)
         };
         let news = self.addresses.iter().filter(is_news);
-        let news: Addresses = news.map(|(node, address)| (*node, *address)).collect();
+        let news: Addresses = news.map(|(node, address)| (*node, address.clone())).collect();
         if !news.is_empty() {
             // If it is about to hand over, the next leader does it.
             let _ = self.raft.propose([Command::Addresses(news)], &mut self.out);
@@ -97,12 +98,27 @@ impl Store {
         self.told_addresses = term;
     }
 
-    /// Remembers the addresses of the members for the next start.
+    /// Takes the addresses of the members from the state. While old entries are applied, the state
+    /// has members that are gone, lacks new ones, and may have addresses that are out of date.
     pub(super) fn save_addresses(&mut self, cx: &mut Context<impl Host>) {
         let members = &self.machine.members;
+        let is_old =
+            self.raft.last_applied() < self.raft.configuration_index().max(self.leader_commit);
         let mut addresses = self.addresses.clone();
-        addresses.retain(|node, _| members.is_member(*node) || self.joining.is_some());
-        addresses.extend(members.addresses());
+        addresses.retain(|node, _| !members.is_former(*node));
+        for (node, address) in members.addresses() {
+            let is_missing = || {
+                !addresses.contains_key(node) && self.raft.configuration().members().contains(node)
+            };
+            if !is_old || is_missing() {
+                addresses.insert(*node, address.clone());
+            }
+        }
+        self.keep_addresses(cx, addresses);
+    }
+
+    /// Remembers these addresses, for the next start, too.
+    pub(super) fn keep_addresses(&mut self, cx: &mut Context<impl Host>, addresses: Addresses) {
         if addresses != self.addresses {
             cx.disk.append(Record::Addresses(addresses.clone()));
             self.addresses = addresses;

@@ -142,7 +142,7 @@ impl Store {
     pub(super) fn begin_state(&self, cx: &mut Context<impl Host>, at: LogId) {
         cx.sync(); // an earlier state must have its end before the next one begins
         cx.disk.append(Record::Begin(at));
-        cx.disk.append(if self.joining.is_some() { Record::Newcomer } else { Record::Member });
+        cx.disk.append(self.joining.as_ref().map_or(Record::Member, |it| Record::Gap(it.gap)));
         cx.disk.append(Record::Addresses(self.addresses.clone()));
         // Entries that were never written follow later, after the register (rule 2 of node.rs).
         let is_written = |index: Index| self.out.log_from.is_none_or(|from| index < from);

@@ -9,6 +9,7 @@ use splitbrain_algorithms::raft::{self, Index, Once, Output, Owner, Payload, Rol
 use splitbrain_core::{Context, NodeId, Time};
 
 use super::super::machine::{Applied, Command};
+use super::super::request::{Answer, Read};
 use super::asking::parts;
 use super::saving::forget_earlier;
 use super::{Durable, Earlier, Host, Message, Record, Saved, Store};
@@ -120,7 +121,7 @@ impl Store {
         self.dismiss_all(cx, removed);
         for token in self.raft.take_reads() {
             if let Some((owner, sequence, read)) = self.reads.remove(&token) {
-                let answer = Once::Answer(self.machine.read(&read));
+                let answer = Once::Answer(self.read(&read));
                 results.entry(owner).or_default().push(Applied::Executed(sequence, answer));
             }
         }
@@ -137,6 +138,13 @@ impl Store {
             }
         }
         self.begin_saving(cx);
+    }
+
+    fn read(&self, read: &Read) -> Answer {
+        match read {
+            Read::Position => Answer::Number(self.raft.last_applied().0.cast_signed()),
+            _ => self.machine.read(read),
+        }
     }
 
     fn show_role(&mut self, cx: &mut Context<impl Host>) {

@@ -13,6 +13,7 @@ use super::super::membership::{Change, Invitation};
 use super::super::node::{Disk, Host, Limits, Message, Store, Timer};
 use super::super::{Answer, Request, Write};
 use super::{Registers, STARTED, of_register};
+use crate::Address;
 
 /// The first three nodes found the cluster. The others have no data, and join later.
 const FOUNDERS: u16 = 3;
@@ -27,8 +28,8 @@ struct Growing {
     requests: u32,
 }
 
-fn address(node: NodeId) -> SocketAddr {
-    SocketAddr::from(([127, 0, 0, 1], node.0 + 1))
+fn address(node: NodeId) -> Address {
+    SocketAddr::from(([127, 0, 0, 1], node.0 + 1)).into()
 }
 
 impl Node for Growing {

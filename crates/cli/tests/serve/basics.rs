@@ -1,158 +1,18 @@
-//! `splitbrain serve raft` as its users see it: real processes, sockets and files, all on this
-//! machine.
-#![cfg(feature = "whole")]
-#![expect(clippy::disallowed_methods, reason = "users wait in real time")]
+//! A cluster that one command starts: its commands, its faults, its members.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Write};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::io::Write as _;
+use std::net::{Ipv4Addr, TcpStream};
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 
-/// Only a cluster that is broken takes so long.
-const BROKEN: Duration = Duration::from_secs(60);
-
-fn splitbrain(arguments: &[&str]) -> Child {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_splitbrain"));
-    program.current_dir(env!("CARGO_TARGET_TMPDIR")).args(arguments);
-    program
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("the program can be started")
-}
-
-/// The first of three ports that nobody uses.
-fn free_ports() -> u16 {
-    let listen = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-    loop {
-        let first = listen(0).and_then(|listener| listener.local_addr()).expect("a port is free");
-        if let Some(last) = first.port().checked_add(2)
-            && (first.port()..=last).all(|port| listen(port).is_ok())
-        {
-            return first.port();
-        }
-    }
-}
-
-fn empty_folder(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    if folder.exists() {
-        std::fs::remove_dir_all(&folder).expect("it is our folder");
-    }
-    folder
-}
-
-/// A cluster with its output.
-struct Cluster {
-    process: Child,
-    lines: BufReader<ChildStdout>,
-    /// The servers' processes.
-    servers: Vec<Pid>,
-    port: u16,
-}
-
-impl Cluster {
-    fn start(port: u16, data: &Path) -> Self {
-        Self::of(port, &["raft", "--data", data.to_str().expect("a plain path")])
-    }
-
-    fn of(port: u16, what: &[&str]) -> Self {
-        let port_text = port.to_string();
-        let mut process = splitbrain(&[&["serve", "--port", &port_text][..], what].concat());
-        let lines = BufReader::new(process.stdout.take().expect("it is a pipe"));
-        let mut cluster = Self { process, lines, servers: Vec::new(), port };
-        for _ in 0..3 {
-            let line = cluster.line();
-            let (_, process) = line.split_once("  process ").expect("it names its processes");
-            cluster.servers.push(Pid::from_raw(process.trim().parse().expect("a number")));
-        }
-        while !cluster.line().starts_with("Ctrl-C") {}
-        cluster
-    }
-
-    fn line(&mut self) -> String {
-        let mut line = String::new();
-        self.lines.read_line(&mut line).expect("the output can be read");
-        assert!(!line.is_empty(), "the cluster has ended");
-        line
-    }
-
-    fn client(&self, server: u16) -> Client {
-        Client::at(self.port + server)
-    }
-
-    /// Kills a server. Returns the command that starts it again.
-    fn kill(&mut self, server: usize) -> Vec<String> {
-        self.end(server, Signal::SIGKILL)
-    }
-
-    /// Ends a server with this signal. Returns the command that starts it again.
-    fn end(&mut self, server: usize, signal: Signal) -> Vec<String> {
-        kill(self.servers[server], signal).expect("it is our process");
-        assert!(self.line().contains("has ended"), "the cluster says so");
-        self.line().split_whitespace().skip(1).map(String::from).collect()
-    }
-
-    fn stop(mut self) {
-        let process = i32::try_from(self.process.id()).expect("a process id");
-        kill(Pid::from_raw(process), Signal::SIGTERM).expect("it is our process");
-        assert!(self.process.wait().expect("it ends").success());
-    }
-}
-
-/// A client that speaks the protocol by hand.
-struct Client(BufReader<TcpStream>);
-
-impl Client {
-    fn at(port: u16) -> Self {
-        let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the server listens");
-        stream.set_read_timeout(Some(BROKEN)).expect("a socket has a timeout");
-        Self(BufReader::new(stream))
-    }
-
-    /// Sends a line of words. Returns the answer: for a value, the value itself.
-    fn ask(&mut self, line: &str) -> String {
-        self.0.get_mut().write_all(format!("{line}\r\n").as_bytes()).expect("the server reads");
-        let answer = self.line();
-        if answer.starts_with('$') && answer != "$-1" { self.line() } else { answer }
-    }
-
-    /// Sends a message of Maelstrom's protocol. Returns the answer.
-    fn json(&mut self, line: &str) -> String {
-        self.0.get_mut().write_all(format!("{line}\n").as_bytes()).expect("the server reads");
-        let mut answer = String::new();
-        self.0.read_line(&mut answer).expect("the server answers");
-        answer
-    }
-
-    fn line(&mut self) -> String {
-        let mut line = String::new();
-        self.0.read_line(&mut line).expect("the server answers");
-        assert!(line.ends_with("\r\n"), "the server has closed the connection after {line:?}");
-        line.trim_end().to_owned()
-    }
-}
-
-/// Writes through one server, and remembers what was acknowledged.
-fn write(client: &mut Client, round: &str, acknowledged: &mut BTreeMap<String, String>) {
-    for number in 0..50 {
-        let (key, value) = (format!("{round}-{number}"), format!("value-{number}"));
-        assert_eq!(client.ask(&format!("set {key} {value}")), "+OK");
-        acknowledged.insert(key, value);
-    }
-}
-
-fn read_all(client: &mut Client, acknowledged: &BTreeMap<String, String>) {
-    for (key, value) in acknowledged {
-        assert_eq!(client.ask(&format!("get {key}")), *value, "{key}");
-    }
-}
+use crate::{
+    Client, Cluster, empty_folder, free_ports, has, members, metrics, read_all, splitbrain, status,
+    write,
+};
 
 #[test]
 fn no_acknowledged_write_is_lost_when_servers_are_killed() {
@@ -183,22 +43,6 @@ fn no_acknowledged_write_is_lost_when_servers_are_killed() {
     let cluster = Cluster::start(port, &data);
     read_all(&mut cluster.client(2), &acknowledged);
     cluster.stop();
-}
-
-/// An answer over HTTP.
-fn http(port: u16, path: &str) -> String {
-    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the server listens");
-    write!(stream, "GET {path} HTTP/1.1\r\n\r\n").expect("the server reads");
-    std::io::read_to_string(stream).expect("the server answers")
-}
-
-/// The status line of an answer over HTTP.
-fn status(port: u16, path: &str) -> String {
-    http(port, path).lines().next().unwrap_or_default().to_owned()
-}
-
-fn metrics(port: u16) -> String {
-    http(port, "/metrics")
 }
 
 /// The clients of the other servers wait for less than an election timeout, which is half a second
@@ -255,12 +99,6 @@ fn a_server_that_has_lost_its_folder_gets_everything_again() {
     drop(restarted.stdin.take());
     assert!(restarted.wait().expect("it ends").success());
     cluster.stop();
-}
-
-/// The members of the cluster: a line for each.
-fn members(client: &mut Client) -> Vec<String> {
-    let count = client.ask("members").trim_start_matches('*').parse().expect("a list");
-    (0..count).map(|_| (client.line(), client.line()).1).collect()
 }
 
 #[test]
@@ -368,46 +206,6 @@ fn chaos_can_make_the_clock_of_a_server_too_fast() {
     assert!(Duration::from_millis(shown) > passed, "{shown} ms, but {passed:?} have passed");
 }
 
-#[test]
-fn a_cluster_begins_again_from_one_folder() {
-    let (port, data) = (free_ports(), empty_folder("one-folder-left"));
-    let cluster = Cluster::start(port, &data);
-    let mut acknowledged = BTreeMap::new();
-    write(&mut cluster.client(0), "before", &mut acknowledged);
-    cluster.stop();
-    let data = data.to_str().expect("a plain path");
-    let start = |options: &[&str]| {
-        splitbrain(&[&["serve", "raft", "--data", data, "--until-input-ends"], options].concat())
-    };
-    let mut left = start(&["--id", "n2", "--force-new-cluster"]);
-    while TcpStream::connect((Ipv4Addr::LOCALHOST, port + 1)).is_err() {
-        std::thread::yield_now();
-    }
-    let mut client = Client::at(port + 1);
-    write(&mut client, "alone", &mut acknowledged);
-    assert_eq!(members(&mut client), [format!("n2 127.0.0.1:{} voter", port + 1)]);
-    // A server of the old cluster ends, because there is a new one.
-    let mut old = start(&["--id", "n1"]);
-    let input = old.stdin.take(); // still open
-    assert!(old.wait().expect("it ends").success());
-    drop(input);
-    read_all(&mut client, &acknowledged);
-    drop(left.stdin.take());
-    assert!(left.wait().expect("it ends").success());
-
-    // A copy of its folder is a backup. It may begin at another address.
-    let address = format!("127.0.0.1:{}", port + 2);
-    let mut copy = start(&["--id", "n2", "--force-new-cluster", "--listen", &address]);
-    while TcpStream::connect(&address).is_err() {
-        std::thread::yield_now();
-    }
-    let mut client = Client::at(port + 2);
-    read_all(&mut client, &acknowledged);
-    assert_eq!(members(&mut client), [format!("n2 {address} voter")]);
-    drop(copy.stdin.take());
-    assert!(copy.wait().expect("it ends").success());
-}
-
 /// Without limits for all clients together, these would take some gigabytes.
 #[test]
 fn greedy_clients_leave_room_for_the_others() {
@@ -473,11 +271,9 @@ fn a_rolling_restart_fails_no_request() {
 
 /// A program in another language becomes three servers, which send one another messages.
 #[test]
-#[expect(clippy::print_stderr, reason = "a test that is left out says so")]
 fn a_program_for_maelstrom_is_served_as_it_is() {
-    if Command::new("python3").arg("--version").output().is_err() {
-        assert!(std::env::var_os("SPLITBRAIN_REQUIRE_TOOLS").is_none(), "python3 is missing");
-        return eprintln!("skipped: python3 is missing");
+    if !has("python3") {
+        return;
     }
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../demos/python/broadcast.py");
     let cluster = Cluster::of(free_ports(), &["broadcast", "--bin", program]);

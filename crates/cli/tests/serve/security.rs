@@ -1,10 +1,12 @@
 //! Servers with certificates and passwords, as `redis-cli` sees them.
-#![cfg(feature = "whole")]
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+
+use crate::servers::Servers;
+use crate::{has, until};
 
 fn splitbrain(arguments: &[&str]) -> Command {
     let mut program = Command::new(env!("CARGO_BIN_EXE_splitbrain"));
@@ -69,11 +71,9 @@ impl Cluster {
 }
 
 #[test]
-#[expect(clippy::print_stderr, reason = "a test that is left out says so")]
 fn a_protected_cluster_serves_only_its_users() {
-    if Command::new("redis-cli").arg("--version").output().is_err() {
-        assert!(std::env::var_os("SPLITBRAIN_REQUIRE_TOOLS").is_none(), "redis-cli is missing");
-        return eprintln!("skipped: redis-cli is missing");
+    if !has("redis-cli") {
+        return;
     }
     let mut cluster = Cluster::start();
     let password = cluster.password.clone();
@@ -121,4 +121,55 @@ fn a_protected_cluster_serves_only_its_users() {
         drop(server.stdin.take());
         assert!(server.wait().expect("it ends").success());
     }
+}
+
+/// Makes a backup with a password. Returns what the program says.
+fn back_up(servers: &Servers, user: &str, password: &str) -> String {
+    let from = format!("localhost:{}", servers.port);
+    let login = ["--cacert", "keys/ca.pem", "--user", user];
+    servers.run(&[&["backup", "file", "--from", &from][..], &login].concat(), password).1
+}
+
+#[test]
+fn a_restart_keeps_the_protection() {
+    let mut servers = Servers::new("protected-restart");
+    let (keys, peers) = (servers.folder.join("keys"), format!("n1=0.0.0.0:{}", servers.port));
+    credentials(&keys, &["--peers", &peers, "--user", "default", "--password-stdin"], "a\n");
+    credentials(&keys, &["--user", "ann", "--password-stdin"], "b\n");
+    for options in [&["--peers", &peers, "--credentials", "keys"][..], &[]] {
+        servers.start(0, options);
+        servers.until_ready(0);
+        let mut plain =
+            TcpStream::connect((Ipv4Addr::LOCALHOST, servers.port)).expect("it listens");
+        plain.write_all(b"set a 1\r\nquit\r\n").expect("it is connected");
+        let mut answer = Vec::new();
+        _ = plain.read_to_end(&mut answer); // the connection may be reset
+        assert!(!answer.starts_with(b"+OK"), "{options:?}");
+        if options.is_empty() {
+            assert!(back_up(&servers, "default", "a\n").contains("0 keys"));
+            assert!(back_up(&servers, "ann", "b\n").contains("NOPERM"));
+        }
+        servers.stop(0);
+    }
+    std::fs::rename(&keys, servers.folder.join("moved")).expect("it is our folder");
+    assert!(servers.refusal(0, &[]).contains("had these credentials at its last start"));
+    // A folder of version 1 does not say whether it was protected.
+    std::fs::remove_file(servers.data(0).join("server.json")).expect("it is there");
+    assert!(servers.refusal(0, &[]).contains("is not an address of this machine alone"));
+}
+
+#[test]
+fn servers_with_certificates_find_one_another_by_name() {
+    let mut servers = Servers::new("named-hosts");
+    let (keys, first) = (servers.folder.join("keys"), servers.port);
+    let [one, other] = [first, first + 1].map(|port| format!("localhost:{port}"));
+    credentials(&keys, &["--peers", &format!("n1={one},n2={other}")], "");
+    servers.start(0, &["--peers", &format!("n1={one}"), "--credentials", "keys"]);
+    servers.until_ready(0);
+    servers.start(1, &["--listen", &other, "--join", &one, "--credentials", "keys"]);
+    servers.until_ready(1);
+    servers.stop(1);
+    until(|| servers.said(0).contains(&format!("n1 does not reach n2 at {other}")));
+    let (status, said) = servers.run(&["credentials", "keys", "--peers", "n3=N2:7001"], "");
+    assert!(status == 3 && said.contains("is the name of a server"), "{said}");
 }
