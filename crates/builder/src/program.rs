@@ -132,6 +132,10 @@ impl Program {
         let main = COMMANDS.replace("QUEUE", queue).replace("NODE", &node.constructor());
         let mut program = Self::new(node, purpose, sources, &(constants.concat() + &main));
         program.packages.push("splitbrain-interrupt");
+        // A debug build is for tests, in which a planted bug fails after a few runs.
+        if program.is_patched && program.profile() == "dev" {
+            program.optimisation = Optimisation::None;
+        }
         Ok(program)
     }
 
