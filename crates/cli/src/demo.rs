@@ -48,7 +48,7 @@ pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
     let text = match known {
         Some(text) => Some(text.into()),
         None if name.ends_with(stories::EXTENSION) => {
-            Some(std::fs::read_to_string(name).with_context(|| format!("{name:?}"))?)
+            Some(splitbrain_runner::read_text(name.as_ref())?)
         }
         None => None,
     };

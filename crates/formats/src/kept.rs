@@ -10,6 +10,7 @@ use serde_json::Value;
 use splitbrain_core::{Finding, Injection, Trace};
 use splitbrain_lab::trace_file::{About, MAGIC, TraceFile};
 use splitbrain_lab::{Evidence, runs};
+use splitbrain_runner::{HISTORY, is_history, read_recipe, text_of};
 use splitbrain_sim::Recipe;
 
 /// A run.
@@ -34,6 +35,7 @@ impl Kept {
     /// Reads a folder of `.splitbrain/runs`.
     pub fn read(folder: &Path) -> Result<Self> {
         let named = |name: &str| folder.join(name);
+        refuse_history(folder)?;
         let file =
             trace_in(folder).with_context(|| format!("the run in {} is gone", folder.display()))?;
         let read = read_file(&file)?;
@@ -41,8 +43,7 @@ impl Kept {
             if !named(name).exists() {
                 return Ok(None);
             }
-            let text = fs::read_to_string(named(name))?;
-            Ok(Some(Recipe::from_json(&text).with_context(|| named(name).display().to_string())?))
+            Ok(Some(read_recipe(&named(name))?))
         };
         let (smallest, found) = (recipe("recipe.json")?, recipe("recipe-found.json")?);
         let faults = smallest.as_ref().map(|recipe| recipe.faults.clone()).unwrap_or_default();
@@ -99,6 +100,14 @@ pub fn trace_in(folder: &Path) -> Option<PathBuf> {
     files.into_iter().find(|file| file.is_file())
 }
 
+/// Fails for a folder of Jepsen or of etcd's tests, and says what reads it.
+pub fn refuse_history(folder: &Path) -> Result<()> {
+    let has_history = ["history.edn", "latest/history.edn", "client-1"].map(|it| folder.join(it));
+    let is_history = trace_in(folder).is_none() && has_history.iter().any(|it| it.exists());
+    ensure!(!is_history, "{}: {HISTORY}", folder.display());
+    Ok(())
+}
+
 /// Whether a recipe is for a program on this machine, and not for a built-in node. A recipe with
 /// arguments is for a program, such as `python3`, because built-in nodes take none. Without
 /// arguments, the program is named by its path.
@@ -128,24 +137,26 @@ fn read_file(file: &Path) -> Result<TraceFile> {
     if bytes.starts_with(MAGIC) {
         return TraceFile::read(&bytes).with_context(named);
     }
-    if !bytes.starts_with(b"{") {
-        return log(&bytes).with_context(named);
+    let text = text_of(bytes).map_err(|why| anyhow!("{}: this is not a run: {why}", named()))?;
+    read_text(&text)
+        .map_err(|why| if is_history(&text) { anyhow!(HISTORY) } else { why })
+        .with_context(named)
+}
+
+/// Reads a run from its events in JSON Lines, or from a log for ShiViz.
+fn read_text(text: &str) -> Result<TraceFile> {
+    if !text.starts_with('{') {
+        return crate::shiviz_log::read(text);
     }
-    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(200)]);
-    if head.contains("\"splitbrain-recipe\"") {
-        return Err(anyhow!("this is a recipe: 'splitbrain replay' runs it")).with_context(named);
-    }
-    let (trace, about) = Trace::read_with(&bytes[..]).with_context(named)?;
+    let head: String = text.chars().take(200).collect();
+    ensure!(
+        !head.contains("\"splitbrain-recipe\""),
+        "this is a recipe: 'splitbrain replay' runs it"
+    );
+    let (trace, about) = Trace::read_with(text.as_bytes())?;
     // A trace file of an earlier version contains no information about the run.
     let about = if about.is_null() { About::default() } else { About::deserialize(about)? };
     Ok(TraceFile { about: about.of(&trace), trace, missing: None })
-}
-
-/// Reads a run from a log for ShiViz.
-fn log(bytes: &[u8]) -> Result<TraceFile> {
-    let text = str::from_utf8(bytes).context("this is not a run")?;
-    ensure!(text.contains("{\""), "this is not a run: it has neither events nor vector clocks");
-    crate::shiviz_log::read(text)
 }
 
 fn verdict(folder: &Path) -> Result<Value> {

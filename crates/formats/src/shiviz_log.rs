@@ -4,30 +4,31 @@
 //! IDEA        The clock of an event contains a number for each host. If the number for another
 //!             host is larger than in the event before, a message has arrived: from the event with
 //!             this number on the other host. ShiViz finds messages in the same way.
-//! CAVEATS     The events are found with a regular expression of JavaScript. The first line of the
-//!             log may contain this expression; otherwise, the usual ones are tried.
+//! READ NEXT   shiviz_log/expression.rs for logs that begin with a regular expression;
+//!             shiviz_log/layout.rs for the others
+
+mod expression;
+mod found;
+mod layout;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
-use regex_lite::{Captures, Regex};
+use anyhow::{Context, Result, bail, ensure};
 use splitbrain_core::{
     Event, EventId, EventKind, Lane, LaneKind, MessageId, MessageText, Time, Trace,
 };
 use splitbrain_lab::trace_file::{About, Timing, TraceFile};
 
+use found::Found;
+
 /// The expression with which ShiViz reads the logs that splitbrain writes. It takes it from the
 /// first line.
 pub(crate) const PARSER: &str = r"(?<host>\S*) (?<clock>{.*})\n(?<event>.*)";
 
-/// The expressions for logs that contain none.
-const USUAL: [&str; 3] = [
-    PARSER,
-    r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})$",
-    r"(?<host>\S*) (?<clock>{.*}) (?<event>.*)",
-];
+/// The maximum length of a line.
+const LINE_MAX: usize = 1 << 20;
 
 /// The time between two events of a log without times.
 const STEP: Duration = Duration::from_millis(1);
@@ -44,9 +45,12 @@ struct Entry {
 
 /// Reads a log.
 pub(crate) fn read(text: &str) -> Result<TraceFile> {
-    let text = text.replace("\r\n", "\n");
-    let (parser, log) = parser(text.trim())?;
-    let (lanes, entries) = entries(&parser, log)?;
+    let lines: Vec<&str> = text.lines().collect();
+    if let Some(at) = lines.iter().position(|line| line.len() > LINE_MAX) {
+        bail!("line {} has more than {} MiB: this is no log for ShiViz", at + 1, LINE_MAX >> 20);
+    }
+    let events = expression::events(&lines).unwrap_or_else(|| layout::events(&lines))?;
+    let (lanes, entries) = entries(events)?;
     let order = Order::new(&entries)?;
     let mut writer = Writer { trace: Trace { lanes, ..Trace::default() }, sent: BTreeMap::new() };
     let begin = entries.iter().filter_map(|entry| entry.at).min();
@@ -62,61 +66,8 @@ pub(crate) fn read(text: &str) -> Result<TraceFile> {
     Ok(TraceFile { about, trace: writer.trace, missing: None })
 }
 
-/// The expression that finds the events, and the log without it. Of several executions in one file,
-/// only the first is read.
-fn parser(text: &str) -> Result<(Regex, &str)> {
-    let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
-    if ["(?<host>", "(?<clock>", "(?<event>"].iter().all(|group| first.contains(group)) {
-        let parser = expression(first).map_err(|why| anyhow!("line 1: {why}"))?;
-        let (delimiter, rest) = rest.split_once('\n').unwrap_or((rest, ""));
-        if delimiter.trim().is_empty() {
-            return Ok((parser, rest.trim()));
-        }
-        let delimiter = expression(delimiter).map_err(|why| anyhow!("line 2: {why}"))?;
-        let log = delimiter.split(rest).map(str::trim).find(|log| !log.is_empty());
-        return Ok((parser, log.unwrap_or_default()));
-    }
-    for usual in USUAL {
-        let parser = expression(usual)?;
-        let found =
-            parser.captures(text).filter(|found| found.get(0).is_some_and(|it| it.start() == 0));
-        if found.is_some_and(|found| clock(&found).is_ok()) {
-            return Ok((parser, text));
-        }
-    }
-    bail!("no event with a host and a vector clock, as ShiViz needs them")
-}
-
-/// Translates an expression of JavaScript, where a brace without a number is an ordinary character.
-fn expression(text: &str) -> Result<Regex, regex_lite::Error> {
-    let (mut out, mut letters, mut in_class) =
-        (String::from("(?m)"), text.chars().peekable(), false);
-    while let Some(letter) = letters.next() {
-        match letter {
-            '\\' if letters.peek() == Some(&' ') => (),
-            '\\' => {
-                out.push('\\');
-                out.extend(letters.next());
-            }
-            '{' if !in_class && !letters.peek().is_some_and(char::is_ascii_digit) => out += r"\{",
-            _ => {
-                in_class = (in_class || letter == '[') && letter != ']';
-                out.push(letter);
-            }
-        }
-    }
-    Regex::new(&out)
-}
-
-/// The clock of an event: for each host, how many of its events it knows of.
-fn clock(found: &Captures<'_>) -> Result<BTreeMap<String, u64>> {
-    let text = found.name("clock").map_or("", |clock| clock.as_str());
-    let clock = serde_json::from_str(text).with_context(|| format!("the clock {text:.60}"))?;
-    Ok(clock)
-}
-
 /// The hosts and the events of a log, in the order of the file.
-fn entries(parser: &Regex, log: &str) -> Result<(Vec<Lane>, Vec<Entry>)> {
+fn entries(events: Vec<Found>) -> Result<(Vec<Lane>, Vec<Entry>)> {
     let (mut hosts, mut lanes, mut entries) = (BTreeMap::new(), Vec::new(), Vec::new());
     let mut lane = |host: &str| -> Result<u16> {
         if let Some(lane) = hosts.get(host) {
@@ -127,19 +78,21 @@ fn entries(parser: &Regex, log: &str) -> Result<(Vec<Lane>, Vec<Entry>)> {
         hosts.insert(String::from(host), lane);
         Ok(lane)
     };
-    for found in parser.captures_iter(log) {
-        let group = |name| found.name(name).map_or("", |group| group.as_str());
-        let start = found.get(0).map_or(0, |all| all.start());
-        let line =
-            || format!("event on line {} of the log", 1 + log[..start].matches('\n').count());
-        let (host, known) = (lane(group("host"))?, clock(&found).with_context(line)?);
-        let clock = known.iter().map(|(host, count)| Ok((lane(host)?, *count)));
-        let clock: BTreeMap<u16, u64> = clock.collect::<Result<_>>()?;
-        ensure!(clock.contains_key(&host), "{}: its clock does not name its own host", line());
-        let at = group("timestamp").parse().ok();
-        entries.push(Entry { lane: host, clock, text: group("event").trim().into(), at });
+    let mut lines = BTreeMap::new();
+    for Found { host, clock, text, at, line } in events {
+        let own = *clock
+            .get(&host)
+            .with_context(|| format!("line {line}: the clock does not name its own host"))?;
+        let own_lane = lane(&host)?;
+        if let Some(before) = lines.insert((own_lane, own), line) {
+            bail!(
+                "line {line}: its host has had event {own} in line {before}. If a second execution \
+                 begins, put a line '=== 2 ===' before it"
+            );
+        }
+        let clock = clock.iter().map(|(host, count)| Ok((lane(host)?, *count)));
+        entries.push(Entry { lane: own_lane, clock: clock.collect::<Result<_>>()?, text, at });
     }
-    ensure!(!entries.is_empty(), "the expression finds no event in the log");
     Ok((lanes, entries))
 }
 
@@ -301,8 +254,47 @@ b "done" {"a":1, "b":2}"#;
             "hello there\na {\"a\":1}\ngot it\nb {\"a\":1,\"b\":1}\ndone\nb {\"a\":1,\"b\":2}",
             "a {\"a\":1} hello there\nb {\"a\":1,\"b\":1} got it\nb {\"a\":1,\"b\":2} done",
         ];
-        for log in logs {
-            assert_eq!(told(log), told(HELLO), "{log}");
+        let others = [
+            "a \"hello there\" {\"a\":1}\nb \"got it\" {\"a\":1,\"b\":1}\nb \"done\" {\"a\":1,\"b\":2}",
+            "[9:00] [sys/a] { \"a\" : 1} hello there\n[9:01] [sys/b] {\"a\" : 1, \"b\" : 1} got it\n\
+             [9:02] [sys/b] {\"a\" : 1, \"b\" : 2} done",
+            "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\
+             a {\"a\":1}\nhello there\nb {\"a\":1,\"b\":1}\ngot it\nb {\"a\":1,\"b\":2}\ndone",
+        ];
+        for log in logs.into_iter().chain(others) {
+            let saved = [
+                log.into(),
+                format!("{}  \n", log.replace('\n', " \t\n")),
+                format!("\n{}\r\n\r\n", log.replace('\n', "\r\n")),
+                format!("=== Monday ===\n{log}"),
+                format!("The run of Monday\n\n{log}\n"),
+            ];
+            for log in saved {
+                assert_eq!(told(&log), told(HELLO), "{log}");
+            }
+        }
+        let twice = format!("=== 1 ===\n{}\n=== 2 ===\n{}", logs[1], logs[1].replace("done", "x"));
+        assert_eq!(told(&twice), told(HELLO));
+        let by_host = logs[0].replace("there\n", "there\n=== b ===\n");
+        assert_eq!(told(&format!("The run of Monday\n{by_host}")), told(HELLO));
+    }
+
+    #[test]
+    fn a_text_may_quote_a_clock() {
+        let log = "a {\"a\":1}\nhello\nb {\"a\":1,\"b\":1}\ngot from a {\"a\":1}";
+        assert_eq!(told(log)[3], "b: got from a {\"a\":1}");
+    }
+
+    #[test]
+    fn damaged_logs_cause_no_panic() {
+        let mut rng = splitbrain_core::Rng::new(5);
+        let pieces =
+            ["a", " ", "\n", "{", "}", "\"a\":1", "\"é\":2", "é", ",", "===", "\\", PARSER];
+        for _ in 0..3_000 {
+            let mut piece = |_| pieces[usize::try_from(rng.below(pieces.len() as u64)).unwrap()];
+            let noise: String = (0..12).map(&mut piece).collect();
+            let log = format!("{noise}\nb {{\"b\":1}}\nhello");
+            assert!(read(&log).map_or(true, |read| !read.trace.events.is_empty()), "{log}");
         }
     }
 
@@ -323,12 +315,13 @@ b "done" {"a":1, "b":2}"#;
     #[test]
     fn a_log_that_makes_no_sense_says_why() {
         let error = |log: &str| format!("{:#}", read(log).err().unwrap());
-        assert!(error("hello").contains("no event with a host"));
+        assert!(error("hello").contains("no line has a host"));
         assert!(error("(?<host>(?<clock>(?<event>\n\nx").starts_with("line 1: "));
-        assert!(
-            error("(?<host>.) (?<clock>.*) (?<event>.)\n\na x y").contains("line 1 of the log")
-        );
-        assert!(error("a {\"b\":1} x").contains("does not name its own host"));
+        assert!(error("(?<host>.) (?<clock>.*) (?<event>.)\n\na x y").starts_with("line 3: the"));
+        assert!(error("a {\"b\":1} x").contains("names this host"));
+        assert!(error("a {\"a\":1} x\na {\"a\":2,} y").starts_with("line 2: the clock"));
+        assert!(error("a {\"a\":1} x\na {\"a\":1} y").contains("second execution"));
+        assert!(error(&"a {".repeat(LINE_MAX)).starts_with("line 1 has more than 1 MiB"));
         assert!(error("a {\"a\":1,\"b\":1} x\nb {\"a\":1,\"b\":1} y").contains("contradict"));
     }
 }

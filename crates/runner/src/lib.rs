@@ -41,5 +41,5 @@ pub use model::{Code, SmallCluster};
 pub use nearest::nearest;
 pub use program::{Program, Stop, Typed, built_in};
 pub use progress::{SHRINK_OF_PROCESSES, watched};
-pub use saved::read_recipe;
+pub use saved::{HISTORY, is_history, read_recipe, read_text, text_of};
 pub use settings::{Settings, Tolerates};

@@ -115,6 +115,7 @@ fn chosen(wanted: Option<&str>) -> Result<(Site, String)> {
         let name = site.file_name().context("a file has a name")?;
         return Ok((site, format!("runs/{name}")));
     }
+    kept::refuse_history(&found)?;
     ensure!(kept::trace_in(&found).is_some(), "{} has no run", found.display());
     // The run may be in another folder. Then the other runs of that folder are shown, too.
     let folder = found.canonicalize()?;

@@ -290,7 +290,7 @@ fn address(typed: &str) -> Result<String> {
     if typed.contains("://") {
         return Ok(typed.to_owned());
     }
-    let text = fs::read_to_string(typed);
+    let text = crate::saved::read_text(typed.as_ref());
     let text = text.context(format_args!("{typed:?} is neither a URL nor a file with one"))?;
     Ok(text.trim().to_owned())
 }

@@ -77,7 +77,7 @@ impl Users {
 
     fn parse(text: &str) -> Result<Self, String> {
         let mut all = BTreeMap::new();
-        for (line, number) in text.lines().zip(1..) {
+        for (line, number) in text.trim_start_matches('\u{feff}').lines().zip(1..) {
             if !line.trim().is_empty() && !line.starts_with('#') {
                 let user = User::parse(line).map_err(|why| format!("line {number}: {why}"))?;
                 all.insert(user.0, user.1);
@@ -151,6 +151,7 @@ pub fn add_user(
     let file = folder.join(FILE);
     let text = if has_users(folder) { std::fs::read_to_string(&file)? } else { String::new() };
     let is_other = |line: &&str| line.split_whitespace().next() != Some(name);
+    let text = text.trim_start_matches('\u{feff}');
     let mut lines: Vec<String> = text.lines().filter(is_other).map(String::from).collect();
     lines.push(line(name, role, &password, rounds).map_err(io::Error::other)?);
     write_secret(&file, &(lines.join("\n") + "\n"))?;
