@@ -5,22 +5,29 @@
 //!             gigabytes long, and may be cut off because the disk was full.
 //! IDEA        Detect the format from the first bytes, and continue from there, one operation at a
 //!             time. In every format, an operation becomes a [`Record`].
-//! RULES       Only the current operation and the open operations are in memory. An error names its
-//!             line and column. Operations that were read before the error remain valid.
+//! RULES       An error names its line and column. Operations that were read before the error
+//!             remain valid.
 //! CAVEATS     The format does not define the meaning of a function and its value. The object does,
 //!             such as a register or a queue: see object.rs.
-//! READ NEXT   source.rs → values.rs → events.rs → portions.rs → record.rs → forms.rs;
-//!             docs/history-files.md
+//! READ NEXT   source.rs → values.rs → events.rs → portions.rs → records.rs → record.rs →
+//!             operations.rs → forms.rs; docs/history-files.md
 
+mod caveats;
+mod clocks;
 mod edn;
+mod etcd;
 mod events;
 mod forms;
 mod json;
 mod log;
+mod operations;
+mod options;
 mod ours;
 mod plain;
 mod portions;
+mod records;
 mod source;
+mod times;
 mod utf16;
 mod values;
 mod write;
@@ -30,12 +37,16 @@ use std::io::Read;
 
 use splitbrain_core::ErrorCode;
 
-use crate::record::{Paired, Pairing, Record};
 use crate::{FileError, Limits, Value};
 
+#[doc(hidden)]
+pub use caveats::Caveats;
+#[doc(hidden)]
+pub use clocks::Disorder;
 pub use forms::{Form, forms, workloads};
-use portions::Said;
+pub use options::{EventOrder, ReadOptions};
 pub use portions::{Portion, Portions};
+pub use records::{Records, Step};
 use source::Source;
 use values::{Notation, Values};
 pub(crate) use write::our_line;
@@ -48,7 +59,7 @@ pub enum Format {
     Jsonl,
     /// The events of Jepsen and Knossos in EDN.
     Edn,
-    /// The same events in JSON, as elle-cli reads them.
+    /// The same events in JSON, as elle-cli reads them; or one record for each operation.
     Json,
     /// Lines of Jepsen's log, as in the test data of Porcupine.
     Log,
@@ -77,148 +88,6 @@ impl fmt::Display for Format {
             Self::Json => "events in JSON",
             Self::Log => "Jepsen's log",
         })
-    }
-}
-
-/// The operations of a file, in the order in which they end. Operations that never end come last.
-///
-/// ```
-/// use splitbrain_check::{Format, Limits, Records, Value};
-///
-/// let file = "{:process 0, :type :invoke, :f :read, :value nil}
-///             {:process 0, :type :ok, :f :read, :value 7}";
-/// let mut records = Records::open(file.as_bytes(), Limits::default()).expect("a history");
-/// let read = records.next().expect("an operation").expect("without an error");
-/// assert_eq!(read.answered, Value::Int(7));
-/// assert!(records.next().is_none());
-/// ```
-#[derive(Debug)]
-pub struct Records<P> {
-    portions: P,
-    portion: Portion,
-    /// An operation that the file contains as a whole, not as two events. Its beginning was already
-    /// returned, its end was not.
-    begun: Option<Box<Record>>,
-    pairing: Pairing,
-    /// Whether there are no more steps, because of the end of the file or an error.
-    done: bool,
-    kept_bytes: u64,
-}
-
-/// The next step of a history.
-#[derive(Debug)]
-pub enum Step<'a> {
-    /// An operation begins. Its response is not known yet.
-    Begin(&'a Record),
-    /// An operation ends. Its beginning was returned before. At most one operation of a process is
-    /// open.
-    End(Box<Record>),
-}
-
-impl<R: Read> Records<Portions<R>> {
-    /// Detects the format from the first bytes.
-    ///
-    /// # Errors
-    /// If the format is unknown.
-    pub fn open(from: R, limits: Limits) -> Result<Self, FileError> {
-        Portions::open(from, limits).map(Self::of)
-    }
-}
-
-impl<P: Iterator<Item = Portion>> Records<P> {
-    /// Returns the operations in these portions. They must be the portions of one file, in order.
-    pub fn of(portions: P) -> Self {
-        Self {
-            portions,
-            portion: Portion::default(),
-            begun: None,
-            pairing: Pairing::default(),
-            done: false,
-            kept_bytes: 0,
-        }
-    }
-
-    /// The number of bytes that were read.
-    pub const fn position(&self) -> u64 {
-        self.portion.position
-    }
-
-    /// Whether the events name no process. Then each operation has its own process.
-    pub fn is_unnamed(&self) -> bool {
-        self.pairing.is_unnamed()
-    }
-
-    /// The approximate size in bytes of all operations that were read.
-    pub const fn kept_bytes(&self) -> u64 {
-        self.kept_bytes
-    }
-
-    /// Returns the next step, or `None` at the end of the file. Operations that are open then never
-    /// end.
-    ///
-    /// # Errors
-    /// If a line is not understood. The error names the line and the reason. There are no steps
-    /// after an error.
-    pub fn step(&mut self) -> Result<Option<Step<'_>>, FileError> {
-        if self.done {
-            return Ok(None);
-        }
-        let step = self.paired();
-        self.done = !matches!(step, Ok(Some(_)));
-        Ok(match step? {
-            None => None,
-            Some(Paired::End(record)) => Some(Step::End(record)),
-            Some(Paired::Begin(process)) => {
-                self.kept_bytes += size_of::<Record>() as u64;
-                self.begun.as_deref().or_else(|| self.pairing.open(process)).map(Step::Begin)
-            }
-        })
-    }
-
-    fn paired(&mut self) -> Result<Option<Paired>, FileError> {
-        if let Some(record) = self.begun.take() {
-            return Ok(Some(Paired::End(record)));
-        }
-        loop {
-            let event = match self.portion.said.next() {
-                Some(Said::Event(event)) => event,
-                Some(Said::Whole(record)) => {
-                    let process = record.process;
-                    self.begun = Some(record);
-                    return Ok(Some(Paired::Begin(process)));
-                }
-                None => {
-                    if let Some(why) = self.portion.error.take() {
-                        return Err(why);
-                    }
-                    let Some(portion) = self.portions.next() else { return Ok(None) };
-                    self.kept_bytes += portion.kept_bytes;
-                    self.portion = portion;
-                    continue;
-                }
-            };
-            let line = event.line;
-            let refuse = |why| FileError { line, column: None, why };
-            if let Some(paired) = self.pairing.event(event).map_err(refuse)? {
-                return Ok(Some(paired));
-            }
-        }
-    }
-}
-
-impl<P: Iterator<Item = Portion>> Iterator for Records<P> {
-    type Item = Result<Record, FileError>;
-
-    /// The next operation. After an error, the operations that were open at that point follow.
-    fn next(&mut self) -> Option<Self::Item> {
-        loop {
-            match self.step() {
-                Ok(Some(Step::Begin(_))) => (),
-                Ok(Some(Step::End(record))) => return Some(Ok(*record)),
-                Ok(None) => return self.pairing.unfinished().map(Ok),
-                Err(why) => return Some(Err(why)),
-            }
-        }
     }
 }
 
@@ -307,7 +176,7 @@ fn detect<R: Read>(source: &mut Source<R>) -> Result<Format, FileError> {
 }
 
 /// The error message for a text without any operation.
-const NO_HISTORY: &str = "this is not a history: expected splitbrain's JSON Lines, Jepsen's events in EDN or JSON, or Jepsen's log";
+const NO_HISTORY: &str = "this is not a history: expected splitbrain's JSON Lines, Jepsen's events in EDN or JSON, Jepsen's log, or Porcupine's operations in JSON";
 
 /// Returns the format of a text with this beginning. A log may begin with anything: Jepsen's log
 /// has thousands of lines before the first operation.
@@ -325,15 +194,21 @@ fn format_of(content: &str) -> Format {
     if rest.starts_with('{') && first_line.contains(&name) {
         return Format::Jsonl;
     }
-    let inner = rest.trim_start_matches('[').trim_start_matches(blank);
+    let inner = rest.trim_start_matches(['[', '(']).trim_start_matches(blank);
     match inner.strip_prefix('{').map(|event| event.trim_start_matches(blank)) {
         Some(event) if event.starts_with('"') => return Format::Json,
-        Some(_) => return Format::Edn,
-        None => (),
+        Some(event) if !event.starts_with(char::is_alphanumeric) => return Format::Edn,
+        _ => (),
     }
-    // Many loggers begin a line with the name of the thread: `[main] INFO`.
-    let is_thread = rest.starts_with('[') && inner.starts_with(char::is_alphabetic);
-    if rest.starts_with(['[', '(', '#', ';']) && !is_thread { Format::Edn } else { Format::Log }
+    // A line of a log may begin with anything, also with a bracket: `[main] INFO`, `#12 INFO`. In
+    // EDN, a list of events goes on with a comment or a tag, or it ends.
+    let is_tag = inner.strip_prefix('#').is_some_and(|tag| {
+        let after = tag.trim_start_matches(|c: char| c.is_alphanumeric() || "./-".contains(c));
+        tag.starts_with('_') || after.trim_start().starts_with('{')
+    });
+    let is_list =
+        inner.len() < rest.len() && (inner.is_empty() || inner.starts_with([';', ']', ')']));
+    if is_tag || is_list { Format::Edn } else { Format::Log }
 }
 
 #[cfg(test)]

@@ -10,11 +10,14 @@
 //! READ NEXT   object/names.rs → object/linearizable.rs → object/typed.rs → object/stream.rs
 
 mod either;
+mod etcd;
 mod guess;
 mod initial;
 mod invariants;
 mod linearizable;
 mod logs;
+mod losses;
+mod misfits;
 mod names;
 mod queues;
 mod recorded;
@@ -23,6 +26,7 @@ mod stream;
 mod total_queue;
 mod transactions;
 mod typed;
+mod versions;
 
 use splitbrain_core::workload::contracts::Contracts;
 use splitbrain_core::workload::dht::Dht;
@@ -34,6 +38,10 @@ use crate::show::Shown;
 use crate::{Budget, FileError, Value, consistency, memory};
 
 pub use guess::{guess, judge_guessed};
+#[doc(hidden)]
+pub use losses::losses;
+#[doc(hidden)]
+pub use misfits::doubt;
 pub use stream::Stream;
 pub use transactions::ASSUMPTIONS;
 
@@ -136,9 +144,20 @@ impl Object {
     /// assert_eq!(verdict.findings[0].id, "ID-DUPLICATE");
     /// ```
     pub fn judge(&self, question: &Question<'_>) -> Result<Verdict, FileError> {
+        if self.models == Models::Memory
+            && let Some(verdict) = versions::judged(question)
+        {
+            return verdict;
+        }
+        if !matches!(self.name, "echo" | "kafka") {
+            misfits::check_keys(question.records)?;
+        }
         let mut verdict = (self.judge)(question)?;
         if self.begins_with_values() && !verdict.findings.is_empty() {
-            verdict.remarks.extend(initial::hint(question, self.judge));
+            match misfits::other_form(question) {
+                Some(why) => doubt(&mut verdict, &why),
+                None => verdict.remarks.extend(initial::hint(question, self.judge)),
+            }
         }
         Ok(verdict)
     }
@@ -376,6 +395,14 @@ pub const OBJECTS: &[Object] = &[
         about: "logs with many writers, whose readers skip no message",
         workload: "kafka",
         judge: logs::kafka,
+        models: Models::Own,
+    },
+    Object {
+        name: "etcd",
+        aliases: &[],
+        about: "etcd's keys with revisions: ranges, transactions, leases; linearizable",
+        workload: "etcd",
+        judge: etcd::etcd,
         models: Models::Own,
     },
     Object {

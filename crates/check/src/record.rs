@@ -5,8 +5,8 @@
 //! IDEA        A process has only one open operation at a time. So the next event of the process
 //!             ends this operation: `ok`, `fail` (it did not happen) or `info` (the outcome is
 //!             unknown).
-//! RULES       The position of an operation is that of its two events in the file, whatever their
-//!             clocks say. If an operation never ends, its outcome is unknown.
+//! RULES       The position of an operation is that of its two events in the file. If an operation
+//!             never ends, its outcome is unknown.
 //! CAVEATS     Events of the nemesis, which injects the faults in Jepsen, are left out.
 //! READ NEXT   format.rs → object.rs
 
@@ -80,7 +80,7 @@ pub(crate) fn independent(records: &[Record]) -> bool {
 pub struct Moment {
     /// The position in the order of all requests and responses.
     pub order: u32,
-    /// The time in nanoseconds, if it is known. No verdict depends on it.
+    /// The time in nanoseconds, if it is known. No judge depends on it.
     pub at_ns: Option<u64>,
     /// The line of the file, from 1.
     pub line: u64,
@@ -129,7 +129,10 @@ pub(crate) struct Event {
     pub(crate) value: Value,
     pub(crate) error: Value,
     pub(crate) at_ns: Option<u64>,
+    pub(crate) index: Option<u64>,
     pub(crate) last: bool,
+    /// Whether a log has announced the start or the end of a run since the event before.
+    pub(crate) is_announced: bool,
     pub(crate) line: u64,
 }
 
@@ -197,6 +200,12 @@ impl Pairing {
                 "this ends {function:?}, and process {} had asked for {:?} in line {}",
                 process.0, record.function, record.invoked.line
             ));
+        }
+        if let (Some(key), Some(other), Kind::Ok) = (&record.key, &event.key, event.kind)
+            && key != other
+            && !other.is_nil()
+        {
+            return Err(format!("the request is for the key {key}, and its answer for {other}"));
         }
         record.end = match event.kind {
             Kind::Invoke | Kind::Info => End::Unknown,
@@ -283,7 +292,7 @@ impl Pairing {
 
 /// Whether `answered` can be the response to `asked`: it must be the same value, but may have other
 /// values in place of nil.
-fn may_answer(asked: &Value, answered: &Value) -> bool {
+pub(crate) fn may_answer(asked: &Value, answered: &Value) -> bool {
     match (asked, answered) {
         (Value::Nil, _) | (_, Value::Nil) => true,
         (Value::List(asked), Value::List(answered)) => {

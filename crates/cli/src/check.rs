@@ -1,27 +1,30 @@
 //! `splitbrain check` judges recorded histories; `splitbrain convert` writes them in another
 //! format.
 
+mod caveats;
+pub(crate) mod convert;
 mod read;
 mod tell;
 
-use std::fs::File;
-use std::io::{self, Write};
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::json;
-use splitbrain_check::format::write;
+use splitbrain_check::format::Caveats;
 use splitbrain_check::object::{OBJECTS, Object, Question, guess, judge_guessed};
 use splitbrain_check::show::visible::{count, wrapped};
 use splitbrain_check::{Budget, FileError, Format, Value};
 use splitbrain_core::Verdict;
-use splitbrain_lab::{runs, write_err, write_out};
+use splitbrain_lab::{write_err, write_out};
 use splitbrain_runner::COULD_NOT_RUN;
 use splitbrain_runner::columns;
 use splitbrain_runner::nearest;
 
-use crate::options::check::{Check, Convert};
-use read::{Held, Keep, Stopped, Whole, history_in, read};
+use crate::options::check::{Check, Reading};
+use read::{Held, Stopped, Whole, history_in, read_for_judge};
+
+const UNNAMED: &str =
+    "the events name no process, so each operation gets a client of its own: c1, c2, ...";
 
 impl Check {
     /// The limits for a judge: states, memory and threads.
@@ -124,17 +127,41 @@ struct Judged {
     object: &'static Object,
     format: Format,
     held: Held,
+    caveats: Caveats,
     verdict: Verdict,
 }
 
+/// Judges a file. If its times contradict the order of its lines, it is judged in both orders.
 fn judged(
     file: &Path,
     model: Option<&'static Object>,
     initial: &Value,
     options: &Check,
 ) -> Result<Judged> {
-    let Whole { format, workload, held, is_unnamed, stopped } =
-        read(file, Keep::ForJudge(model), options.reading)?;
+    let judge = |reading: &Reading| judged_as_read(file, model, initial, options, reading);
+    let mut by_lines = judge(&options.reading)?;
+    let caveats = by_lines.caveats.clone();
+    let is_possible = caveats.disorder.is_some_and(|it| it.has_times) && file.is_file();
+    let times = Reading { order: Some("times".into()), ..options.reading.clone() };
+    let by_times = is_possible.then(|| judge(&times).ok()).flatten();
+    let validity = by_times.as_ref().map(|judged| judged.verdict.validity());
+    // If no operations overlap, the files of the clients were joined, and only times give a proof.
+    if !caveats.overlaps && validity == Some(by_lines.verdict.validity()) {
+        by_lines = by_times.unwrap_or(by_lines);
+    }
+    caveats::weigh(&mut by_lines.verdict, &caveats, validity);
+    Ok(by_lines)
+}
+
+fn judged_as_read(
+    file: &Path,
+    model: Option<&'static Object>,
+    initial: &Value,
+    options: &Check,
+    reading: &Reading,
+) -> Result<Judged> {
+    let Whole { format, workload, held, is_unnamed, caveats, stopped } =
+        read_for_judge(file, model, reading)?;
     let named = |error: FileError| anyhow!("{}: {error}", file.display());
     let of_workload = || workload.as_deref().and_then(Object::named);
     let guessed = || match &held {
@@ -168,11 +195,8 @@ fn judged(
         held => held.judge(object, &question),
     }
     .map_err(named)?;
-    if is_unnamed {
-        let what =
-            "the events name no process, so each operation gets a client of its own: c1, c2, ...";
-        verdict.remarks.push(("assumed".into(), what.into()));
-    }
+    verdict.remarks.extend(is_unnamed.then(|| ("assumed".into(), UNNAMED.into())));
+    caveats::qualify(&mut verdict, &caveats, object);
     let operations = held.len() as u64;
     let verdict = match stopped {
         None => verdict,
@@ -184,7 +208,7 @@ fn judged(
         }
         Some(Stopped::Memory(megabytes)) => too_large(operations, megabytes),
     };
-    Ok(Judged { object, format, held, verdict })
+    Ok(Judged { object, format, held, caveats, verdict })
 }
 
 /// The verdict on a history that does not fit into the memory limit.
@@ -198,46 +222,6 @@ fn too_large(operations: u64, megabytes: u64) -> Verdict {
 fn guessed_object(file: &Path, held: &Held) -> Result<&'static Object> {
     guess(held.records()).map_err(|why| {
         let file = file.display();
-        anyhow!("{file}: {why}; name the data type with -m ('--list-models' shows all)")
+        anyhow!("{file}: {why}; name the data type with -m ('--list-models' shows all), or use --skip and --rename for functions that it lacks")
     })
-}
-
-/// Writes a history in the format with this name.
-pub(crate) fn convert(options: &Convert, to: &str) -> Result<u8> {
-    let to =
-        Format::ALL.into_iter().find(|format| format.name() == to).context("no such format")?;
-    let kept = || runs::find(runs::RUNS.as_ref(), &options.file.to_string_lossy()).ok();
-    let is_named = options.file.exists() || options.file == Path::new("-");
-    let folder = if is_named { None } else { kept() };
-    let file = &history_in(folder.as_ref().unwrap_or(&options.file))?;
-    let Whole { workload, held, stopped, .. } = read(file, Keep::Records, options.reading)?;
-    match stopped {
-        None => (),
-        Some(Stopped::Error(error)) => bail!("{}: {error}", file.display()),
-        Some(Stopped::Memory(megabytes)) => {
-            bail!("{} takes more than {megabytes} MB: raise --memory", file.display())
-        }
-    }
-    let model = options.model.as_deref().map(object).transpose()?;
-    let workload = match (model, workload) {
-        (Some(object), _) => object.workload.to_string(),
-        (None, Some(workload)) => workload,
-        (None, None) if to == Format::Jsonl => guessed_object(file, &held)?.workload.to_string(),
-        (None, None) => String::new(),
-    };
-    let written = match &options.out {
-        Some(out) => {
-            let cannot = || format!("{} cannot be written", out.display());
-            let mut file = io::BufWriter::new(File::create(out).with_context(cannot)?);
-            write(held.records(), to, &workload, &mut file)
-        }
-        None => {
-            let mut text = Vec::new();
-            let written = write(held.records(), to, &workload, &mut text);
-            io::stdout().lock().write_all(&text)?;
-            written
-        }
-    };
-    written.map_err(|why| anyhow!("{}: {why}", file.display()))?;
-    Ok(0)
 }

@@ -40,6 +40,6 @@ pub(crate) fn convert(options: &Convert) -> Result<u8> {
         To::History("jsonl") if run_formats::is_trace(&options.file) => {
             run_formats::convert(&options.file, RunFormat::Events, out)
         }
-        To::History(to) => whole!(crate::check::convert(options, to), to),
+        To::History(to) => whole!(crate::check::convert::convert(options, to), to),
     }
 }

@@ -8,10 +8,11 @@ use std::io::Read;
 use splitbrain_core::ProcessId;
 
 use super::edn::is_delimiter;
+use super::source::Source;
 use super::values::{Notation, Values, small_int};
 use crate::record::{Event, Kind, Who};
 use crate::spec::Text;
-use crate::{FileError, Value};
+use crate::{FileError, Limits, Value};
 
 /// The fields that have a meaning.
 #[derive(Clone, Copy)]
@@ -21,6 +22,7 @@ enum Field {
     Value,
     Process,
     Time,
+    Index,
     Error,
     Key,
     Node,
@@ -36,6 +38,7 @@ impl Field {
             b"value" => Self::Value,
             b"process" => Self::Process,
             b"time" => Self::Time,
+            b"index" => Self::Index,
             b"error" => Self::Error,
             b"key" => Self::Key,
             b"node" => Self::Node,
@@ -54,17 +57,24 @@ pub(super) struct Around {
     closed: bool,
     /// Whether an event was read.
     any: bool,
+    /// Whether the list is a field of a map. Nothing after it is read.
+    is_field: bool,
 }
 
 impl Around {
     pub(super) const fn new() -> Self {
-        Self { close: None, closed: false, any: false }
+        Self { close: None, closed: false, any: false, is_field: false }
     }
 }
 
 impl<R: Read> Values<R> {
     /// Returns the next event, or `None` at the end.
     pub(super) fn event(&mut self, around: &mut Around) -> Result<Option<Event>, FileError> {
+        self.has_item(around)?.then(|| self.one_event()).transpose()
+    }
+
+    /// Goes to the next item of the file. Returns whether there is one.
+    pub(super) fn has_item(&mut self, around: &mut Around) -> Result<bool, FileError> {
         self.space()?;
         if !around.any && around.close.is_none() && !around.closed {
             around.close = match self.source.peek() {
@@ -84,9 +94,9 @@ impl<R: Read> Values<R> {
             (Some(byte), Some(close)) if byte == close => {
                 self.source.pass();
                 (around.close, around.closed) = (None, true);
-                self.event(around)
+                if around.is_field { Ok(false) } else { self.has_item(around) }
             }
-            (None, None) => self.source.failure().map_or(Ok(None), Err),
+            (None, None) => self.source.failure().map_or(Ok(false), Err),
             (None, Some(_)) => Err(self
                 .source
                 .error("the file ends before the list of its events: it may have been cut")),
@@ -96,9 +106,58 @@ impl<R: Read> Values<R> {
             (Some(_), _) => {
                 around.any = true;
                 self.source.begin_operation();
-                self.one_event().map(Some)
+                Ok(true)
             }
         }
+    }
+
+    /// If the file is one map in JSON with the list in a field, `{"operations":[...]}`, goes to
+    /// this list.
+    pub(super) fn enter_list(&mut self) -> Around {
+        let front = self.source.front(super::FRONT);
+        let mut ahead = Values::new(Source::new(front, Limits::default()), Notation::Json);
+        let before = ahead.list_field().unwrap_or(0);
+        for _ in 0..before {
+            match self.source.peek() {
+                Some(b'\n') => self.source.pass_line_end(),
+                _ => self.source.pass(),
+            }
+        }
+        Around { is_field: before > 0, ..Around::new() }
+    }
+
+    /// The position of the list, if the source begins with a map that has it in a field.
+    fn list_field(&mut self) -> Option<u64> {
+        self.json_space();
+        self.source.take(b'{').then_some(())?;
+        loop {
+            let name = self.value().ok()?;
+            self.json_colon().ok()?;
+            self.json_space();
+            let name = name.name()?.to_lowercase();
+            if matches!(&*name, "operations" | "ops" | "history" | "events")
+                && self.source.peek() == Some(b'[')
+            {
+                return Some(self.source.position());
+            }
+            // An event or an operation may have such a field, too.
+            if matches!(&*name, "type" | "process" | "f" | "call" | "input") {
+                return None;
+            }
+            self.value().ok()?;
+            self.json_next(b'}', 1, 1).ok()?.then_some(())?;
+        }
+    }
+
+    /// Whether the first item is the record of a whole operation.
+    pub(super) fn has_operations(&mut self, is_operation: fn(&Value) -> bool) -> bool {
+        /// The first record must fit into this number of bytes.
+        const AHEAD: usize = 48 << 10;
+        let notation = self.notation;
+        let front = Source::new(self.source.front(AHEAD), Limits::default());
+        let mut ahead = Values::new(front, notation);
+        ahead.has_item(&mut Around::new()) == Ok(true)
+            && ahead.value().is_ok_and(|first| is_operation(&first))
     }
 
     /// Reads the comma between two events of a JSON array.
@@ -141,7 +200,10 @@ impl<R: Read> Values<R> {
     /// Reads the usual value of this field, a word, without creating a [`Value`]. Returns whether
     /// the field had such a value.
     fn edn_word_of(&mut self, field: Field, fields: &mut Fields) -> bool {
-        if !matches!(field, Field::Type | Field::Function | Field::Process | Field::Time) {
+        if !matches!(
+            field,
+            Field::Type | Field::Function | Field::Process | Field::Time | Field::Index
+        ) {
             return false;
         }
         let word = self.source.token(|byte| !is_delimiter(byte));
@@ -161,6 +223,10 @@ impl<R: Read> Values<R> {
                 let process = number(bytes).and_then(|number| u32::try_from(number).ok());
                 fields.process = process.map(ProcessId);
                 process.is_some()
+            }
+            Field::Index => {
+                fields.index = number(bytes);
+                fields.index.is_some()
             }
             _ => {
                 fields.at_ns = number(bytes);
@@ -247,6 +313,7 @@ struct Fields {
     node: Option<Text>,
     error: Value,
     at_ns: Option<u64>,
+    index: Option<u64>,
     last: bool,
 }
 
@@ -280,6 +347,7 @@ impl Fields {
                 },
             },
             Field::Time => self.at_ns = value.int().and_then(|time| u64::try_from(time).ok()),
+            Field::Index => self.index = value.int().and_then(|index| u64::try_from(index).ok()),
             Field::Error => self.error = value,
             Field::Key => self.key = Some(value),
             Field::Node => self.node = Self::name(value, "node")?,
@@ -317,14 +385,16 @@ impl Fields {
             value: self.value,
             error: self.error,
             at_ns: self.at_ns,
+            index: self.index,
             last: self.last,
+            is_announced: false,
             line,
         })
     }
 }
 
 /// Formats a value for a message. A long value is cut off.
-fn short(value: &Value) -> String {
+pub(super) fn short(value: &Value) -> String {
     let text = value.to_string();
     if text.chars().count() <= 40 {
         return text;

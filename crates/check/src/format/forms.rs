@@ -120,7 +120,26 @@ const WORKLOADS: &[(&str, &[Form])] = &[
             form("list_committed_offsets", &["keys"], &["offsets"]),
         ],
     ),
+    (
+        "etcd",
+        &[
+            form("range", &["range"], &["answer"]),
+            form("commit", &["txn"], &["answer"]),
+            form("grant", &["lease"], &["answer"]),
+            form("revoke", &["lease"], &["answer"]),
+            form("compact", &["revision"], &["answer"]),
+            form("defragment", &[], &["answer"]),
+        ],
+    ),
 ];
+
+/// Whether a function reads or changes the data of any data type.
+pub(super) fn is_function(name: &str) -> bool {
+    let mut all = WORKLOADS.iter().flat_map(|(_, forms)| *forms);
+    let is_formed = all.any(|form| form.function == name);
+    is_formed && !matches!(name, "compact" | "defragment")
+        || matches!(name, "add-and-get" | "assign" | "subscribe" | "crash")
+}
 
 /// The names of all workloads.
 pub fn workloads() -> impl Iterator<Item = &'static str> {

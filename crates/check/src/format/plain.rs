@@ -99,7 +99,7 @@ fn unmarked(mark: &Value, content: Value) -> Result<Value, Value> {
 }
 
 /// Returns the value as JSON, in one line. Types that JSON lacks are converted to similar ones:
-/// names become texts, sets become lists, and tags are omitted.
+/// names become texts, sets become sorted lists, and tags are omitted.
 pub(super) fn plain(value: &Value) -> String {
     let mut text = String::new();
     write(value, &mut text);
@@ -115,6 +115,7 @@ fn write(value: &Value, out: &mut String) {
         Value::Number(text) | Value::Text(text) | Value::Keyword(text) | Value::Symbol(text) => {
             write_text(text, out);
         }
+        Value::Set(items) if !items.is_sorted() => write(&value.clone().canonical(), out),
         Value::List(items) | Value::Set(items) => {
             out.push('[');
             for (at, item) in items.iter().enumerate() {

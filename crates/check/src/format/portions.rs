@@ -12,12 +12,13 @@
 use std::io::Read;
 
 use super::events::Around;
+use super::operations::is_operation;
 use super::ours::Ours;
 use super::source::Source;
 use super::values::{Notation, Values};
 use super::{Format, detect};
 use crate::record::{Event, Record};
-use crate::{FileError, Limits};
+use crate::{FileError, Limits, Value};
 
 /// The portions of a file.
 #[derive(Debug)]
@@ -32,6 +33,7 @@ pub struct Portions<R> {
 enum Inner {
     Ours(Ours),
     Events(Around),
+    Operations(Around),
     /// A log. Its first event is read early, to check that the file is a log.
     Log(Option<Event>),
 }
@@ -55,6 +57,8 @@ pub(super) enum Said {
     Event(Event),
     /// A complete operation.
     Whole(Box<Record>),
+    /// The record of a whole operation with its times, and its line.
+    Operation(Value, u64),
 }
 
 impl Portion {
@@ -79,7 +83,14 @@ impl<R: Read> Portions<R> {
         let mut values = Values::new(source, notation);
         let inner = match format {
             Format::Jsonl => Inner::Ours(Ours::open(&mut values)?),
-            Format::Edn | Format::Json => Inner::Events(Around::new()),
+            Format::Edn | Format::Json => {
+                let around = values.enter_list();
+                if values.has_operations(is_operation) {
+                    Inner::Operations(around)
+                } else {
+                    Inner::Events(around)
+                }
+            }
             Format::Log => Inner::Log(Some(values.first_log_event()?)),
         };
         Ok(Self { values, inner, done: false })
@@ -90,9 +101,14 @@ impl<R: Read> Portions<R> {
         match (&self.inner, self.values.notation) {
             (Inner::Ours(_), _) => Format::Jsonl,
             (Inner::Log(_), _) => Format::Log,
-            (Inner::Events(_), Notation::Edn) => Format::Edn,
-            (Inner::Events(_), Notation::Json) => Format::Json,
+            (_, Notation::Edn) => Format::Edn,
+            (_, Notation::Json) => Format::Json,
         }
+    }
+
+    /// Whether the file has one record for each operation, and not two events.
+    pub const fn has_whole_operations(&self) -> bool {
+        matches!(self.inner, Inner::Ours(_) | Inner::Operations(_))
     }
 
     /// The name of the workload, if the file is in splitbrain's format.
@@ -104,6 +120,13 @@ impl<R: Read> Portions<R> {
         Ok(match &mut self.inner {
             Inner::Ours(ours) => ours.next(&mut self.values)?.map(Said::Whole),
             Inner::Events(around) => self.values.event(around)?.map(Said::Event),
+            Inner::Operations(around) => {
+                if !self.values.has_item(around)? {
+                    return Ok(None);
+                }
+                let line = self.values.source.line();
+                Some(Said::Operation(self.values.value()?, line))
+            }
             Inner::Log(first @ Some(_)) => first.take().map(Said::Event),
             Inner::Log(None) => self.values.log_event()?.map(Said::Event),
         })

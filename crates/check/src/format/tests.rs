@@ -3,7 +3,7 @@
 use splitbrain_core::{End, ProcessId, Rng};
 
 use super::*;
-use crate::Value;
+use crate::{Record, Value};
 
 fn read(file: &[u8]) -> (Vec<Record>, Option<FileError>) {
     read_within(file, Limits::default())
@@ -225,7 +225,7 @@ fn says_where_and_what() {
         (b"{:type :ok :valu\xff 7}", "line 1, column 18: the byte 0xff is not UTF-8"),
         (b"[{:type :invoke}", "line 1, column 17: the file ends before the list of its events"),
         (b"[] 1", "line 1, column 4: something stands after the list of events"),
-        (b"[1 2]", "line 1, column 2: an event must stand here"),
+        (b"[{:type :invoke} 2]", "line 1, column 18: an event must stand here"),
         (b"[{\"type\":\"invoke\"} {}]", "line 1, column 20: ',' is missing between two events"),
         (b"{\"type\":\"invoke\",}", "line 1, column 18: the name of a field is missing"),
         (b"{\"type\":\"invoke\",", "line 1, column 1: the event that begins here is cut off"),

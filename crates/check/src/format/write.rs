@@ -6,7 +6,7 @@
 //!             operation has one line, with the positions of its two events.
 //! RULES       In splitbrain's own format, nothing is lost: see `escaped` in plain.rs. JSON for
 //!             other tools has no keywords, symbols, sets or tags: they become texts and lists.
-//! CAVEATS     A log has no times, nodes or separate errors.
+//! CAVEATS     A log has no times, nodes or marks of final operations: see object/losses.rs.
 
 use std::io::{self, Write};
 
@@ -48,7 +48,7 @@ pub fn write(
     if format == Format::Jsonl {
         return write_ours(records, workload, forms, out);
     }
-    let keys = if records.iter().any(|record| is_map(&record.function)) {
+    let keys = if format != Format::Log && records.iter().any(|record| is_map(&record.function)) {
         Keys::Alone
     } else {
         Keys::InValues
@@ -181,11 +181,11 @@ impl<'a> Event<'a> {
 
     fn write_log(&self, out: &mut impl Write) -> io::Result<()> {
         let Record { process, function, .. } = self.record;
-        let value = match self.error {
-            Some(error @ Value::Keyword(_)) => error,
-            _ => &self.value,
-        };
-        writeln!(out, "{}\t:{}\t:{function}\t{value}", process.0, self.kind)
+        write!(out, "{}\t:{}\t:{function}\t{}", process.0, self.kind, self.value)?;
+        match self.error {
+            Some(error) => writeln!(out, "\t{error}"),
+            None => writeln!(out),
+        }
     }
 }
 
@@ -260,13 +260,16 @@ pub(crate) fn our_line(record: &Record, forms: &[Form], keyed: bool) -> Result<S
 }
 
 /// Converts the value of a field. The functions of micro-ops become texts, and a set becomes a
-/// list.
+/// sorted list.
 fn field_of(form: &Form, value: &Value) -> Value {
     match value {
         Value::List(items) if form.function == "txn" => {
             Value::List(items.iter().map(micro_op).collect())
         }
-        Value::Set(items) => Value::List(items.iter().map(escaped).collect()),
+        Value::Set(_) => {
+            let sorted = value.clone().canonical();
+            Value::List(sorted.items().unwrap_or_default().iter().map(escaped).collect())
+        }
         other => escaped(other),
     }
 }

@@ -20,6 +20,11 @@ use crate::{FileError, Value};
 /// Pairs of objects whose histories look the same, the stricter one first.
 const ALIKE: [(&str, &str); 2] = [("queue", "unordered-queue"), ("counter", "pn-counter")];
 
+/// Whether the histories of another object look the same.
+pub(super) fn is_ambiguous(object: &Object) -> bool {
+    object.name == "rw-register" || ALIKE.iter().any(|(name, _)| *name == object.name)
+}
+
 /// Judges a history whose object was guessed.
 ///
 /// # Errors
@@ -83,6 +88,8 @@ pub fn guess(records: &[Record]) -> Result<&'static Object, String> {
         "log"
     } else if is(&["transfer", "read"]) || is(&["transfer", "balance"]) {
         "bank"
+    } else if is(&["range", "commit", "grant", "revoke", "compact", "defragment"]) {
+        "etcd"
     } else if is(&["generate"]) {
         "unique-ids"
     } else if is(&["echo"]) {
@@ -173,7 +180,15 @@ fn reads_and_writes(records: &[Record]) -> Result<&'static str, String> {
         };
     }
     let writes_lists = asked("write").any(|value| value.items().is_some());
+    let reads = records.iter().filter(|it| &*it.function == "read" && it.end == End::Ok);
+    let is_pair = |read: &Record| match read.key_and_values(keyed).2 {
+        Value::Nil => true,
+        answered => answered.list().is_some_and(|items| items.len() == 2),
+    };
     Ok(match answers(records, "read") {
+        (true, false) if !writes_lists && reads.clone().all(is_pair) && !shows_rows(records) => {
+            return Err("each read shows a pair, which may be a value with its version".into());
+        }
         (true, false) if !writes_lists => "comments",
         (true, true) if !writes_lists => {
             let why = "its reads show lists and single values, and its writes single values alone";
@@ -181,6 +196,15 @@ fn reads_and_writes(records: &[Record]) -> Result<&'static str, String> {
         }
         _ => "register",
     })
+}
+
+/// Whether the reads show nothing but written values, each at most once.
+fn shows_rows(records: &[Record]) -> bool {
+    let keyed = independent(records);
+    let of = |function| records.iter().filter(move |record| &*record.function == function);
+    let written: BTreeSet<&Value> = of("write").map(|it| it.key_and_values(keyed).1).collect();
+    let mut shown = of("read").filter_map(|read| read.key_and_values(keyed).2.list());
+    shown.all(|rows| rows.first() != rows.last() && rows.iter().all(|row| written.contains(row)))
 }
 
 /// Returns the kind of transactions, according to their micro-ops.

@@ -2,7 +2,7 @@
 //!
 //! PROBLEM     Without `--initial`, a register is empty at first. Jepsen's models often begin with
 //!             0, and a history does not say so.
-//! IDEA        If a read returned a value that nobody had requested to write, and the history is
+//! IDEA        If a read returned a value that nobody had written, and the history is
 //!             valid with this value as the initial one, tell the user.
 //! RULES       The verdict does not change, because a value without a write may also be the error.
 
@@ -42,11 +42,13 @@ pub(super) fn advice(initial: &Value) -> (String, String) {
     ("hint".into(), what)
 }
 
-/// For each key, returns the first value that was read although nobody had requested to write it.
+/// For each key, returns the first value that was read although nobody had written it.
 fn found_first(records: &[Record]) -> BTreeMap<Value, Value> {
     let keyed = independent(records);
     let mut events: Vec<(u32, usize, bool)> = Vec::new();
-    for (at, record) in records.iter().enumerate() {
+    // A failed write, or a `cas` that may have failed, does not explain a value.
+    let counts = |it: &Record| it.end == End::Ok || it.end == End::Unknown && it.function != "cas";
+    for (at, record) in records.iter().enumerate().filter(|(_, record)| counts(record)) {
         events.push((record.invoked.order, at, false));
         let end = record.completed.filter(|_| record.end == End::Ok);
         events.extend(end.map(|end| (end.order, at, true)));

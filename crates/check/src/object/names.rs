@@ -44,7 +44,11 @@ impl<'a> Call<'a> {
 
     /// Returns an error: the object lacks this function, and has the functions in `has`.
     pub(super) fn unknown<T>(&self, has: &str) -> Result<T, String> {
-        Err(format!("there is no function {:?} here; there are {has}", self.function))
+        let name = self.function.escape_debug();
+        Err(format!(
+            "there is no function \"{name}\" here; there are {has}. Leave it out with --skip \
+             {name}, or say what it is with --rename {name}=FUNCTION"
+        ))
     }
 }
 

@@ -1,7 +1,9 @@
 //! Tests with the examples of docs/history-files.md, and with histories that each object must
 //! accept or reject.
 
+mod conversions;
 mod files;
+mod forms;
 
 use splitbrain_core::{Finding, Validity};
 

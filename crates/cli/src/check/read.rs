@@ -9,8 +9,8 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow};
-use splitbrain_check::format::{Portion, Portions, Step};
+use anyhow::{Context, Result, anyhow, ensure};
+use splitbrain_check::format::{Caveats, EventOrder, Portion, Portions, ReadOptions, Step};
 use splitbrain_check::object::{Object, Question, Stream, shown};
 use splitbrain_check::show::Shown;
 use splitbrain_check::show::visible::count;
@@ -27,6 +27,7 @@ pub(super) struct Whole {
     pub(super) held: Held,
     /// Whether its events do not name their processes.
     pub(super) is_unnamed: bool,
+    pub(super) caveats: Caveats,
     /// Why the file was not read to its end, if it was not.
     pub(super) stopped: Option<Stopped>,
 }
@@ -98,11 +99,12 @@ pub(super) enum Keep {
     ForJudge(Option<&'static Object>),
 }
 
-/// The history file in a folder of Jepsen or of a kept run. If the path is a file, the file itself.
+/// The history file in a folder of Jepsen or of a kept run. A file stays as it is, and so does
+/// a report of etcd.
 pub(super) fn history_in(path: &Path) -> Result<PathBuf> {
     const NAMES: [&str; 5] =
         ["history.edn", "history.jsonl", "history.json", "history.txt", "jepsen.log"];
-    if !path.is_dir() {
+    if !path.is_dir() || !clients_in(path).is_empty() {
         return Ok(path.into());
     }
     // Jepsen's folder of one test has a link to the latest run, and so has the folder of all tests.
@@ -114,22 +116,73 @@ pub(super) fn history_in(path: &Path) -> Result<PathBuf> {
     })
 }
 
-/// Reads all operations of a file.
-pub(super) fn read(file: &Path, keep: Keep, reading: Reading) -> Result<Whole> {
-    let (from, bytes): (Box<dyn Read + Send>, _) = if file == Path::new("-") {
-        (Box::new(io::stdin()), None)
-    } else {
+/// The files of the clients in a report of etcd's robustness tests, in the order of their names.
+fn clients_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = folder.read_dir().into_iter().flatten().flatten();
+    let clients = entries.filter(|it| it.file_name().to_string_lossy().starts_with("client-"));
+    let files = clients.map(|it| it.path().join("operations.json")).filter(|it| it.is_file());
+    files.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// The bytes of a file, of standard input or of a report, and their number if it is known.
+fn open(file: &Path) -> Result<(Box<dyn Read + Send>, Option<u64>)> {
+    if file == Path::new("-") {
+        return Ok((Box::new(io::stdin()), None));
+    }
+    let (mut all, mut bytes): (Box<dyn Read + Send>, _) = (Box::new(io::empty()), 0);
+    for file in if file.is_dir() { clients_in(file) } else { vec![file.into()] } {
         let opened =
-            File::open(file).with_context(|| format!("{} cannot be read", file.display()))?;
-        let bytes = opened.metadata().map(|metadata| metadata.len()).ok();
-        (Box::new(opened), bytes)
-    };
+            File::open(&file).with_context(|| format!("{} cannot be read", file.display()))?;
+        bytes += opened.metadata().map_or(0, |metadata| metadata.len());
+        all = Box::new(all.chain(opened));
+    }
+    Ok((all, Some(bytes)))
+}
+
+fn options(reading: &Reading, keep: Keep) -> ReadOptions {
+    let mut options = ReadOptions::default().memory(reading.memory.saturating_mul(1 << 20));
+    options = reading.skip.iter().fold(options, |all, function| all.skip(function));
+    options = reading.rename.iter().fold(options, |all, (old, new)| all.rename(old, new));
+    options = reading.run.into_iter().fold(options, ReadOptions::run);
+    if matches!(keep, Keep::ForJudge(Some(object)) if !matches!(object.name, "etcd" | "kafka")) {
+        options = options.skip_idle();
+    }
+    match reading.order.as_deref() {
+        None => options,
+        Some("times") => options.order(EventOrder::Times),
+        Some(_) => options.order(EventOrder::Lines),
+    }
+}
+
+/// Reads what the judge of this object needs, or of the object that the operations show.
+pub(super) fn read_for_judge(
+    file: &Path,
+    object: Option<&'static Object>,
+    reading: &Reading,
+) -> Result<Whole> {
+    let whole = read(file, Keep::ForJudge(object), reading)?;
+    if !whole.caveats.is_filled || matches!(whole.held, Held::Records(_)) {
+        return Ok(whole);
+    }
+    // A stream has taken each request before its answer had completed it.
+    ensure!(
+        file.is_file(),
+        "only the answers have the values of the writes: save the history in a file"
+    );
+    read(file, Keep::Records, reading)
+}
+
+/// Reads all operations of a file.
+pub(super) fn read(file: &Path, keep: Keep, reading: &Reading) -> Result<Whole> {
+    let (from, bytes) = open(file)?;
     let limits = Limits { file_bytes: u64::MAX, ..Limits::default() };
     let portions =
         Portions::open(from, limits).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     let (format, workload) = (portions.format(), portions.workload().map(String::from));
-    let mut from = Records::of(Ahead::new(portions));
-    let mut kept = Kept::new(keep, format);
+    let is_whole = portions.has_whole_operations() || reading.order.as_deref() == Some("times");
+    let mut from = Records::of(Ahead::new(portions)).with(options(reading, keep));
+    // A stream needs the events in their order, and whole operations do not give that.
+    let mut kept = Kept::new(if is_whole { Keep::Records } else { keep });
     let mut stopped = None;
     let mut progress = Progress::new(bytes);
     while stopped.is_none() {
@@ -151,7 +204,7 @@ pub(super) fn read(file: &Path, keep: Keep, reading: Reading) -> Result<Whole> {
     let is_full = matches!(stopped, Some(Stopped::Memory(_)));
     let open = from.by_ref().filter_map(Result::ok).filter(|_| !is_full);
     let held = kept.into_held(open);
-    Ok(Whole { format, workload, held, is_unnamed, stopped })
+    Ok(Whole { format, workload, held, is_unnamed, caveats: from.caveats().clone(), stopped })
 }
 
 /// Reads the portions of a file in a thread of its own, because parsing the bytes takes as long as
@@ -200,10 +253,8 @@ enum Kept {
 }
 
 impl Kept {
-    fn new(keep: Keep, format: Format) -> Self {
+    fn new(keep: Keep) -> Self {
         match keep {
-            // In our own format, each record is a complete operation, and the order is free.
-            _ if format == Format::Jsonl => Self::Records(InOrder::default()),
             Keep::Records => Self::Records(InOrder::default()),
             Keep::ForJudge(None) => Self::Undecided(Vec::new()),
             Keep::ForJudge(Some(object)) => match Stream::new(object) {

@@ -74,7 +74,7 @@ impl Judged {
             // Remarks that weaken a verdict are always shown, the others only with `--explain`.
             let always = what.contains("weak") || what.starts_with("strongest");
             let is_rung = has_ladder && !what.contains("weak");
-            let is_advice = matches!(&**what, "assumed" | "hint");
+            let is_advice = matches!(&**what, "assumed" | "hint" | "order" | "otherwise");
             if is_rung || !explain && !always && !is_advice {
                 continue;
             }

@@ -11,7 +11,8 @@ use super::values::assumption;
 #[derive(Args, Debug)]
 pub(crate) struct Check {
     /// In a lab folder: exercises [default: the current one]. Elsewhere: history files, or - for
-    /// standard input. Formats: splitbrain's JSON Lines, Jepsen's EDN, JSON, Jepsen's log
+    /// standard input. Formats: splitbrain's JSON Lines, Jepsen's EDN, JSON, Jepsen's log,
+    /// Porcupine's operations in JSON
     #[arg(value_name = "EXERCISE|FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// Check all exercises of this lab folder
@@ -72,8 +73,20 @@ pub(crate) struct Convert {
 }
 
 /// How a file is read.
-#[derive(Args, Clone, Copy, Debug)]
+#[derive(Args, Clone, Debug)]
 pub(crate) struct Reading {
+    /// Leave out the operations with these functions, such as refresh,compact
+    #[arg(long, value_delimiter = ',', value_name = "FUNCTIONS")]
+    pub(crate) skip: Vec<String>,
+    /// Give functions the names that the data type has, such as insert=add,select=read
+    #[arg(long, value_delimiter = ',', value_parser = renaming, value_name = "OLD=NEW")]
+    pub(crate) rename: Vec<(String, String)>,
+    /// What decides which event came first [default: the lines, if the times agree]
+    #[arg(long, value_parser = ["lines", "times"], value_name = "lines|times", hide_possible_values = true)]
+    pub(crate) order: Option<String>,
+    /// The run to read from a file with several, counted from 1
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..), value_name = "NUMBER")]
+    pub(crate) run: Option<u32>,
     /// Memory limit in megabytes, for reading and judging the history
     #[arg(long, default_value_t = Budget::default().memory_bytes >> 20, value_name = "MB")]
     pub(crate) memory: u64,
@@ -84,6 +97,13 @@ pub(crate) struct Reading {
 pub(crate) enum To {
     History(&'static str),
     Run(RunFormat),
+}
+
+fn renaming(text: &str) -> Result<(String, String), String> {
+    let names = text.split_once('=').filter(|(old, new)| !old.is_empty() && !new.is_empty());
+    names
+        .map(|(old, new)| (old.into(), new.into()))
+        .ok_or_else(|| "OLD=NEW, such as insert=add".into())
 }
 
 fn format(name: &str) -> Result<To, String> {

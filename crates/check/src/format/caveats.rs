@@ -1,0 +1,108 @@
+//! What the reader of a file had to assume. A verdict must say it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use splitbrain_core::End;
+
+use super::clocks::Disorder;
+use crate::Value;
+use crate::record::{Record, may_answer};
+use crate::spec::Text;
+
+/// The assumptions under which a file was read.
+#[derive(Clone, Default, Debug)]
+#[non_exhaustive]
+pub struct Caveats {
+    /// Each assumption, with the first line that needed it.
+    pub assumed: BTreeMap<String, u64>,
+    /// The functions that were left out as idle.
+    pub idle: BTreeSet<Text>,
+    /// Two events that are out of order.
+    pub disorder: Option<Disorder>,
+    /// Whether any two operations overlap in the order of the lines.
+    pub overlaps: bool,
+    /// The line of a write whose answer has another value than its request.
+    pub other_value: Option<u64>,
+    /// Whether a write got its value from its answer.
+    pub is_filled: bool,
+    /// The line of a write without a value and without an answer.
+    without_value: Option<u64>,
+}
+
+/// The functions whose answer may repeat the value of the request.
+const WRITES: [&str; 8] = ["write", "cas", "put", "append", "add", "enqueue", "push", "broadcast"];
+
+const FILLED: &str = "where the request of a write has nil, its answer has the value";
+
+impl Caveats {
+    /// The line of a write that may have happened, and whose value nobody knows.
+    pub fn unknown_value(&self) -> Option<u64> {
+        self.without_value.filter(|_| self.is_filled)
+    }
+
+    pub(super) fn assume(&mut self, what: &str, line: u64) {
+        /// A file may give any number of causes.
+        const MOST: usize = 8;
+        if self.assumed.len() < MOST && !self.assumed.contains_key(what) {
+            self.assumed.insert(what.into(), line);
+        }
+    }
+
+    /// Completes a write with what its answer says about it. A client may choose the value while
+    /// it works, and then only the answer has it, as in Knossos.
+    pub(super) fn complete(&mut self, record: &mut Record) {
+        if record.function == "txn" {
+            return self.complete_transaction(record);
+        }
+        let (asked, answered, line) = (&record.asked, &record.answered, record.invoked.line);
+        if record.end == End::Ok && asked == answered || !WRITES.contains(&&*record.function) {
+            return;
+        }
+        let said = last_leaf(answered);
+        let is_status = matches!(said, Value::Nil | Value::Bool(_))
+            || record.end != End::Ok && matches!(said, Value::Keyword(_))
+            || said.name().is_some_and(|name| name.eq_ignore_ascii_case("ok"));
+        if record.end == End::Ok && &*record.function == "cas" && *said == Value::Bool(false) {
+            if !matches!(last_leaf(asked), Value::Bool(_)) {
+                self.assume("a cas with the answer false has changed nothing", line);
+                record.end = End::Failed;
+            }
+        } else if is_status || asked == answered {
+            if record.end == End::Unknown && last_leaf(asked).is_nil() {
+                self.without_value.get_or_insert(line);
+            }
+        } else if may_answer(asked, answered) {
+            self.assume(FILLED, line);
+            self.is_filled = true;
+            record.asked = record.answered.clone();
+        } else if record.end == End::Ok && matches!(&*record.function, "write" | "put" | "cas") {
+            self.other_value.get_or_insert(line);
+        }
+    }
+
+    fn complete_transaction(&mut self, record: &mut Record) {
+        let Value::List(ops) = &mut record.asked else { return };
+        let answered = record.answered.list().unwrap_or_default();
+        for (at, op) in ops.iter_mut().enumerate() {
+            let Some([what, _, Value::Nil]) = op.list() else { continue };
+            if !matches!(what.name(), Some("w" | "write" | "append")) {
+                continue;
+            }
+            match answered.get(at).filter(|it| *it != op && !it.is_nil() && may_answer(op, it)) {
+                Some(done) => {
+                    self.assume(FILLED, record.invoked.line);
+                    (*op, self.is_filled) = (done.clone(), true);
+                }
+                None if record.end == End::Unknown => {
+                    self.without_value.get_or_insert(record.invoked.line);
+                }
+                None => (),
+            }
+        }
+    }
+}
+
+/// The value itself, or the last one in nested lists: `v` of `[k v]`.
+fn last_leaf(value: &Value) -> &Value {
+    value.list().and_then(<[Value]>::last).map_or(value, last_leaf)
+}

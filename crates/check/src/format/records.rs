@@ -1,0 +1,347 @@
+//! Turns the contents of a file into its operations, one by one.
+//!
+//! RULES       Only the current operation and the open operations are in memory, unless times give
+//!             the order: then all operations are read first.
+//! READ NEXT   options.rs → clocks.rs → caveats.rs
+
+use std::io::Read;
+
+use super::caveats::Caveats;
+use super::clocks::{Clocks, Timed, by_times};
+use super::operations::Operations;
+use super::options::{EventOrder, ReadOptions};
+use super::portions::{Portion, Portions, Said};
+use crate::record::{Event, Paired, Pairing, Record, Who};
+use crate::{FileError, Limits};
+
+/// The operations of a file, in the order in which they end. Operations that never end come last.
+/// If times give the order, the operations come in the order in which they begin.
+///
+/// ```
+/// use splitbrain_check::{Format, Limits, Records, Value};
+///
+/// let file = "{:process 0, :type :invoke, :f :read, :value nil}
+///             {:process 0, :type :ok, :f :read, :value 7}";
+/// let mut records = Records::open(file.as_bytes(), Limits::default()).expect("a history");
+/// let read = records.next().expect("an operation").expect("without an error");
+/// assert_eq!(read.answered, Value::Int(7));
+/// assert!(records.next().is_none());
+/// ```
+#[derive(Debug)]
+pub struct Records<P> {
+    portions: P,
+    portion: Portion,
+    options: ReadOptions,
+    /// An operation that the file contains as a whole, not as two events. Its beginning was already
+    /// returned, its end was not.
+    begun: Option<Box<Record>>,
+    pairing: Pairing,
+    operations: Operations,
+    clocks: Clocks,
+    /// The number of the current run; 0 before the first event.
+    run: u32,
+    /// Whether the log has announced a run since the last event of a client.
+    is_announced: bool,
+    /// The operations that wait to be sorted by their times, and then those that are sorted.
+    timed: Vec<Timed>,
+    sorted: Option<std::vec::IntoIter<Record>>,
+    caveats: Caveats,
+    /// Whether there are no more steps, because of the end of the file or an error.
+    done: bool,
+    kept_bytes: u64,
+}
+
+/// The next step of a history.
+#[derive(Debug)]
+pub enum Step<'a> {
+    /// An operation begins. Its response is not known yet.
+    Begin(&'a Record),
+    /// An operation ends. Its beginning was returned before. At most one operation of a process is
+    /// open.
+    End(Box<Record>),
+}
+
+impl<R: Read> Records<Portions<R>> {
+    /// Detects the format from the first bytes.
+    ///
+    /// # Errors
+    /// If the format is unknown.
+    pub fn open(from: R, limits: Limits) -> Result<Self, FileError> {
+        Portions::open(from, limits).map(Self::of)
+    }
+}
+
+impl<P: Iterator<Item = Portion>> Records<P> {
+    /// Returns the operations in these portions. They must be the portions of one file, in order.
+    pub fn of(portions: P) -> Self {
+        Self {
+            portions,
+            portion: Portion::default(),
+            options: ReadOptions::default(),
+            begun: None,
+            pairing: Pairing::default(),
+            operations: Operations::default(),
+            clocks: Clocks::default(),
+            run: 0,
+            is_announced: false,
+            timed: Vec::new(),
+            sorted: None,
+            caveats: Caveats::default(),
+            done: false,
+            kept_bytes: 0,
+        }
+    }
+
+    /// Sets the options. Call this before the first step.
+    #[must_use]
+    pub fn with(self, options: ReadOptions) -> Self {
+        Self { options, ..self }
+    }
+
+    /// The number of bytes that were read.
+    pub const fn position(&self) -> u64 {
+        self.portion.position
+    }
+
+    /// Whether the events name no process. Then each operation has its own process.
+    pub fn is_unnamed(&self) -> bool {
+        self.pairing.is_unnamed()
+    }
+
+    /// The approximate size in bytes of all operations that were read.
+    pub const fn kept_bytes(&self) -> u64 {
+        self.kept_bytes
+    }
+
+    /// What had to be assumed so far.
+    #[doc(hidden)]
+    pub const fn caveats(&self) -> &Caveats {
+        &self.caveats
+    }
+
+    /// Returns the next step, or `None` at the end of the file. Operations that are open then never
+    /// end.
+    ///
+    /// # Errors
+    /// If a line is not understood. The error names the line and the reason. There are no steps
+    /// after an error.
+    pub fn step(&mut self) -> Result<Option<Step<'_>>, FileError> {
+        if self.done {
+            return Ok(None);
+        }
+        let step = self.paired();
+        self.done = !matches!(step, Ok(Some(_)));
+        Ok(match step? {
+            None => None,
+            Some(Paired::End(record)) => Some(Step::End(record)),
+            Some(Paired::Begin(process)) => {
+                self.kept_bytes += size_of::<Record>() as u64;
+                self.begun.as_deref().or_else(|| self.pairing.open(process)).map(Step::Begin)
+            }
+        })
+    }
+
+    fn paired(&mut self) -> Result<Option<Paired>, FileError> {
+        if let Some(record) = self.begun.take() {
+            return Ok(Some(Paired::End(record)));
+        }
+        while self.sorted.is_none() {
+            let paired = match self.said()? {
+                Some(Said::Event(event)) => self.event(event)?,
+                Some(Said::Whole(record)) => self.whole(record)?,
+                Some(Said::Operation(value, line)) => {
+                    let timed =
+                        self.operations.read(&value, line, &self.options, &mut self.caveats);
+                    let timed = timed.map_err(|why| refusal(line, why))?;
+                    self.kept_bytes = self.kept_bytes.saturating_sub(value.heap_bytes())
+                        + timed.record.asked.heap_bytes()
+                        + timed.record.answered.heap_bytes();
+                    self.keep(timed).map(|()| None)?
+                }
+                None => self.sort().map(|()| None)?,
+            };
+            if paired.is_some() {
+                return Ok(paired);
+            }
+        }
+        let next = self.sorted.as_mut().and_then(Iterator::next);
+        Ok(next.map(|record| self.begin(Box::new(record))))
+    }
+
+    fn begin(&mut self, record: Box<Record>) -> Paired {
+        Paired::Begin(self.begun.insert(record).process)
+    }
+
+    /// The next item of the file.
+    fn said(&mut self) -> Result<Option<Said>, FileError> {
+        loop {
+            if let Some(said) = self.portion.said.next() {
+                return Ok(Some(said));
+            }
+            if let Some(why) = self.portion.error.take() {
+                return Err(why);
+            }
+            let Some(portion) = self.portions.next() else { return Ok(None) };
+            self.kept_bytes += portion.kept_bytes;
+            self.portion = portion;
+        }
+    }
+
+    fn whole(&mut self, mut record: Box<Record>) -> Result<Option<Paired>, FileError> {
+        if let Some(name) = self.options.new_name(&record.function) {
+            record.function = name.clone();
+        }
+        if self.is_by_times() {
+            return self.keep_events(*record).map(|()| None);
+        }
+        Ok((!self.options.skips(&record)).then(|| self.begin(record)))
+    }
+
+    fn event(&mut self, mut event: Event) -> Result<Option<Paired>, FileError> {
+        self.is_announced |= event.is_announced;
+        if event.process == Who::Nemesis || !self.is_of_the_run(&event)? {
+            return Ok(None);
+        }
+        if self.options.order.is_none() {
+            self.clocks.compare(&event);
+            self.caveats.disorder = self.clocks.disorder;
+        }
+        if let Some(name) = event.function.as_ref().and_then(|it| self.options.new_name(it)) {
+            event.function = Some(name.clone());
+        }
+        let line = event.line;
+        Ok(match self.pairing.event(event).map_err(|why| refusal(line, why))? {
+            None => None,
+            Some(Paired::Begin(process)) => {
+                let is_left_out = |it| self.options.skips(it) || self.options.is_idle(it);
+                let is_step =
+                    !self.is_by_times() && !self.pairing.open(process).is_some_and(is_left_out);
+                is_step.then_some(Paired::Begin(process))
+            }
+            Some(Paired::End(record)) if self.is_by_times() => {
+                self.keep_events(*record).map(|()| None)?
+            }
+            Some(Paired::End(mut record)) => {
+                let next = record.invoked.order + 1;
+                self.caveats.overlaps |= record.completed.is_some_and(|end| end.order != next);
+                self.takes(&mut record).then_some(Paired::End(record))
+            }
+        })
+    }
+
+    /// Whether an event belongs to the run that is read.
+    fn is_of_the_run(&mut self, event: &Event) -> Result<bool, FileError> {
+        let (is_announced, goes_back) =
+            (std::mem::take(&mut self.is_announced), self.clocks.goes_back(event));
+        let has_runs = self.options.order.is_none() || self.options.run.is_some();
+        if self.run == 0 {
+            self.run = 1;
+        } else if has_runs && (is_announced || goes_back) {
+            let Some(wanted) = self.options.run else {
+                let choose = "choose one with --run 1 or --run 2";
+                let why = if is_announced {
+                    format!("a second run begins here: {choose}")
+                } else {
+                    format!(
+                        "the clock of a process goes back. If a second run begins here, {choose}. \
+                         If this is one run, say --order lines or --order times"
+                    )
+                };
+                return Err(refusal(event.line, why));
+            };
+            self.run = self.run.saturating_add(1);
+            self.clocks = Clocks::default();
+            self.clocks.goes_back(event);
+            if self.run > wanted {
+                self.sort()?;
+            }
+        }
+        Ok(self.run == self.options.run.unwrap_or(1))
+    }
+
+    fn is_by_times(&self) -> bool {
+        self.options.order == Some(EventOrder::Times)
+    }
+
+    /// Completes an operation. Returns whether it belongs to the history.
+    fn takes(&mut self, record: &mut Record) -> bool {
+        if self.options.skips(record) {
+            return false;
+        }
+        let is_idle = self.options.is_idle(record);
+        if is_idle {
+            self.caveats.idle.insert(record.function.clone());
+        } else {
+            self.caveats.complete(record);
+        }
+        !is_idle
+    }
+
+    fn keep_events(&mut self, record: Record) -> Result<(), FileError> {
+        let line = record.invoked.line;
+        self.keep(Timed::of(record).map_err(|why| refusal(line, why.into()))?)
+    }
+
+    /// Keeps an operation until all are read.
+    fn keep(&mut self, mut timed: Timed) -> Result<(), FileError> {
+        let line = timed.record.invoked.line;
+        if timed.end.is_some_and(|end| end < timed.call) {
+            return Err(refusal(line, "by its times, this operation ends before it begins".into()));
+        }
+        let bytes = self.kept_bytes + size_of_val(&self.timed[..]) as u64;
+        let most = self.options.memory_bytes.unwrap_or(u64::MAX);
+        if bytes > most || self.timed.len() >= i32::MAX as usize {
+            let why = format!("the operations take more than {} MB: raise --memory", bytes >> 20);
+            return Err(refusal(line, why));
+        }
+        if self.takes(&mut timed.record) {
+            self.timed.push(timed);
+        }
+        Ok(())
+    }
+
+    /// Ends the reading, and sorts the operations that were kept.
+    fn sort(&mut self) -> Result<(), FileError> {
+        let runs = self.run.max(1);
+        if let Some(wanted) = self.options.run.filter(|wanted| !(1..=runs).contains(wanted)) {
+            return Err(refusal(1, format!("there is no run {wanted}: the last is run {runs}")));
+        }
+        while self.is_by_times()
+            && let Some(record) = self.pairing.unfinished()
+        {
+            self.keep_events(record)?;
+        }
+        self.sorted = Some(by_times(std::mem::take(&mut self.timed)).into_iter());
+        Ok(())
+    }
+
+    /// One of the operations that never ended.
+    fn unfinished(&mut self) -> Option<Record> {
+        loop {
+            let mut record = self.pairing.unfinished().filter(|_| !self.is_by_times())?;
+            if self.takes(&mut record) {
+                return Some(record);
+            }
+        }
+    }
+}
+
+impl<P: Iterator<Item = Portion>> Iterator for Records<P> {
+    type Item = Result<Record, FileError>;
+
+    /// The next operation. After an error, the operations that were open at that point follow.
+    fn next(&mut self) -> Option<Self::Item> {
+        loop {
+            match self.step() {
+                Ok(Some(Step::Begin(_))) => (),
+                Ok(Some(Step::End(record))) => return Some(Ok(*record)),
+                Ok(None) => return self.unfinished().map(Ok),
+                Err(why) => return Some(Err(why)),
+            }
+        }
+    }
+}
+
+const fn refusal(line: u64, why: String) -> FileError {
+    FileError { line, column: None, why }
+}

@@ -1,0 +1,78 @@
+//! Histories whose values have another form than their object expects.
+//!
+//! PROBLEM     A judge takes each value as it stands. If a file means something else by it, the
+//!             verdict is about another history.
+//! RULES       An answer for another key is an error. If the reads of registers do not look like
+//!             their writes, a finding proves nothing, and the verdict is unknown.
+
+use std::mem::{Discriminant, discriminant};
+
+use splitbrain_core::{End, Verdict};
+
+use super::Question;
+use crate::record::{Record, independent};
+use crate::{FileError, Value};
+
+/// Checks that each answer has the key of its request.
+pub(super) fn check_keys(records: &[Record]) -> Result<(), FileError> {
+    let other = |record: &Record| match (record.asked.list()?, record.answered.list()?) {
+        ([key, _], [other, _]) if record.end == End::Ok && record.key.is_none() && key != other => {
+            let why = format!("the request is for the key {key}, and its answer for {other}");
+            let line = record.completed.unwrap_or(record.invoked).line;
+            let is_other = key.clone().canonical() != other.clone().canonical();
+            is_other.then_some(FileError { line, column: None, why })
+        }
+        _ => None,
+    };
+    if independent(records) { records.iter().find_map(other).map_or(Ok(()), Err) } else { Ok(()) }
+}
+
+/// The reason to think that the reads of registers have a form of their own, if there is one.
+pub(super) fn other_form(question: &Question<'_>) -> Option<String> {
+    let keyed = independent(question.records);
+    let (mut written, mut found): (Vec<Discriminant<Value>>, Vec<(&Value, u64)>) = (vec![], vec![]);
+    for record in question.records {
+        let ((_, asked, answered), line) = (record.key_and_values(keyed), record.invoked.line);
+        let value = match (&*record.function, asked) {
+            ("read" | "get", _) if record.end != End::Ok || answered.is_nil() => continue,
+            ("read" | "get", Value::List(_) | Value::Map(_)) if asked != answered => {
+                return Some(format!(
+                    "the request of the read in line {line} has the value {asked}, so the values \
+                     of this file may mean something else than those of a register"
+                ));
+            }
+            ("read" | "get", _) => {
+                found.push((answered, line));
+                continue;
+            }
+            ("cas", asked) => asked.list().and_then(<[Value]>::last).unwrap_or(asked),
+            (_, asked) => asked,
+        };
+        if !written.contains(&form(value)) {
+            written.push(form(value));
+        }
+    }
+    let fits = |value: &Value| written.contains(&form(value)) || value == question.initial;
+    let (value, line) = found.first().filter(|_| !written.is_empty())?;
+    (!found.iter().any(|(value, _)| fits(value))).then(|| {
+        format!(
+            "no read returns a value of the form that is written; the read in line {line} returns \
+             {value}. Reads must have the value alone, without a version or a key"
+        )
+    })
+}
+
+/// Whether a value is a list, a set, a map, or a single value.
+const fn form(value: &Value) -> Discriminant<Value> {
+    let is_single = !matches!(value, Value::List(_) | Value::Set(_) | Value::Map(_));
+    discriminant(if is_single { &Value::Nil } else { value })
+}
+
+/// Turns an invalid verdict into an unknown one, because its findings may have this other cause.
+pub fn doubt(verdict: &mut Verdict, why: &str) {
+    if let Some(finding) = std::mem::take(&mut verdict.findings).first() {
+        verdict.undecided.push(why.into());
+        let found = format!("{}  {}", finding.id, finding.sentence);
+        verdict.remarks.push(("otherwise".into(), found));
+    }
+}

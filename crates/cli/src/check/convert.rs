@@ -1,0 +1,64 @@
+//! `splitbrain convert` for histories: writes one in another format, and says what that drops.
+
+use std::io::{self, Write};
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow, bail};
+use splitbrain_check::Format;
+use splitbrain_check::format::write;
+use splitbrain_check::object::{Object, losses};
+use splitbrain_check::show::visible::wrapped;
+use splitbrain_lab::{runs, write_err};
+use splitbrain_runner::columns::COLUMNS;
+
+use super::caveats::{assumed, out_of_order};
+use super::read::{Keep, Stopped, Whole, history_in, read};
+use super::{guessed_object, object};
+use crate::options::check::Convert;
+
+/// Writes a history in the format with this name.
+pub(crate) fn convert(options: &Convert, to: &str) -> Result<u8> {
+    let to =
+        Format::ALL.into_iter().find(|format| format.name() == to).context("no such format")?;
+    let kept = || runs::find(runs::RUNS.as_ref(), &options.file.to_string_lossy()).ok();
+    let is_named = options.file.exists() || options.file == Path::new("-");
+    let folder = if is_named { None } else { kept() };
+    let file = &history_in(folder.as_ref().unwrap_or(&options.file))?;
+    let Whole { workload, held, stopped, caveats, .. } =
+        read(file, Keep::Records, &options.reading)?;
+    match stopped {
+        None => (),
+        Some(Stopped::Error(error)) => bail!("{}: {error}", file.display()),
+        Some(Stopped::Memory(megabytes)) => {
+            bail!("{} takes more than {megabytes} MB: raise --memory", file.display())
+        }
+    }
+    let model = options.model.as_deref().map(object).transpose()?;
+    let named = model.or_else(|| workload.as_deref().and_then(Object::named));
+    let workload = match (model, workload) {
+        (Some(object), _) => object.workload.to_string(),
+        (None, Some(workload)) => workload,
+        (None, None) if to == Format::Jsonl => guessed_object(file, &held)?.workload.to_string(),
+        (None, None) => String::new(),
+    };
+    let mut text = Vec::new();
+    write(held.records(), to, &workload, &mut text)
+        .map_err(|why| anyhow!("{}: {why}", file.display()))?;
+    match &options.out {
+        Some(out) => std::fs::write(out, &text)
+            .with_context(|| format!("{} cannot be written", out.display()))?,
+        None => io::stdout().lock().write_all(&text)?,
+    }
+    let lost = losses(held.records(), named, &text);
+    let notes = assumed(&caveats).into_iter().map(|what| format!("assumed: {what}"));
+    let notes =
+        notes
+            .chain(caveats.disorder.map(|it| {
+                format!("assumed: the order of the lines, although {}", out_of_order(it))
+            }))
+            .chain(lost.iter().map(|what| format!("warning: --to {} drops {what}", to.name())));
+    for note in notes {
+        write_err(&format!("{}\n", wrapped(&note, COLUMNS, 6).join("\n")))?;
+    }
+    Ok(0)
+}

@@ -1,0 +1,257 @@
+//! Tests of `check`, `convert`, `view` and `replay` with files as people have them: joined, saved
+//! on other systems, or with functions and values of their own.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+const HERE: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/histories");
+
+fn save(name: &str, content: impl AsRef<[u8]>) {
+    let path = Path::new(HERE).join(name);
+    fs::create_dir_all(path.parent().expect("a folder")).expect("a folder can be made");
+    fs::write(path, content).expect("a file can be written");
+}
+
+/// Runs a command, and checks its exit status and some words of its output.
+#[track_caller]
+fn expect(command: &str, status: i32, words: &str) -> String {
+    let mut program = Command::new(env!("CARGO_BIN_EXE_splitbrain"));
+    let output = program.current_dir(HERE).args(command.split(' ')).output().expect("it starts");
+    let said = String::from_utf8([output.stdout, output.stderr].concat()).expect("text");
+    let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.status.code() == Some(status) && said.contains(words), "{command}: {said}");
+    said
+}
+
+/// Events in EDN. Each is `process type function value`, perhaps with more fields; `;` ends it.
+fn edn(events: &str) -> String {
+    let event = |event: &str| {
+        let words: Vec<&str> = event.trim().splitn(4, ' ').collect();
+        let [process, kind, f, value] = words[..] else { panic!("{event}") };
+        format!("{{:process {process} :type :{kind} :f :{f} :value {value}}}\n")
+    };
+    events.split(';').map(event).collect()
+}
+
+#[test]
+fn an_answer_for_another_key_is_refused() {
+    save(
+        "key.edn",
+        edn("4 invoke write [:a 3]; 4 ok write [:a 3]; 4 invoke read [:a nil]; 4 ok read [:b 3]"),
+    );
+    expect("check key.edn", 3, "line 4: the request is for the key :a, and its answer for :b");
+    save("field.edn", edn("4 invoke get nil :key 1; 4 ok get nil :key 2"));
+    expect("check field.edn", 3, "line 2: the request is for the key 1, and its answer for 2");
+}
+
+#[test]
+fn joined_files_of_clients_are_judged_in_both_orders() {
+    let joined = |found: &str| {
+        edn(&format!(
+            "7 invoke read nil :time 50; 7 ok read {found} :time 60; \
+             2 invoke write 8 :time 10; 2 ok write 8 :time 20"
+        ))
+    };
+    save("stale.edn", joined("nil"));
+    expect(
+        "check stale.edn",
+        2,
+        "valid in the order of its lines, and invalid in that of its times",
+    );
+    expect("check stale.edn --order times", 1, "LIN-");
+    expect("check stale.edn --order lines", 0, "valid");
+    save("fresh.edn", joined("8"));
+    expect("check fresh.edn", 2, "the event in line 3 came before that in line 2");
+    expect("check fresh.edn --order times", 0, "valid");
+    expect("convert fresh.edn --to log", 0, "assumed: the order of the lines");
+    save("neither.edn", joined("9"));
+    expect("check neither.edn", 1, "lines and times give the same verdict");
+    save("indexes.edn", joined("nil").replace(":time", ":index"));
+    expect("check indexes.edn", 2, "Sort the events by their index");
+    expect("check indexes.edn --order times", 3, "has no time");
+    let append = "[[:append 1 8]]";
+    let lists = edn(&format!(
+        "7 invoke txn [[:r 1 nil]] :time 50; 7 ok txn [[:r 1 [8]]] :time 60; \
+         2 invoke txn {append} :time 10; 2 ok txn {append} :time 20"
+    ));
+    save("lists.edn", lists);
+    expect(
+        "check lists.edn",
+        2,
+        "invalid in the order of its lines, and valid in that of its times",
+    );
+}
+
+#[test]
+fn the_runs_of_one_file_are_judged_one_by_one() {
+    let run = |found: &str| {
+        let lines =
+            ["jepsen.core - Running test:", "1 :invoke :read nil", &format!("1 :ok :read {found}")];
+        let lines = lines.into_iter().chain(["1 :invoke :write 4", "1 :ok :write 4"]);
+        lines.flat_map(|line| ["[10:31:07] INFO ", line, "\n"]).collect::<String>()
+    };
+    save("runs.log", [run("nil"), run("nil"), run("4")].concat());
+    expect("check runs.log", 3, "line 7: a second run begins here");
+    expect("check runs.log --run 1", 0, "valid: 2 operations");
+    expect("check runs.log --run 2", 0, "valid: 2 operations");
+    expect("check runs.log --run 3", 1, "invalid");
+    expect("check runs.log --run 4", 3, "the last is run 3");
+    let run = "1 invoke read nil :time 1; 1 ok read nil :time 2; 1 invoke write 4 :time 3; 1 ok write 4 :time 4";
+    save("runs.edn", edn(run).repeat(2));
+    expect("check runs.edn", 3, "line 5: the clock of a process goes back");
+    expect("check runs.edn --run 2", 0, "valid: 2 operations");
+    expect("check runs.edn --order lines", 1, "invalid: 4 operations");
+}
+
+#[test]
+fn a_log_may_begin_with_anything_and_has_errors() {
+    let events = ["2 :invoke :write [6 1]", "2 :ok :write [6 1]", "2 :invoke :read [6 nil]"];
+    for before in ["", "[17:02:11.5] ", "#14 3.1 ", "(main) ", "{GMT} ", "[{n1}-worker] "] {
+        for (error, status) in [
+            ("[:key-does-not-exist nothing [is \"here]", 1),
+            (":key-does-not-exist", 1),
+            ("[20 \"gone\"]", 1),
+            ("java.net.ConnectException: refused (", 0),
+            ("", 0),
+        ] {
+            let failed = format!("2\t:fail\t:read\t[6 nil]\t{error}");
+            let lines = events.into_iter().chain([&*failed]);
+            save("errors.log", lines.flat_map(|line| [before, line, "\r\n"]).collect::<String>());
+            expect("check errors.log", status, "valid: 2 operations");
+        }
+    }
+}
+
+#[test]
+fn a_conversion_says_what_it_drops() {
+    let last = |process, found| {
+        format!("{process} invoke read nil :final? true; {process} ok read {found}")
+    };
+    save(
+        "final.edn",
+        edn(&format!("0 invoke add 3; 0 ok add 3; {}; {}", last(1, "#{}"), last(2, "#{3}"))),
+    );
+    expect("check final.edn", 1, "invalid");
+    expect("convert final.edn --to log -o final.log", 0, "drops the marks of final operations");
+    assert_eq!(expect("convert final.edn --to json -o final.json", 0, ""), "");
+    expect("check final.json", 1, "invalid");
+}
+
+#[test]
+fn a_value_may_be_known_only_in_the_answer() {
+    let begin = "3 invoke write [:k nil]; 3 ok write [:k 17]";
+    let read = |found| format!("4 invoke read [:k nil]; 4 ok read [:k {found}]");
+    save("late.edn", edn(&format!("{begin}; {}", read(17))));
+    expect("check late.edn", 0, "its answer has the value (first in line 1)");
+    save("late.edn", edn(&format!("{begin}; {}", read(18))));
+    expect("check late.edn", 1, "LIN-PHANTOM-READ");
+    save("late.edn", edn(&format!("{begin}; 3 invoke write [:k nil]; {}", read(18))));
+    expect("check late.edn", 2, "the write in line 3 may have happened, with any value");
+    save("late.edn", edn(&format!("3 invoke write [:k 1]; 3 ok write [:k 18]; {}", read(18))));
+    expect("check late.edn", 2, "one value in its request, another in its answer");
+    save(
+        "late.edn",
+        edn("3 invoke enqueue nil; 3 ok enqueue 5; 3 invoke dequeue nil; 3 ok dequeue 5"),
+    );
+    expect("check late.edn", 0, "valid");
+    let write = "3 invoke txn [[:w 1 nil]]; 3 ok txn [[:w 1 5]]";
+    save(
+        "late.edn",
+        edn(&format!("{write}; 3 invoke txn [[:r 1 nil] [:w 1 6]]; 3 ok txn [[:r 1 5] [:w 1 6]]")),
+    );
+    expect("check late.edn", 0, "valid");
+}
+
+#[test]
+fn other_functions_can_be_skipped_and_renamed() {
+    let set = |add: &str, other: &str| {
+        edn(&format!(
+            "1 invoke {add} 6; 1 ok {add} 6; 2 invoke {other}; 2 ok {other}; 1 invoke read nil; 1 ok read []"
+        ))
+    };
+    save("flush.edn", set("add", "flush nil"));
+    expect("check flush.edn", 3, "--skip and --rename");
+    expect("check flush.edn --skip flush", 1, "SET-LOST");
+    expect("check flush.edn -m set-full", 1, "are left out: flush");
+    expect("check flush.edn -m set", 2, "say --skip flush");
+    save("insert.edn", set("insert", "pause 30"));
+    expect("check insert.edn -m set-full", 3, "--rename insert=FUNCTION");
+    expect("check insert.edn --rename insert=add --skip pause", 1, "SET-LOST");
+    expect("check insert.edn --rename insert", 3, "OLD=NEW");
+    assert!(!expect("convert insert.edn --to edn --skip :pause", 0, ":insert").contains("pause"));
+}
+
+#[test]
+fn a_write_that_did_not_happen_hides_no_initial_value() {
+    for end in ["fail", "info"] {
+        save(
+            "initial.edn",
+            edn(&format!("1 invoke cas [8 5]; 1 {end} cas [8 5]; 2 invoke read nil; 2 ok read 5")),
+        );
+        expect("check initial.edn", 1, "--initial '5'");
+    }
+}
+
+#[test]
+fn a_report_of_etcd_is_one_history() {
+    let put = |client: u32, revision: u32| {
+        let put = r#"{"Type":"put-operation","Put":{"Key":"k","Value":{"Value":"v"}}}"#;
+        let input = format!(
+            r#"{{"Type":"txn","LeaseGrant":null,"Txn":{{"OperationsOnSuccess":[{put}]}}}}"#
+        );
+        let output = format!(r#"{{"Txn":{{"Results":[{{}}]}},"Revision":{revision}}}"#);
+        let record = format!(
+            r#"{{"ClientId":{client},"Input":{input},"Output":{output},"Call":{client}1,"Return":{client}2}}"#
+        );
+        save(&format!("report/client-{client}/operations.json"), record + "\n");
+    };
+    put(1, 2);
+    put(2, 3);
+    expect("check report", 0, "valid: 2 operations of etcd");
+    expect("check report/client-2/operations.json", 2, "Name the folder of the whole report");
+    put(2, 2);
+    expect("check report --explain", 1, "the store has revision 2");
+}
+
+#[test]
+fn a_history_is_no_run() {
+    save("shown/history.edn", edn("1 invoke read nil; 1 ok read 5"));
+    expect("convert shown/history.edn --to json -o shown.json", 0, "");
+    expect("convert shown/history.edn --to log -o shown.log", 0, "");
+    for file in ["shown/history.edn", "shown", "shown.json", "shown.log"] {
+        for command in ["view", "replay"] {
+            expect(&format!("{command} {file}"), 3, "'splitbrain check FILE --out verdict.html'");
+        }
+    }
+}
+
+#[test]
+fn edited_files_may_have_a_byte_order_mark() {
+    let recipe =
+        splitbrain_sim::Recipe::draw("no-such", "echo", splitbrain_sim::Config::standard(), 1);
+    let files = [
+        ("replay marked.json", recipe.to_json(), 3, "\"no-such\""),
+        (
+            "demo marked.txt",
+            "A title\n\nnode: no-such\nnodes: 3\n\n  settle\n".into(),
+            3,
+            "\"no-such\"",
+        ),
+        (
+            "convert marked.log --to mermaid",
+            "web {\"web\":1} \nasks the cache \n".into(),
+            0,
+            "asks the cache",
+        ),
+    ];
+    for (command, text, status, words) in files {
+        let name = command.split(' ').nth(1).expect("a file");
+        let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        let units = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect();
+        for bytes in [text.as_bytes().to_vec(), units(u16::to_le_bytes), units(u16::to_be_bytes)] {
+            save(name, bytes);
+            expect(command, status, words);
+        }
+    }
+}
