@@ -45,7 +45,8 @@ struct Entry {
 
 /// Reads a log.
 pub(crate) fn read(text: &str) -> Result<TraceFile> {
-    let lines: Vec<&str> = text.lines().collect();
+    let lines: Vec<&str> =
+        if text.contains('\n') { text.lines().collect() } else { text.split('\r').collect() };
     if let Some(at) = lines.iter().position(|line| line.len() > LINE_MAX) {
         bail!("line {} has more than {} MiB: this is no log for ShiViz", at + 1, LINE_MAX >> 20);
     }
@@ -266,6 +267,7 @@ b "done" {"a":1, "b":2}"#;
                 log.into(),
                 format!("{}  \n", log.replace('\n', " \t\n")),
                 format!("\n{}\r\n\r\n", log.replace('\n', "\r\n")),
+                log.replace('\n', "\r"),
                 format!("=== Monday ===\n{log}"),
                 format!("The run of Monday\n\n{log}\n"),
             ];

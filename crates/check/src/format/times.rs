@@ -53,7 +53,9 @@ pub(super) fn time_in(map: &Value, names: &[&str]) -> Option<Result<Option<Stamp
             Some(Stamp { order: i128::from(*time) * BILLION, at_ns })
         }
         Value::Number(text) => decimal(text).map(|order| Stamp { order, at_ns: None }),
-        Value::Text(text) => date(text).map(|order| Stamp { order, at_ns: None }),
+        Value::Text(text) => {
+            date(text).or_else(|| decimal(text)).map(|order| Stamp { order, at_ns: None })
+        }
         _ => None,
     };
     let wrong = || format!("a time is a number or a date (RFC 3339), not {}", short(value));
@@ -64,7 +66,7 @@ pub(super) fn time_in(map: &Value, names: &[&str]) -> Option<Result<Option<Stamp
 fn decimal(text: &str) -> Option<i128> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let digits: String = fraction.chars().chain(std::iter::repeat('0')).take(9).collect();
-    let is_plain = fraction.bytes().all(|byte| byte.is_ascii_digit());
+    let is_plain = !whole.is_empty() && fraction.bytes().all(|byte| byte.is_ascii_digit());
     format!("{whole}{digits}").parse().ok().filter(|_| is_plain)
 }
 

@@ -163,6 +163,9 @@ fn reads_of_another_form_prove_nothing() {
     assert_eq!(validity(&file("5", "nil", "{:value 5 :version 1}")), Validity::Unknown);
     assert_eq!(validity(&file("[\"k\" 5]", "\"k\"", "5")), Validity::Unknown);
     assert_eq!(validity(&file("{:k 1 :v 5}", "{:k 2}", "{:k 2 :v nil}")), Validity::Unknown);
+    let keys = r#"{"op":"put","key":"k","value":"a","call":"1","return":"2"}
+                  {"op":"get","value":"","call":"3","return":"4"}"#;
+    assert_eq!(validity(keys), Validity::Unknown);
     assert!(guess(&read(&file("5", "nil", "[1 5]")).1).is_err());
     assert_eq!(validity(&file("{:v 5}", "nil", "{:v 6}")), Validity::Invalid);
 }
