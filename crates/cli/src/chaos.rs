@@ -15,12 +15,14 @@ use splitbrain_lab::{
     CAUSES, Counts, Evidence, Keep, Latency, Metrics, Screen, Session, Step, runs, write_err,
     write_out,
 };
+use splitbrain_maelstrom::effect::weakness;
 use splitbrain_serve::chaos::{
-    Action, HasError, Options, Progress, Run, Trouble, chaos_until_error, draw_faults,
-    draw_power_cuts, operate, rolling_restart,
+    Action, Counted, HasError, News, Options, Ordeal, Progress, Run, Trouble, counted, draw_faults,
+    draw_power_cuts,
 };
 
 use crate::options::chaos::Chaos;
+use crate::processes;
 
 /// The time between two lines about the progress.
 const NEWS: Duration = Duration::from_secs(5);
@@ -28,8 +30,8 @@ const NEWS: Duration = Duration::from_secs(5);
 pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
     let session = Session::here(options.json);
     let interrupt = Interrupt::on_signals()?;
-    let folder = runs::new_folder(&session.runs, &format!("chaos-{}", options.node))?;
-    let faults: BTreeSet<Trouble> = options.faults.iter().flatten().copied().collect();
+    let folder = runs::new_folder(&session.runs, &format!("chaos-{}", options.program_name()))?;
+    let faults = options.kinds();
     let (time_limit, plan) = options.plan(&faults);
     write_err(&format!("{}\n", options.announcement(time_limit, &faults)))?;
     let (program, arguments) = match &options.bin {
@@ -53,29 +55,43 @@ pub(crate) fn chaos(options: &Chaos) -> Result<u8> {
 }
 
 /// Runs the servers, and tells of the progress.
-fn run(options: &Chaos, settings: &Options, interrupt: &Interrupt) -> std::io::Result<Run> {
+fn run(options: &Chaos, settings: &Options, interrupt: &Interrupt) -> std::io::Result<Counted> {
     let has_error: HasError = |history| LinKv::judge(history).validity() == Validity::Invalid;
     let say = |at: Duration, text: &str| _ = write_err(&format!("{:>4} s  {text}\n", at.as_secs()));
     let mut next = NEWS;
     let fault = if options.rolling_restart.is_some() { "restart" } else { "fault" };
-    let mut progress = |Progress { at, operations, faults }| {
-        if at.since(Time::ZERO) >= next {
+    let mut tell = |news: News<'_>| match news {
+        News::Progress(Progress { at, operations, faults }) if at.since(Time::ZERO) >= next => {
             let operations = plural(operations as u64, "operation");
             say(next, &format!("{operations}, {}", plural(faults as u64, fault)));
             next += NEWS;
         }
+        News::Action(at, action) => say(at.since(Time::ZERO), action),
+        _ => {}
     };
-    match (options.actions(), options.rolling_restart) {
-        (Some(actions), _) => {
-            let mut tell = |at: Time, action: &str| say(at.since(Time::ZERO), action);
-            operate(settings, actions, interrupt, &mut tell, has_error)
-        }
-        (_, Some(rounds)) => rolling_restart(settings, rounds, interrupt, &mut progress),
-        _ => chaos_until_error(settings, interrupt, &mut progress, has_error),
-    }
+    let ordeal = match (options.actions(), options.rolling_restart) {
+        (Some(actions), _) => Ordeal::Operator(actions),
+        (_, Some(rounds)) => Ordeal::RollingRestart(rounds),
+        _ => Ordeal::Faults,
+    };
+    counted(settings, ordeal, interrupt, &mut tell, has_error)
 }
 
 impl Chaos {
+    /// The name of what is tested: the program of `--bin`, or the built-in node.
+    fn program_name(&self) -> String {
+        self.bin.as_ref().map_or_else(|| self.node.clone(), |bin| processes::name(bin, &self.args))
+    }
+
+    /// The kinds of faults. For a single server, all kinds are those that it can have.
+    fn kinds(&self) -> BTreeSet<Trouble> {
+        let mut kinds: BTreeSet<Trouble> = self.faults.iter().flatten().copied().collect();
+        if self.cluster == 1 && kinds.len() == Trouble::ALL.len() {
+            kinds.remove(&Trouble::Cut);
+        }
+        kinds
+    }
+
     /// What the operator does, if there is one.
     fn actions(&self) -> Option<&[Action]> {
         self.operator.as_deref().map(|named| if named.is_empty() { Action::ALL } else { named })
@@ -112,16 +128,30 @@ impl Chaos {
     }
 }
 
-/// Keeps the run, prints its verdict, and returns the exit status.
-fn tell(options: &Chaos, session: &Session, folder: &Path, run: &Run) -> Result<u8> {
+/// The verdict on a run.
+fn judge(Counted { run, undecided, .. }: &Counted) -> Verdict {
     let mut verdict = Verdict { findings: run.findings.clone(), ..Verdict::default() };
     verdict.merge(LinKv::judge(&run.history));
     if run.interrupted {
         verdict.undecided.push("the run was interrupted".into());
+    } else if verdict.findings.is_empty() {
+        verdict.undecided.extend_from_slice(undecided);
+        if !run.history.operations.iter().any(|it| matches!(it.outcome, Outcome::Ok(_))) {
+            verdict.undecided.push("no request succeeded, and so nothing was tested".into());
+        }
     }
+    if verdict.validity() == Validity::Valid {
+        verdict.remarks.extend(weakness(&run.history));
+    }
+    verdict
+}
+
+/// Keeps the run, prints its verdict, and returns the exit status.
+fn tell(options: &Chaos, session: &Session, folder: &Path, counted: &Counted) -> Result<u8> {
+    let (run, verdict) = (&counted.run, judge(counted));
     let json = serde_json::json!({
         "verdict": verdict.validity(),
-        "program": options.node,
+        "program": options.program_name(),
         "workload": LinKv::NAME,
         "seed": options.seed,
         "operations": run.history.operations.len(),
@@ -130,6 +160,7 @@ fn tell(options: &Chaos, session: &Session, folder: &Path, run: &Run) -> Result<
         "remarks": verdict.remarks,
         "interrupted": run.interrupted,
         "faults": run.faults,
+        "effects": counted.effects,
         "run": folder.display().to_string(),
     });
     let json = format!("{json:#}\n");
@@ -150,7 +181,7 @@ fn tell(options: &Chaos, session: &Session, folder: &Path, run: &Run) -> Result<
             _ = std::fs::remove_dir_all(folder.join(name));
         }
     }
-    let screen = screen(options, session, folder, run, &verdict);
+    let screen = screen(options, session, folder, counted, &verdict);
     let place = format!("  History and logs of the servers: {}\n", folder.display());
     if options.json {
         write_out(&json)?;
@@ -165,7 +196,7 @@ fn screen(
     options: &Chaos,
     session: &Session,
     folder: &Path,
-    run: &Run,
+    Counted { run, effects, .. }: &Counted,
     verdict: &Verdict,
 ) -> String {
     let operations = run.history.operations.len() as u64;
@@ -194,7 +225,7 @@ fn screen(
     };
     let is_invalid = verdict.validity() == Validity::Invalid;
     Screen {
-        program: &options.node,
+        program: &options.program_name(),
         verdict,
         evidence,
         counts: Counts {
@@ -216,7 +247,7 @@ fn screen(
         causes: CAUSES,
         next,
     }
-    .render(session.style)
+    .render_with(session.style, &processes::effects(effects, options.cluster, verdict))
 }
 
 /// A sentence about the requests without an answer, if there are any.

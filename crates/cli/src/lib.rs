@@ -47,6 +47,8 @@ mod histories;
 mod lab;
 mod page;
 #[cfg(feature = "whole")]
+mod processes;
+#[cfg(feature = "whole")]
 mod serve;
 #[cfg(feature = "whole")]
 mod test;

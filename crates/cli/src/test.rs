@@ -2,6 +2,7 @@
 
 mod exercise;
 mod reset;
+mod simulated;
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -9,23 +10,29 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use splitbrain_core::workload::{Sizes, Workload};
-use splitbrain_core::{Ratio, SharedSort, Time, Validity};
+use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity};
 use splitbrain_judges::Judge;
 use splitbrain_judges::show::visible::{plural, shown};
 use splitbrain_lab::{
     CAUSES, Control, Counts, Evidence, Keep, Latency, Metrics, Plan, Screen, Session, SessionError,
     Step, campaign, runs, write_err, write_out,
 };
+use splitbrain_maelstrom::effect::Effect;
+use splitbrain_maelstrom::host::{Nemesis, Observed, test_with};
 use splitbrain_maelstrom::{Interrupt, Lockstep, Log, Refusals, Report, TestOptions, TestRun};
 use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
 use splitbrain_sim::{Config, Links, Recipe, Subject, Variety};
 
-use crate::nodes;
 use crate::options::test::Test;
 use crate::workload::{Visit, visit};
+use crate::{nodes, processes};
 
 /// Tests a program.
 pub(crate) fn test(options: &Test) -> Result<u8> {
+    let has_victims = options.nemesis.iter().any(|kind| *kind != FaultKind::Partition);
+    if !options.nemesis_targets.is_empty() && !has_victims {
+        bail!("--nemesis-targets chooses the nodes for kill and pause: add one to --nemesis");
+    }
     // Otherwise each process of `splitbrain node NAME` would wait for the compiler.
     if let ([command, name, ..], Some("splitbrain")) =
         (&*options.args, options.bin.file_stem().and_then(|name| name.to_str()))
@@ -69,11 +76,13 @@ fn in_real_time<W: Judge>(options: &Test) -> Result<(u8, TestRun<W>)> {
     let host = options.host(&folder);
     let interrupt = Interrupt::on_signals()?;
     let mut meter = Meter::new(session.progress, options.time_limit.as_secs());
-    let run = splitbrain_maelstrom::test::<W>(&host, &interrupt, &mut |report| {
-        meter.show(report);
-    });
+    let mut nemesis = Nemesis::default();
+    nemesis.targets.clone_from(&options.nemesis_targets);
+    // An exercise chooses the faults itself, and a solution may be out of their reach.
+    nemesis.may_miss = options.exercise.is_some();
+    let run = test_with::<W>(&host, &nemesis, &interrupt, &mut |report| meter.show(report));
     meter.clear();
-    let run = match run {
+    let (run, observed) = match run {
         Ok(run) => run,
         Err(error) => {
             runs::discard(&session.runs, &folder);
@@ -81,7 +90,7 @@ fn in_real_time<W: Judge>(options: &Test) -> Result<(u8, TestRun<W>)> {
             bail!("{error}{}", hint.unwrap_or_default());
         }
     };
-    Ok((tell(options, &session, &folder, &run)?, run))
+    Ok((tell(options, &session, &folder, &run, &observed)?, run))
 }
 
 /// Keeps the run, prints its verdict, and returns the exit status.
@@ -90,6 +99,7 @@ fn tell<W: Judge>(
     session: &Session,
     folder: &Path,
     run: &TestRun<W>,
+    observed: &Observed,
 ) -> Result<u8> {
     let evidence = Evidence {
         trace: &run.trace,
@@ -105,6 +115,8 @@ fn tell<W: Judge>(
         "findings": run.verdict.findings,
         "undecided": run.verdict.undecided,
         "remarks": run.verdict.remarks,
+        "effects": observed.effects,
+        "tracebacks": observed.tracebacks,
         "stopped": run.stopped.as_ref().map(ToString::to_string),
         "interrupted": run.interrupted,
         "metrics": run.metrics,
@@ -121,9 +133,11 @@ fn tell<W: Judge>(
         ..Keep::default()
     };
     runs::write(folder, &keep)?;
-    let mut screen = screen(options, session, folder, run, evidence);
+    let mut notes = processes::effects(&observed.effects, options.nodes(), &run.verdict);
+    notes.extend(processes::traceback(&observed.tracebacks, &run.verdict.findings, Some(folder)));
+    let mut screen = screen(options, session, folder, run, evidence, &notes);
     if run.verdict.validity() == Validity::Valid {
-        screen += &options.untried(run.faults.len());
+        screen += &options.untried(&observed.effects);
     }
     if options.json {
         write_out(&json)?;
@@ -147,6 +161,7 @@ fn screen<W: Judge>(
     folder: &Path,
     run: &TestRun<W>,
     evidence: Evidence<'_>,
+    notes: &[String],
 ) -> String {
     let nanos = |span: Duration| u64::try_from(span.as_nanos()).unwrap_or(u64::MAX);
     let metrics = &run.metrics;
@@ -199,7 +214,7 @@ fn screen<W: Judge>(
         causes: if refusals.is_some() { CAUSES - 2 } else { CAUSES }, // must fit the terminal
         next,
     }
-    .render(session.style)
+    .render_with(session.style, notes)
 }
 
 /// The time until all nodes have seen a write, as quantiles.
@@ -242,17 +257,7 @@ impl Test {
 
     /// The name of the program. For an interpreter, this is the name of the file that it runs.
     fn program_name(&self) -> String {
-        let name = |program: &Path| {
-            program.file_name().unwrap_or(program.as_os_str()).to_string_lossy().into_owned()
-        };
-        let own = name(&self.bin);
-        let family = own.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.' || c == '-');
-        if !INTERPRETERS.contains(&family) {
-            return own;
-        }
-        let module = self.args.iter().skip_while(|arg| *arg != "-m").nth(1);
-        let file = self.args.iter().find(|arg| Path::new(arg).is_file());
-        file.or(module).map_or(own, |program| name(Path::new(program)))
+        processes::name(&self.bin, &self.args)
     }
 
     fn host(&self, folder: &Path) -> TestOptions {
@@ -287,12 +292,15 @@ impl Test {
         }
     }
 
-    /// A hint for a program that has passed, if no fault has occurred.
-    fn untried(&self, faults: usize) -> String {
-        let hint = match (faults, &*self.nemesis) {
-            (1.., _) => return String::new(),
-            (0, []) => "this test had no faults: try --nemesis partition,kill",
-            (0, _) => "no fault began in this time: try a shorter --nemesis-interval",
+    /// A hint for a program that has passed, if the faults could be harder.
+    fn untried(&self, effects: &[Effect]) -> String {
+        let is_mild = |it: &Effect| it.kind == "kill" && it.at_once < usize::from(self.nodes());
+        let hint = if self.nemesis.is_empty() {
+            "this test had no faults: try --nemesis partition,kill"
+        } else if self.exercise.is_none() && effects.iter().any(is_mild) {
+            "some node survived each kill: try --nemesis-targets all"
+        } else {
+            return String::new();
         };
         format!("\n  {hint}\n")
     }
@@ -366,14 +374,15 @@ impl Visit for InLockstep<'_> {
                 shrunk.recipe.learning = true;
             }
         }
+        simulated::doubt(&mut report, &options.nemesis);
         session.tell(&report)?;
-        let about_reset = reset::about_reset(&subject);
+        let below = simulated::notes(&subject, &report) + &reset::about_reset(&subject);
         if options.json {
-            write_err(&about_reset)?;
+            write_err(&below)?;
         } else {
-            write_out(&about_reset)?;
+            write_out(&below)?;
             if report.validity() == Validity::Valid {
-                write_out(&options.untried(report.metrics.faults.len()))?;
+                write_out(&options.untried(&[]))?;
             }
         }
         Ok(report.validity().exit_status())
@@ -395,12 +404,6 @@ pub(crate) fn lockstep_subject(recipe: &Recipe) -> Result<Box<dyn Subject>> {
     }
     visit(&recipe.workload, Find(recipe))?.context("the recipe's program")
 }
-
-/// Interpreters, without the version numbers at the end of their names.
-const INTERPRETERS: [&str; 20] = [
-    "python", "pypy", "uv", "node", "deno", "bun", "tsx", "ruby", "java", "bash", "sh", "perl",
-    "php", "lua", "luajit", "go", "elixir", "julia", "bb", "env",
-];
 
 /// Shows the progress of the test, and the lines that the user wants to see.
 struct Meter {

@@ -131,6 +131,19 @@ impl Screen<'_> {
         self.render_in(style, columns, Some(ROWS))
     }
 
+    /// The screen with these lines of plain text above the next commands. The story of a failure
+    /// makes room for them.
+    pub fn render_with(&self, style: Style, notes: &[String]) -> String {
+        let rows = ROWS.saturating_sub(notes.len());
+        let with = |causes| Self { causes, ..self.clone() }.lines(COLUMNS, Some(rows));
+        let fitting = (1..=self.causes).rev().map(with).find(|lines| lines.len() <= rows);
+        let mut lines = fitting.unwrap_or_else(|| with(0));
+        let at = lines.len() - self.next().len();
+        let note = |text: &String| Line::indented(2).then(Ink::Plain, shown(text, COLUMNS - 2));
+        lines.splice(at..at, notes.iter().map(note));
+        write_within(lines, style, COLUMNS)
+    }
+
     /// The screen with the whole story: more events, and their details in full. It may be longer
     /// than a terminal.
     pub fn render_whole(&self, style: Style) -> String {
@@ -140,12 +153,15 @@ impl Screen<'_> {
     /// The screen with only as many details as fit this number of rows, or with all of them.
     pub(crate) fn render_in(&self, style: Style, columns: usize, rows: Option<usize>) -> String {
         let columns = page_width(columns);
-        let lines = match self.verdict.validity() {
+        write_within(self.lines(columns, rows), style, columns)
+    }
+
+    fn lines(&self, columns: usize, rows: Option<usize>) -> Vec<Line> {
+        match self.verdict.validity() {
             Validity::Valid => self.passed(columns),
             Validity::Unknown => self.undecided(columns),
             Validity::Invalid => self.failed(columns, rows),
-        };
-        write_within(lines, style, columns)
+        }
     }
 
     fn failed(&self, columns: usize, rows: Option<usize>) -> Vec<Line> {

@@ -13,7 +13,8 @@
 //!             fault, but a cluster that is correct at once need not wait that long. The host also
 //!             stops early if more time cannot remove the findings. Only the reads of the newest
 //!             round are judged as last reads.
-//! READ NEXT   options.rs → names.rs → hub.rs → clients.rs → process.rs → journal.rs
+//! READ NEXT   options.rs → names.rs → hub.rs → clients.rs → process.rs → journal.rs →
+//!             traceback.rs
 
 mod clients;
 mod error;
@@ -26,6 +27,7 @@ mod names;
 mod nemesis;
 mod options;
 pub(crate) mod process;
+mod traceback;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -40,10 +42,12 @@ use splitbrain_judges::Judge;
 
 pub use error::HostError;
 pub use metrics::{Latencies, Metrics, Outcomes, Refusals, Traffic};
-pub use nemesis::schedule;
+pub use nemesis::{Nemesis, Victims, schedule};
 pub use options::{Concurrency, Distribution, Log, TestOptions};
+pub use traceback::Traceback;
 
 use crate::Interrupt;
+use crate::effect::{self, Effect};
 use hub::{Hub, Parts};
 
 /// A report about a running test.
@@ -134,8 +138,19 @@ pub struct TestRun<W: Workload> {
     pub interrupted: bool,
 }
 
+/// What the host has seen of a test, beside the [`TestRun`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Observed {
+    /// The effect of each kind of fault that was asked for.
+    pub effects: Vec<Effect>,
+    /// The first traceback of each node that wrote one, the earliest first.
+    pub tracebacks: Vec<Traceback>,
+}
+
 /// Tests a program on workload `W`: starts the nodes, sends requests, injects faults, heals them,
-/// reads the final state, and judges the history.
+/// reads the final state, and judges the history. The verdict is unknown if a kind of fault never
+/// took effect.
 ///
 /// # Errors
 /// When the test could not start.
@@ -144,8 +159,23 @@ pub fn test<W: Judge>(
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(Report<'_>),
 ) -> Result<TestRun<W>, HostError> {
+    test_with(options, &Nemesis::default(), interrupt, watch).map(|(run, _)| run)
+}
+
+/// Does the same as [`test()`] with these settings for the faults, and also returns their effects
+/// and the nodes' tracebacks.
+///
+/// # Errors
+/// When the test could not start.
+pub fn test_with<W: Judge>(
+    options: &TestOptions,
+    nemesis: &Nemesis,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(Report<'_>),
+) -> Result<(TestRun<W>, Observed), HostError> {
     check(options)?;
-    let faults = schedule(options, Key::new(options.seed).derive(FAULTS))?;
+    let key = Key::new(options.seed).derive(FAULTS);
+    let faults = nemesis::schedule_for(options, &nemesis.targets, key)?;
     watch(Report::Phase(Phase::Starting));
     let mut hub: Hub<'_, W> = Hub::new(options, faults, interrupt, watch)?;
     hub.handshake()?;
@@ -173,7 +203,18 @@ pub fn test<W: Judge>(
         hub.complain_of_floods();
     }
     hub.complain_of_unended_lines();
-    Ok(finish(hub, metrics))
+    // Before the programs are stopped: some write a traceback when their input ends.
+    let observed = hub.observed();
+    let mut run = finish(hub, metrics);
+    if run.verdict.findings.is_empty() && !run.interrupted {
+        if !nemesis.may_miss {
+            run.verdict.undecided.extend(effect::undecided(&observed.effects));
+        }
+        if run.verdict.undecided.is_empty() {
+            run.verdict.remarks.extend(effect::weakness(&run.history));
+        }
+    }
+    Ok((run, observed))
 }
 
 /// The number of the random stream for faults. The hub uses the small numbers.

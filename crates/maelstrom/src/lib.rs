@@ -9,7 +9,7 @@
 //!             ([`lockstep`]) can run in the simulator, and then every run can be repeated.
 //! RULES       The output of a program is never trusted: its size is limited, it is checked, and it
 //!             is escaped before it is shown.
-//! READ NEXT   protocol.rs → host.rs → service.rs → guest.rs → lockstep.rs
+//! READ NEXT   protocol.rs → host.rs → effect.rs → service.rs → guest.rs → lockstep.rs
 //!
 //! docs/differences.md lists the source files of Maelstrom that correspond to the workloads,
 //! options and services.
@@ -20,6 +20,7 @@
 )]
 
 mod answer;
+pub mod effect;
 pub mod guest;
 pub mod host;
 pub mod lockstep;

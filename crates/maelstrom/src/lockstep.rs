@@ -18,7 +18,7 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::hash::Hasher;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use serde::Deserialize;
@@ -35,9 +35,9 @@ use splitbrain_sim::{
 };
 
 use crate::answer;
-use crate::host::HostError;
 use crate::host::machine::Words;
 use crate::host::process::Program;
+use crate::host::{HostError, Traceback};
 use crate::protocol::{Envelope, Head, Init, shown, with_field};
 use crate::service::{Service, Services};
 
@@ -71,7 +71,11 @@ pub struct Lockstep<W: Workload> {
     pub interrupt: Interrupt,
     learning: bool,
     supports_reset: bool,
+    tracebacks: Tracebacks,
 }
+
+/// The first traceback of each seed's first run that had one.
+type Tracebacks = Arc<Mutex<BTreeMap<u64, Traceback>>>;
 
 impl<W: Workload> Lockstep<W> {
     /// Starts the program once, to check that it agrees to lockstep.
@@ -109,6 +113,7 @@ impl<W: Workload> Lockstep<W> {
             interrupt,
             learning: true,
             supports_reset,
+            tracebacks: Tracebacks::default(),
         })
     }
 
@@ -128,6 +133,13 @@ impl<W: Workload> Lockstep<W> {
     /// new process.
     pub fn reset_trouble(&self) -> Option<&str> {
         self.pool.trouble()
+    }
+
+    /// The first traceback that a node wrote in the cluster with this seed. Without a seed: in the
+    /// cluster with the lowest seed that has one.
+    pub fn traceback(&self, seed: Option<u64>) -> Option<Traceback> {
+        let all = self.tracebacks.lock().unwrap_or_else(PoisonError::into_inner);
+        seed.map_or_else(|| all.values().next(), |seed| all.get(&seed)).cloned()
     }
 
     fn processes(&self, recipe: &Recipe, afresh: bool) -> Result<Box<dyn Cluster>, RecipeError> {
@@ -163,6 +175,9 @@ impl<W: Workload> Lockstep<W> {
             latency: recipe.config.links.latency,
             topology: recipe.config.topology,
             key: key.derive(1),
+            seed: recipe.seed,
+            first_traceback: None,
+            tracebacks: Arc::clone(&self.tracebacks),
         }))
     }
 }
@@ -216,6 +231,10 @@ struct Processes<W: Workload> {
     latency: Latency,
     topology: Topology,
     key: Key,
+    seed: u64,
+    /// The node that wrote a traceback first.
+    first_traceback: Option<NodeId>,
+    tracebacks: Tracebacks,
 }
 
 /// The machine of a node: its process while it is running, and the data that survive the process.
@@ -326,6 +345,9 @@ impl<W: Workload> Processes<W> {
         } else {
             talker.exchange(line.as_bytes(), &mut machine.words, &self.patience)
         };
+        if machine.words.has_traceback() {
+            self.first_traceback.get_or_insert(node);
+        }
         answer.map_err(|silence| {
             if let Silence::TooLong(_) = silence {
                 self.pool.remember_hang(input_hash, machine.is_used);
@@ -660,6 +682,11 @@ impl<W: Workload> Drop for Processes<W> {
     fn drop(&mut self) {
         // This run starts no more nodes, so it needs no process in advance.
         self.is_over = true;
+        let of = |node: NodeId| self.machines[node.index()].words.traceback(&node.to_string());
+        if let Some(traceback) = self.first_traceback.and_then(of) {
+            let mut all = self.tracebacks.lock().unwrap_or_else(PoisonError::into_inner);
+            all.entry(self.seed).or_insert(traceback);
+        }
         let mut ended = Vec::new();
         for (node, machine) in (0..).map(NodeId).zip(&mut self.machines) {
             let Some(mut talker) = machine.talker.take() else { continue };

@@ -10,10 +10,11 @@
 //! CAVEATS     The seed gives the same faults and requests, but not the same run: the servers run
 //!             in real time.
 //! READ NEXT   plan.rs → servers.rs → cables.rs → clients.rs → requests.rs → record.rs → rolling.rs
-//!             → operator.rs → watch.rs
+//!             → operator.rs → watch.rs → evidence.rs
 
 mod cables;
 mod clients;
+mod evidence;
 mod folders;
 mod operator;
 mod plan;
@@ -36,12 +37,14 @@ use splitbrain_core::{
     Target, Time, Trace,
 };
 use splitbrain_interrupt::Interrupt;
+use splitbrain_maelstrom::effect::{Effect, Tally};
 
 pub use operator::{Action, operate};
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use rolling::rolling_restart;
 pub use watch::HasError;
 
+use crate::disk::{has_data, has_notes};
 use cables::Cables;
 use clients::Clients;
 use record::Record;
@@ -85,6 +88,41 @@ pub struct Run {
     pub took: Duration,
 }
 
+/// A run, and the effects of its faults.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Counted {
+    /// The run.
+    pub run: Run,
+    /// The effect of each kind of fault, or of each action.
+    pub effects: Vec<Effect>,
+    /// The reasons why the run proves nothing even if it has no error: faults that never took
+    /// effect.
+    pub undecided: Vec<String>,
+}
+
+/// What is done to the servers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Ordeal<'a> {
+    /// The faults of the options, as in [`chaos_until_error`].
+    Faults,
+    /// This number of rounds of [`rolling_restart`].
+    RollingRestart(u32),
+    /// These actions, as in [`operate`].
+    Operator(&'a [Action]),
+}
+
+/// A report about a run that is under way.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum News<'a> {
+    /// The progress.
+    Progress(Progress),
+    /// An operator begins an action.
+    Action(Time, &'a str),
+}
+
 /// The progress of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Progress {
@@ -111,7 +149,7 @@ pub fn chaos(
     interrupt: &Interrupt,
     tell: &mut dyn FnMut(Progress),
 ) -> io::Result<Run> {
-    run(options, interrupt, tell, None)
+    run(options, interrupt, tell, None).map(|counted| counted.run)
 }
 
 /// Does the same as [`chaos`], but ends the faults early if the history so far has an error.
@@ -124,7 +162,29 @@ pub fn chaos_until_error(
     tell: &mut dyn FnMut(Progress),
     has_error: HasError,
 ) -> io::Result<Run> {
-    run(options, interrupt, tell, Some(Watch::new(has_error)))
+    run(options, interrupt, tell, Some(Watch::new(has_error))).map(|counted| counted.run)
+}
+
+/// Runs servers through an ordeal, and counts the faults that take effect.
+///
+/// # Errors
+/// When the servers cannot be started, or are too few for an operator.
+pub fn counted(
+    options: &Options,
+    ordeal: Ordeal<'_>,
+    interrupt: &Interrupt,
+    tell: &mut dyn FnMut(News<'_>),
+    has_error: HasError,
+) -> io::Result<Counted> {
+    let mut progress = |progress| tell(News::Progress(progress));
+    match ordeal {
+        Ordeal::Faults => run(options, interrupt, &mut progress, Some(Watch::new(has_error))),
+        Ordeal::RollingRestart(rounds) => rolling::run(options, rounds, interrupt, &mut progress),
+        Ordeal::Operator(actions) => {
+            let mut action = |at, sentence: &str| tell(News::Action(at, sentence));
+            operator::run(options, actions, interrupt, &mut action, has_error)
+        }
+    }
 }
 
 fn run(
@@ -132,7 +192,7 @@ fn run(
     interrupt: &Interrupt,
     tell: &mut dyn FnMut(Progress),
     watch: Option<Watch>,
-) -> io::Result<Run> {
+) -> io::Result<Counted> {
     let mut chaos = Chaos::started(options, Wiring::Cables, interrupt)?;
     chaos.suffer(tell, watch)?;
     chaos.read_all()?;
@@ -164,6 +224,9 @@ struct Chaos<'a> {
     look: Time,
     faults: Vec<Injection>,
     findings: Vec<Finding>,
+    tally: Tally,
+    /// For each fault of a clock: its number, its server, and the line that confirms it.
+    confirmations: Vec<(usize, NodeId, String)>,
     /// An address for one more server.
     spare: SocketAddr,
     /// Sockets that reserve the ports of servers that are down: see [`free_addresses`].
@@ -205,6 +268,8 @@ impl<'a> Chaos<'a> {
             look: Time::ZERO,
             faults: Vec::new(),
             findings: Vec::new(),
+            tally: Tally::default(),
+            confirmations: Vec::new(),
             spare: probes[addresses.len()],
             _claims: claims,
         };
@@ -234,12 +299,20 @@ impl<'a> Chaos<'a> {
     }
 
     /// Ends the servers.
-    fn finish(self) -> Run {
-        let Self { record, servers, faults, findings, interrupt, .. } = self;
+    fn finish(self) -> Counted {
+        let Self { record, servers, faults, findings, interrupt, mut tally, .. } = self;
+        let logs: Vec<String> = servers.iter().map(Server::log).collect();
+        for (fault, node, line) in self.confirmations {
+            if !logs[node.index()].contains(&line) {
+                tally.miss(fault, evidence::NO_CLOCK);
+            }
+        }
         drop(servers);
         let took = record.now() - Time::ZERO;
         let (history, trace) = record.finish();
-        Run { history, trace, faults, findings, interrupted: interrupt.is_set(), took }
+        let effects = tally.finish(&history);
+        let run = Run { history, trace, faults, findings, interrupted: interrupt.is_set(), took };
+        Counted { run, undecided: evidence::undecided(&effects), effects }
     }
 
     /// Whether the run ends early: the user has stopped it, or there is a finding.
@@ -323,6 +396,9 @@ impl<'a> Chaos<'a> {
         tell: &mut dyn FnMut(Progress),
         mut watch: Option<Watch>,
     ) -> io::Result<()> {
+        for injection in &self.options.faults {
+            self.tally.expect(evidence::kind(&injection.fault), evidence::TOO_SHORT);
+        }
         let began = self.record.now();
         let (mut plan, mut open) = (self.options.faults.iter().peekable(), Vec::new());
         while !self.is_over() && self.record.now() < began + self.options.time_limit {
@@ -371,29 +447,60 @@ impl<'a> Chaos<'a> {
 
     fn begin(&mut self, fault: &Fault) -> io::Result<()> {
         let node = node_of(fault);
+        let is_of_links = matches!(fault, Fault::Partition { .. });
+        let number = self.note_begin(evidence::kind(fault), Some(node).filter(|_| !is_of_links));
         let server = &mut self.servers[node.index()];
         match fault {
             Fault::Partition { cut, mode } => {
-                self.cables.cut(&plan::links(cut, self.options.servers), Some(*mode));
+                self.cables.cut(&plan::links(cut, self.options.servers), *mode);
             }
-            Fault::Pause { .. } => self.signal(node, Signal::SIGSTOP, EventKind::Pause),
+            Fault::Pause { .. } if server.is_running() => {
+                self.signal(node, Signal::SIGSTOP, EventKind::Pause);
+            }
+            Fault::Pause { .. } if server.outlives => self.tally.miss(number, evidence::OUTLIVES),
+            Fault::Pause { .. } => self.tally.miss(number, evidence::DOWN),
             Fault::Disk { .. } => server.break_disk(true)?,
-            Fault::Clock { fault, .. } => server.change_clock(*fault, 1),
+            Fault::Clock { fault, .. } => {
+                server.change_clock(*fault, 1);
+                self.confirmations.push((number, node, server.confirmation()));
+            }
             Fault::Crash { disk, .. } => {
-                server.held += 1;
-                if server.kill()? {
-                    let why = self.record.text("killed");
-                    self.record.event(node, EventKind::Crash { why, lost: 0 });
-                }
-                match disk {
-                    DiskLoss::KeepAll => {}
-                    DiskLoss::Wipe => server.wipe()?,
-                    _ => server.cut_power(&mut self.rng)?,
+                if let Some(why) = self.crash(node, *disk)? {
+                    self.tally.miss(number, why);
                 }
             }
             _ => {} // the plan has no others
         }
         Ok(())
+    }
+
+    /// Counts a fault that begins now at the place of this server. Returns its number.
+    fn note_begin(&mut self, kind: &'static str, place: Option<NodeId>) -> usize {
+        let named = place.map(|place| (place, self.servers[place.index()].name.to_string()));
+        self.tally.begin(kind, named, self.record.now())
+    }
+
+    /// Kills a server, and takes data from its disk. Returns the reason if that had no effect.
+    fn crash(&mut self, node: NodeId, loss: DiskLoss) -> io::Result<Option<&'static str>> {
+        let server = &mut self.servers[node.index()];
+        server.held += 1;
+        let was_running = server.kill()?;
+        server.await_death();
+        if server.outlives {
+            return Ok(Some(evidence::OUTLIVES));
+        }
+        self.tally.end_pauses(node, self.record.now());
+        if was_running {
+            let why = self.record.text("killed");
+            self.record.event(node, EventKind::Crash { why, lost: 0 });
+        }
+        Ok(match loss {
+            DiskLoss::KeepAll => (!was_running).then_some(evidence::DOWN),
+            DiskLoss::Wipe if !has_data(&server.disk()) => Some(evidence::NO_DATA),
+            DiskLoss::Wipe => server.wipe().map(|()| None)?,
+            _ if !has_notes(&server.disk()) => Some(evidence::NO_NOTES),
+            _ => server.cut_power(&mut self.rng).map(|()| None)?,
+        })
     }
 
     /// Suspends a server, or lets it go on.
@@ -404,16 +511,31 @@ impl<'a> Chaos<'a> {
     }
 
     fn end(&mut self, injection: u32) -> io::Result<()> {
-        let fault = self.faults[injection as usize].fault.clone();
+        let number = injection as usize;
+        let fault = self.faults[number].fault.clone();
         let node = node_of(&fault);
+        self.tally.end(number, self.record.now());
         self.record.event(node, EventKind::FaultEnd { injection });
         let server = &mut self.servers[node.index()];
         match &fault {
             Fault::Partition { cut, .. } => {
-                self.cables.cut(&plan::links(cut, self.options.servers), None);
+                let links = plan::links(cut, self.options.servers);
+                if !self.cables.mend(&links, self.poll.registry(), &mut self.scratch) {
+                    let is_alone = self.options.servers == 1;
+                    let why = if is_alone { evidence::ONE_SERVER } else { evidence::NO_MESSAGE };
+                    self.tally.miss(number, why);
+                }
             }
-            Fault::Pause { .. } => self.signal(node, Signal::SIGCONT, EventKind::Resume),
-            Fault::Disk { .. } => server.break_disk(false)?,
+            Fault::Pause { .. } => {
+                self.tally.end_pauses(node, self.record.now());
+                self.signal(node, Signal::SIGCONT, EventKind::Resume);
+            }
+            Fault::Disk { .. } => {
+                if !server.has_failed {
+                    self.tally.miss(number, evidence::NO_FAILURE);
+                }
+                server.break_disk(false)?;
+            }
             Fault::Clock { fault: ClockFault::Jump(_), .. } => {} // the clock stays wrong
             Fault::Clock { fault, .. } => server.change_clock(*fault, -1),
             Fault::Crash { .. } => server.held -= 1,

@@ -4,7 +4,8 @@
 //!             cannot do that to the clocks of the machine.
 //! IDEA        The server reads its clocks here and nowhere else. `splitbrain chaos` writes their
 //!             errors as lines to the server's standard input. `clock 200000 -3000000000` makes
-//!             both clocks a fifth too fast, and the wall clock three seconds late.
+//!             both clocks a fifth too fast, and the wall clock three seconds late. The
+//!             server confirms each such line on stderr.
 //! RULES       The monotonic clock never goes back. Timers follow it.
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -36,6 +37,8 @@ pub(crate) struct ClockError {
     pub(crate) offset_ns: i64,
 }
 
+/// A server confirms a line about its clocks by writing it to stderr behind these words.
+pub(crate) const OBEYS: &str = "obeys: ";
 /// No clock stands still, or runs more than twice as fast.
 const RATE_MAX_PPM: i64 = 900_000;
 
@@ -75,6 +78,10 @@ impl Clocks {
             let mut shown = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             shown.ahead_ns = shown.ahead_ns.saturating_add(shown.gained(now));
             (shown.at_since, shown.since, shown.error) = (shown.monotonic(now), now, error);
+            drop(shown);
+            // In one piece, so that a kill cannot leave half a line in the log.
+            let confirmation = format!("{OBEYS}{}", error.line());
+            eprint!("{confirmation}");
         }
     }
 

@@ -19,4 +19,4 @@ pub(crate) use files::Folder;
 pub(crate) use frame::{contents, frame};
 pub(crate) use log::{Log, number as segment_number};
 pub(crate) use old::{read_old, replace_old};
-pub(crate) use trial::{ON_REQUEST, cut_power, set_broken};
+pub(crate) use trial::{ON_REQUEST, cut_power, has_data, has_notes, set_broken};

@@ -10,7 +10,7 @@ use splitbrain_core::{FaultKind, Ratio};
 use splitbrain_judges::consistency::Model;
 use splitbrain_runner::{consistency_model, nearest};
 
-use super::values::{Concurrency, Distribution};
+use super::values::{Concurrency, Distribution, Victims};
 
 /// The options of a test: Maelstrom's, under Maelstrom's names.
 #[derive(Args, Clone, Debug)]
@@ -18,6 +18,7 @@ use super::values::{Concurrency, Distribution};
     splitbrain test -w echo --bin ./echo.py --time-limit 5\n  \
     splitbrain test -w broadcast --bin demos/python/broadcast.py --nemesis partition\n  \
     splitbrain test -w lin-kv --bin ruby --concurrency 4n raft.rb\n  \
+    splitbrain test -w lin-kv --bin ./raft --nemesis kill --nemesis-targets all\n  \
     splitbrain test -w broadcast --bin demos/python/broadcast_lossy.py --lockstep --nemesis partition\n  \
     splitbrain test --exercise broadcast --bin demos/python/broadcast.py")]
 pub(crate) struct Test {
@@ -78,6 +79,11 @@ pub(crate) struct Test {
     /// The faults to inject, separated by commas: partition, kill, pause
     #[arg(long, value_delimiter = ',', value_parser = nemesis, value_name = "FAULTS")]
     pub(crate) nemesis: Vec<FaultKind>,
+    /// The nodes that kill and pause hit at once, in turns, separated by commas: one, minority,
+    /// majority, all [default: one or a minority, at random]
+    #[arg(long, value_delimiter = ',', value_name = "TARGETS", requires = "nemesis")]
+    #[arg(conflicts_with_all = ["lockstep", "exercise"])]
+    pub(crate) nemesis_targets: Vec<Victims>,
     /// Mean time between changes of the faults, in seconds
     #[arg(long, default_value = "10", value_parser = span_of_seconds, value_name = "SECONDS")]
     pub(crate) nemesis_interval: Duration,

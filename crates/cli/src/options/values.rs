@@ -9,6 +9,7 @@ pub(crate) use typed::*;
 #[cfg(feature = "whole")]
 mod typed {
     use splitbrain_check::object::ASSUMPTIONS;
+    pub(crate) use splitbrain_maelstrom::host::Victims;
     pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
     use splitbrain_runner::nearest;
     pub(crate) use splitbrain_serve::chaos::{Action, Trouble};
@@ -27,7 +28,7 @@ mod typed {
 
 #[cfg(not(feature = "whole"))]
 mod texts {
-    pub(crate) use {String as Action, String as Address};
+    pub(crate) use {String as Action, String as Address, String as Victims};
     pub(crate) use {String as Concurrency, String as Distribution, String as Peer};
     pub(crate) use {String as Role, String as Trouble, text as assumption, text as peer};
 

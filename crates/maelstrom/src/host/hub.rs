@@ -10,6 +10,7 @@
 //!             from the node again, up to a limit at which the test ends with `PROTO-FLOOD`. A test
 //!             that does not settle while many messages are unread ends in the same way.
 
+mod evidence;
 mod nodes;
 mod pipes;
 mod wire;
@@ -32,6 +33,7 @@ use super::{HostError, Report, TestOptions};
 use crate::Interrupt;
 use crate::protocol::shown;
 use crate::service::Services;
+use evidence::Evidence;
 
 /// How often the loop checks whether programs have ended, and whether the user has interrupted the
 /// test.
@@ -68,6 +70,7 @@ pub(crate) struct Hub<'a, W: Workload> {
     /// The number of the next fault to begin, and the active faults by the times at which they end.
     next_fault: usize,
     active: BTreeMap<(Time, usize), ()>,
+    evidence: Evidence,
     /// The time of the next request; `None` while no requests are sent.
     next_request: Option<Time>,
     ready: bool,
@@ -212,6 +215,7 @@ impl<'a, W: Workload> Hub<'a, W> {
             faults,
             next_fault: usize::MAX,
             active: BTreeMap::new(),
+            evidence: Evidence::new(options),
             next_request: None,
             ready: false,
             started: Instant::now(),

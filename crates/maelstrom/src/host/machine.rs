@@ -10,6 +10,7 @@ use splitbrain_core::{NodeId, Time};
 
 use super::last_words::{LastError, names_error};
 use super::process::Process;
+use super::traceback::{FirstTraceback, Traceback};
 use crate::protocol::{Envelope, shown};
 
 /// How many of the last lines of stderr are kept, to be quoted if the node dies.
@@ -42,6 +43,8 @@ pub(crate) struct Machine {
     /// When the node closed its stdout.
     pub(crate) silent_since: Option<Time>,
     pub(crate) words: Words,
+    /// When the host read the node's first traceback.
+    pub(crate) traceback_at: Option<Time>,
 }
 
 /// An answer that the host waits for.
@@ -67,6 +70,7 @@ impl Machine {
             held_back: None,
             silent_since: None,
             words: Words::new(log),
+            traceback_at: None,
         }
     }
 
@@ -96,6 +100,7 @@ pub(crate) struct Words {
     partial: Vec<u8>,
     last: VecDeque<String>,
     error: LastError,
+    traceback: FirstTraceback,
 }
 
 impl Words {
@@ -106,12 +111,24 @@ impl Words {
             partial: Vec::new(),
             last: VecDeque::new(),
             error: LastError::default(),
+            traceback: FirstTraceback::default(),
         }
     }
 
     /// Forgets the last error, because a new process runs on this node.
     pub(crate) fn restart(&mut self) {
         self.error = LastError::default();
+        self.traceback.restart();
+    }
+
+    /// Whether any process of this node has written a traceback.
+    pub(crate) const fn has_traceback(&self) -> bool {
+        self.traceback.is_found()
+    }
+
+    /// The first traceback. `node` is the name of the node.
+    pub(crate) fn traceback(&self, node: &str) -> Option<Traceback> {
+        self.traceback.get(node)
     }
 
     /// Reads the available bytes from the pipe, and closes the pipe at its end.
@@ -147,7 +164,9 @@ impl Words {
         for piece in chunk.split_inclusive(|byte| *byte == b'\n') {
             self.partial.extend_from_slice(&piece[..piece.len().min(LINE_KEPT)]);
             if piece.ends_with(b"\n") || self.partial.len() > LINE_KEPT {
-                self.error.hear(&String::from_utf8_lossy(&self.partial));
+                let whole = String::from_utf8_lossy(&self.partial);
+                self.error.hear(&whole);
+                self.traceback.hear(&whole);
                 let text = printed(self.partial.trim_ascii_end());
                 self.partial.clear();
                 line(&text);

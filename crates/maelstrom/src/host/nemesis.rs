@@ -4,9 +4,10 @@
 //!             whose mean is the nemesis interval. The first partition begins at once. The schedule
 //!             is drawn before the test, so that the seed determines it.
 //! RULES       Partitions cut both directions and lose messages, as in Maelstrom. Several nodes may
-//!             be paused or killed at once, but each kind of fault hits only a minority, or a
-//!             single node.
+//!             be paused or killed at once: a single node or a minority, unless [`Nemesis`] names
+//!             other targets.
 
+use std::str::FromStr;
 use std::time::Duration;
 
 use splitbrain_core::{
@@ -15,13 +16,76 @@ use splitbrain_core::{
 
 use super::{HostError, TestOptions};
 
+/// The settings for the faults of a test, beside those of [`TestOptions`].
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Nemesis {
+    /// The nodes that kills and pauses hit. The targets take turns, and the largest begins, so that
+    /// even a short test has it. If there are none, each hits one node or a minority, at random.
+    pub targets: Vec<Victims>,
+    /// Whether the verdict may be valid although a kind of fault never took effect.
+    pub may_miss: bool,
+}
+
+/// The nodes that a kill or a pause hits at once. They are chosen at random.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Victims {
+    /// One node.
+    One,
+    /// The largest minority, and at least one node.
+    Minority,
+    /// The smallest majority.
+    Majority,
+    /// All nodes.
+    All,
+}
+
+impl Victims {
+    /// Their number in a cluster of this size.
+    fn count(self, nodes: u16) -> usize {
+        usize::from(match self {
+            Self::One => 1,
+            Self::Minority => (nodes.saturating_sub(1) / 2).max(1),
+            Self::Majority => nodes / 2 + 1,
+            Self::All => nodes,
+        })
+    }
+}
+
+impl FromStr for Victims {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Self, String> {
+        match name {
+            "one" => Ok(Self::One),
+            "minority" => Ok(Self::Minority),
+            "majority" => Ok(Self::Majority),
+            "all" => Ok(Self::All),
+            _ => Err("one of one, minority, majority, all".into()),
+        }
+    }
+}
+
 /// Draws the faults of a test, in the order in which they begin.
 ///
 /// # Errors
 /// When a kind of fault is impossible for real processes.
 pub fn schedule(options: &TestOptions, key: Key) -> Result<Vec<Injection>, HostError> {
+    schedule_for(options, &[], key)
+}
+
+/// The same with these [`Nemesis::targets`].
+pub(super) fn schedule_for(
+    options: &TestOptions,
+    targets: &[Victims],
+    key: Key,
+) -> Result<Vec<Injection>, HostError> {
+    let mut counts: Vec<usize> = targets.iter().map(|it| it.count(options.node_count)).collect();
+    counts.sort_unstable();
     let mut all = Vec::new();
     for kind in &options.nemesis {
+        let mut turns = counts.iter().copied().rev().cycle();
         let mut rng = key.derive(*kind as u64).rng();
         // A crash or a pause reveals little if the node has received nothing yet. So the first one
         // comes later.
@@ -31,13 +95,8 @@ pub fn schedule(options: &TestOptions, key: Key) -> Result<Vec<Injection>, HostE
         let end = Time::ZERO + options.time_limit;
         while at < end {
             let lasts = pause(options.nemesis_interval, &mut rng).min(end - at);
-            all.extend(
-                strike(*kind, options.node_count, &mut rng)?.into_iter().map(|fault| Injection {
-                    at,
-                    lasts,
-                    fault,
-                }),
-            );
+            let faults = strike(*kind, options.node_count, turns.next(), &mut rng)?;
+            all.extend(faults.into_iter().map(|fault| Injection { at, lasts, fault }));
             at = at + lasts + pause(options.nemesis_interval, &mut rng);
         }
     }
@@ -51,14 +110,19 @@ fn pause(mean: Duration, rng: &mut Rng) -> Duration {
     Duration::from_nanos(rng.between(0, nanos * 2))
 }
 
-fn strike(kind: FaultKind, nodes: u16, rng: &mut Rng) -> Result<Vec<Fault>, HostError> {
+fn strike(
+    kind: FaultKind,
+    nodes: u16,
+    count: Option<usize>,
+    rng: &mut Rng,
+) -> Result<Vec<Fault>, HostError> {
     let target = |node: NodeId| Target::Node(node);
     Ok(match kind {
         FaultKind::Partition => cut(nodes, rng)
             .map(|cut| Fault::Partition { cut, mode: CutMode::Drop })
             .into_iter()
             .collect(),
-        FaultKind::Crash => victims(nodes, rng)
+        FaultKind::Crash => victims(nodes, count, rng)
             .map(|node| Fault::Crash {
                 target: target(node),
                 moment: Moment::Now,
@@ -66,7 +130,7 @@ fn strike(kind: FaultKind, nodes: u16, rng: &mut Rng) -> Result<Vec<Fault>, Host
             })
             .collect(),
         FaultKind::Pause => {
-            victims(nodes, rng).map(|node| Fault::Pause { target: target(node) }).collect()
+            victims(nodes, count, rng).map(|node| Fault::Pause { target: target(node) }).collect()
         }
         FaultKind::Link
         | FaultKind::Slow
@@ -82,11 +146,14 @@ fn strike(kind: FaultKind, nodes: u16, rng: &mut Rng) -> Result<Vec<Fault>, Host
     })
 }
 
-/// One random node, or the largest possible minority.
-fn victims(nodes: u16, rng: &mut Rng) -> impl Iterator<Item = NodeId> + use<> {
-    let minority = usize::from(nodes.saturating_sub(1) / 2).max(1);
-    let count = if rng.below(2) == 0 { 1 } else { minority };
-    shuffled(nodes, rng).into_iter().take(count)
+/// This number of random nodes. Without a number: one node, or the largest possible minority.
+fn victims(
+    nodes: u16,
+    count: Option<usize>,
+    rng: &mut Rng,
+) -> impl Iterator<Item = NodeId> + use<> {
+    let usual = if rng.below(2) == 0 { Victims::One } else { Victims::Minority };
+    shuffled(nodes, rng).into_iter().take(count.unwrap_or(usual.count(nodes)))
 }
 
 fn shuffled(nodes: u16, rng: &mut Rng) -> Vec<NodeId> {
@@ -137,6 +204,19 @@ mod tests {
             };
             assert!(drawn.iter().all(|fault| crashed(fault) <= 2), "a minority of five");
         }
+    }
+
+    #[test]
+    fn targets_take_turns_and_the_largest_begins() {
+        let options = TestOptions {
+            nemesis: vec![FaultKind::Crash],
+            nemesis_interval: Duration::from_secs(1),
+            ..TestOptions::maelstrom("x")
+        };
+        let targets = ["minority", "all", "one", "majority"].map(|name| name.parse().unwrap());
+        let drawn = schedule_for(&options, &targets, Key::new(0)).unwrap();
+        let sizes: Vec<usize> = drawn.chunk_by(|a, b| a.at == b.at).map(<[_]>::len).collect();
+        assert_eq!(sizes[..6], [5, 3, 2, 1, 5, 3]);
     }
 
     #[test]

@@ -36,6 +36,8 @@ struct Cable {
     /// Each connection of the sender, and its continuation to the receiver.
     connections: Vec<[Socket; 2]>,
     cut: Option<CutMode>,
+    /// Whether the current cut has closed a connection.
+    has_closed: bool,
 }
 
 impl Cables {
@@ -48,7 +50,15 @@ impl Cables {
                 let mut listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0).into())?;
                 registry.register(&mut listener, Token(0), Interest::READABLE)?;
                 let (target, connections, cut) = (*target, Vec::new(), None);
-                cables.push(Cable { from, to, listener, target, connections, cut });
+                cables.push(Cable {
+                    from,
+                    to,
+                    listener,
+                    target,
+                    connections,
+                    cut,
+                    has_closed: false,
+                });
             }
         }
         Ok(Self(cables))
@@ -61,26 +71,54 @@ impl Cables {
         cable.ok_or(io::ErrorKind::NotFound)?.listener.local_addr()
     }
 
-    /// Cuts the cables from one server to another, or mends them.
-    pub(super) fn cut(&mut self, links: &[(NodeId, NodeId)], mode: Option<CutMode>) {
+    /// Cuts the cables from one server to another.
+    pub(super) fn cut(&mut self, links: &[(NodeId, NodeId)], mode: CutMode) {
         for cable in self.0.iter_mut().filter(|cable| links.contains(&(cable.from, cable.to))) {
-            cable.cut = mode;
-            if mode == Some(CutMode::Drop) {
+            cable.cut = Some(mode);
+            if mode == CutMode::Drop {
+                cable.has_closed |= !cable.connections.is_empty();
                 cable.connections.clear();
             }
         }
     }
 
+    /// Mends these cables. Returns whether their cut has closed a connection, or made anything
+    /// wait.
+    pub(super) fn mend(
+        &mut self,
+        links: &[(NodeId, NodeId)],
+        registry: &Registry,
+        scratch: &mut [u8],
+    ) -> bool {
+        let mut has_hit = false;
+        for cable in self.0.iter_mut().filter(|cable| links.contains(&(cable.from, cable.to))) {
+            cable.cut = None;
+            has_hit |= std::mem::take(&mut cable.has_closed) | cable.turn(registry, scratch);
+        }
+        has_hit
+    }
+
     /// Passes on what has arrived.
     pub(super) fn turn(&mut self, registry: &Registry, scratch: &mut [u8]) {
         for cable in self.0.iter_mut().filter(|cable| cable.cut.is_none()) {
-            while let Ok((near, _)) = cable.listener.accept() {
-                cable.connections.extend(connection(near, cable.target, registry).ok());
-            }
-            cable.connections.retain_mut(|[near, far]| {
-                carry(near, far, scratch).is_ok() && carry(far, near, scratch).is_ok()
-            });
+            cable.turn(registry, scratch);
         }
+    }
+}
+
+impl Cable {
+    /// Passes on what has arrived. Returns whether there was a new connection, or any byte.
+    fn turn(&mut self, registry: &Registry, scratch: &mut [u8]) -> bool {
+        let mut arrived = 0;
+        while let Ok((near, _)) = self.listener.accept() {
+            self.connections.extend(connection(near, self.target, registry).ok());
+            arrived += 1;
+        }
+        self.connections.retain_mut(|[near, far]| {
+            carry(near, far, scratch, &mut arrived).is_ok()
+                && carry(far, near, scratch, &mut arrived).is_ok()
+        });
+        arrived > 0
     }
 }
 
@@ -92,13 +130,19 @@ fn connection(near: TcpStream, to: SocketAddr, registry: &Registry) -> io::Resul
     Ok(pair)
 }
 
-/// Passes bytes on in one direction. Fails when the connection is over.
-fn carry(from: &mut Socket, to: &mut Socket, scratch: &mut [u8]) -> io::Result<()> {
+/// Passes bytes on in one direction, and counts them. Fails when the connection is over.
+fn carry(
+    from: &mut Socket,
+    to: &mut Socket,
+    scratch: &mut [u8],
+    count: &mut usize,
+) -> io::Result<()> {
     if to.waiting() < FULL {
         from.read(scratch)?;
         let length = from.input().len();
         to.output().extend_from_slice(from.input());
         from.consume(length);
+        *count += length;
     }
     to.write()?;
     if from.has_ended() && to.waiting() == 0 {

@@ -19,7 +19,11 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        fs::copy(entry.path(), to.join(entry.file_name()))?;
+        if entry.file_type()?.is_dir() {
+            copy(&entry.path(), &to.join(entry.file_name()))?;
+        } else {
+            fs::copy(entry.path(), to.join(entry.file_name()))?;
+        }
     }
     Ok(())
 }
@@ -33,14 +37,18 @@ pub(super) fn swap(one: &Path, other: &Path) -> io::Result<()> {
 }
 
 /// Damages the end of the log: cuts it off, fills it with zeros, or flips a bit of its last frame.
-pub(super) fn damage_end(folder: &Path, rng: &mut Rng) -> io::Result<()> {
+/// Returns whether there was anything to damage.
+pub(super) fn damage_end(folder: &Path, rng: &mut Rng) -> io::Result<bool> {
     let names = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name()));
     let names = names.collect::<io::Result<Vec<_>>>()?;
-    let last = names.iter().max_by_key(|name| segment_number(&name.to_string_lossy()));
-    let file = folder.join(last.ok_or(io::ErrorKind::NotFound)?);
+    let files = names.iter().filter(|name| folder.join(name).is_file());
+    let Some(last) = files.max_by_key(|name| segment_number(&name.to_string_lossy())) else {
+        return Ok(false);
+    };
+    let file = folder.join(last);
     let mut bytes = fs::read(&file)?;
     let Some(end) = bytes.iter().rposition(|byte| *byte != 0).filter(|end| *end > HEAD) else {
-        return Ok(());
+        return Ok(false);
     };
     let from = usize::try_from(rng.between(HEAD as u64, end as u64)).unwrap_or(end);
     match rng.below(5) {
@@ -48,5 +56,5 @@ pub(super) fn damage_end(folder: &Path, rng: &mut Rng) -> io::Result<()> {
         1 | 2 => bytes[from..].fill(0),
         _ => bytes.truncate(from),
     }
-    fs::write(file, bytes)
+    fs::write(file, bytes).map(|()| true)
 }

@@ -9,6 +9,8 @@
 //!                acknowledged is always on some disk.
 //!             2. After each action, all servers must become ready, as `/readyz` says.
 //!             3. Then a minority stops, and the harmed server must answer without it.
+//!             4. The run goes on after its time until each action has taken effect, or has missed
+//!                a few times. So the verdict does not depend on the speed of the machine.
 
 use std::fmt;
 use std::io::{self, Read as _, Write as _};
@@ -23,8 +25,9 @@ use splitbrain_core::{
 use splitbrain_interrupt::Interrupt;
 
 use super::servers::{Place, Server};
-use super::{Chaos, HasError, Options, Run, SETTLE_MAX, Watch, Wiring, folders};
+use super::{Chaos, Counted, HasError, Options, Run, SETTLE_MAX, Watch, Wiring, evidence, folders};
 use crate::Reach;
+use crate::disk::has_data;
 use crate::remote::Remote;
 
 /// What an operator does.
@@ -53,6 +56,10 @@ const WORK: Duration = ms(400);
 const ELECTION: Duration = ms(2_000);
 /// The pause between two questions to a server.
 const POLL: Duration = ms(30);
+/// The longest wait for the port of the probes, when the servers answer clients already.
+const PROBES_MAX: Duration = ms(5_000);
+/// After the time limit, an action is given up when it has missed this often.
+const MISSES_MAX: usize = 3;
 
 impl Action {
     /// All actions.
@@ -109,7 +116,8 @@ impl FromStr for Action {
 }
 
 /// Lets an operator do these actions, in rounds of random order, until the time is over or the
-/// history has an error. The faults of the options are not used. `tell` hears of each action.
+/// history has an error. Each action is done at least once, even if that takes longer. The faults
+/// of the options are not used. `tell` hears of each action.
 ///
 /// # Errors
 /// When there are fewer than three servers, or they cannot be started.
@@ -120,6 +128,16 @@ pub fn operate(
     tell: &mut dyn FnMut(Time, &str),
     has_error: HasError,
 ) -> io::Result<Run> {
+    run(options, actions, interrupt, tell, has_error).map(|counted| counted.run)
+}
+
+pub(super) fn run(
+    options: &Options,
+    actions: &[Action],
+    interrupt: &Interrupt,
+    tell: &mut dyn FnMut(Time, &str),
+    has_error: HasError,
+) -> io::Result<Counted> {
     if options.servers < 3 || actions.is_empty() {
         return Err(io::Error::other("an operator needs an action, and three servers or more"));
     }
@@ -133,17 +151,26 @@ pub fn operate(
     }
     let mut chaos = Chaos::started(options, Wiring::Direct, interrupt)?;
     let (mut watch, mut round) = (Watch::new(has_error), Vec::new());
+    let listens = |it: &Server| it.probes.is_some_and(|at| TcpStream::connect(at).is_ok());
+    let has_probes = chaos.wait(PROBES_MAX, |chaos| chaos.servers.iter().any(listens))?;
+    for action in actions {
+        let otherwise = if has_probes { evidence::TOO_SHORT } else { evidence::NO_PROBES };
+        chaos.tally.expect(action.name(), otherwise);
+    }
     let began = chaos.record.now();
-    while !chaos.is_over() && chaos.record.now() < began + options.time_limit {
+    while has_probes && !chaos.is_over() {
         if watch.has_found_error(chaos.record.history(), chaos.record.now()) {
             break;
         }
-        if round.is_empty() {
+        if chaos.record.now() >= began + options.time_limit {
+            let is_owed = |it: &Action| matches!(chaos.tally.so_far(it.name()), (..MISSES_MAX, 0));
+            round = actions.iter().copied().filter(is_owed).collect(); // rule 4
+        } else if round.is_empty() {
             round = actions.to_vec();
             chaos.rng.shuffle(&mut round);
         }
         let at = Time::ZERO + chaos.record.now().since(began);
-        let action = round.pop().expect("a round has actions");
+        let Some(action) = round.pop() else { break };
         chaos.act(action, &mut |sentence| tell(at, sentence))?;
     }
     chaos.read_all()?;
@@ -162,12 +189,22 @@ impl Chaos<'_> {
             _ => true,
         };
         let victim = others.remove(others.iter().position(suits).unwrap_or(0));
+        let number = self.note_begin(action.name(), Some(victim));
+        let needs_data = !matches!(action, Action::FewerOptions | Action::Replace);
+        if needs_data && !has_data(&self.servers[victim.index()].disk()) {
+            self.tally.miss(number, evidence::NO_DATA);
+            return self.work(WORK);
+        }
         let sentence = action.sentence(self.servers[victim.index()].name);
         tell(&sentence);
         let (at, injection) = (self.record.now(), u32::try_from(self.faults.len()).unwrap_or(0));
         let text = self.record.text(sentence);
         self.record.event(victim, EventKind::FaultBegin { injection, text });
-        self.perform(action, victim, &others)?;
+        self.perform(action, number, victim, &others)?;
+        if self.servers[victim.index()].outlives {
+            self.tally.miss(number, evidence::OUTLIVES);
+        }
+        self.tally.end(number, self.record.now());
         self.until_ready()?; // rule 2
         self.record.event(victim, EventKind::FaultEnd { injection });
         let loses = matches!(action, Action::Restore | Action::CutLog | Action::Delete);
@@ -180,16 +217,26 @@ impl Chaos<'_> {
         self.until_ready()
     }
 
-    fn perform(&mut self, action: Action, victim: NodeId, others: &[NodeId]) -> io::Result<()> {
+    /// Performs an action. `number` is its number in the tally.
+    fn perform(
+        &mut self,
+        action: Action,
+        number: usize,
+        victim: NodeId,
+        others: &[NodeId],
+    ) -> io::Result<()> {
         let folder = self.servers[victim.index()].disk();
         match action {
             Action::Restore => {
                 let copy = self.copy(victim)?;
                 self.harm(victim, others, &|_| folders::copy(&copy, &folder))
             }
-            Action::CutLog => {
-                self.harm(victim, others, &|chaos| folders::damage_end(&folder, &mut chaos.rng))
-            }
+            Action::CutLog => self.harm(victim, others, &|chaos| {
+                if !folders::damage_end(&folder, &mut chaos.rng)? {
+                    chaos.tally.miss(number, "the folder of the server had no log with records");
+                }
+                Ok(())
+            }),
             Action::Delete => self.harm(victim, others, &|it| it.servers[victim.index()].wipe()),
             Action::WrongFolder => {
                 let foreign = self.options.folder.join("data/other/data/raft/n1");
@@ -305,6 +352,7 @@ impl Chaos<'_> {
                 self.wait(SETTLE_MAX, |chaos| !chaos.servers[place.index()].is_running())?;
             }
             self.servers[place.index()].kill()?;
+            self.servers[place.index()].await_death();
             let why = self.record.text("stopped");
             self.record.event(*place, EventKind::Crash { why, lost: 0 });
         }

@@ -7,6 +7,7 @@
 //!                write that is on no disk, because a running server still has it in memory.
 //!             2. One server loses its whole disk, and only once. The others need time to give it
 //!                its data again; if a second one lost its disk in that time, writes would be gone.
+//!             3. Each kind of fault begins early enough to take effect, even in a short run.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -93,7 +94,9 @@ pub fn draw_faults(
     for kind in kinds {
         let mut rng = key.derive(*kind as u64).rng();
         let longest = if *kind == Trouble::Clock { CLOCK_LASTS_MAX } else { LASTS_MAX };
-        let mut at = Time::ZERO + span(&mut rng, QUIET);
+        let first = span(&mut rng, QUIET);
+        let is_late = first > time_limit * 3 / 4;
+        let mut at = Time::ZERO + if is_late { time_limit / 4 } else { first }; // rule 3
         while at < end {
             let faults = strike(*kind, servers, &mut rng);
             let mut until = at;
@@ -242,6 +245,14 @@ mod tests {
             assert!(count(|fault| matches!(fault, Fault::Clock { .. })) > 1);
         }
         assert_eq!(draw_faults(&BTreeSet::new(), 3, limit, 0), []);
+    }
+
+    #[test]
+    fn each_kind_begins_in_a_short_run() {
+        for (kind, seed) in Trouble::ALL.into_iter().flat_map(|it| (0..50).map(move |n| (it, n))) {
+            let plan = draw_faults(&BTreeSet::from([kind]), 1, ms(2_000), seed);
+            assert!(plan[0].at <= Time::ZERO + ms(1_500), "{kind}, seed {seed}");
+        }
     }
 
     #[test]

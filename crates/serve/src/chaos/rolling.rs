@@ -18,7 +18,7 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 
-use super::{Chaos, Options, Progress, Run, SETTLE_MAX, Wiring};
+use super::{Chaos, Counted, Options, Progress, Run, SETTLE_MAX, Wiring, evidence};
 
 /// The clients wait this long for an answer: longer than a server does before it gives up.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -34,11 +34,21 @@ pub fn rolling_restart(
     interrupt: &Interrupt,
     tell: &mut dyn FnMut(Progress),
 ) -> io::Result<Run> {
+    run(options, rounds, interrupt, tell).map(|counted| counted.run)
+}
+
+pub(super) fn run(
+    options: &Options,
+    rounds: u32,
+    interrupt: &Interrupt,
+    tell: &mut dyn FnMut(Progress),
+) -> io::Result<Counted> {
     let mut chaos = Chaos::started(options, Wiring::Cables, interrupt)?;
     chaos.clients.patience = PATIENCE;
     chaos.roll(rounds, tell)?;
     chaos.read_all()?;
-    let mut run = chaos.finish();
+    let mut counted = chaos.finish();
+    let run = &mut counted.run;
     let failed = run.history.operations.iter().filter(|operation| has_failed(operation)).count();
     if failed > 0 && !run.interrupted && run.findings.is_empty() {
         let (all, restarts) = (run.history.operations.len(), run.faults.len());
@@ -48,7 +58,7 @@ pub fn rolling_restart(
         );
         run.findings.push(Finding::new("AVAILABILITY-LOW", sentence));
     }
-    Ok(run)
+    Ok(counted)
 }
 
 /// Whether a request got no answer, or was refused because there was no leader.
@@ -82,6 +92,7 @@ impl Chaos<'_> {
     /// Restarts a server, and waits until all servers answer.
     fn restart(&mut self, node: NodeId) -> io::Result<()> {
         let at = self.record.now();
+        let number = self.note_begin(evidence::RESTART, Some(node));
         self.clients.avoided = Some(node);
         self.servers[node.index()].stop();
         let has_ended = |chaos: &Self| !chaos.servers[node.index()].is_running();
@@ -93,6 +104,11 @@ impl Chaos<'_> {
         if self.is_over() {
             return Ok(());
         }
+        self.servers[node.index()].await_death();
+        if self.servers[node.index()].outlives {
+            self.tally.miss(number, evidence::OUTLIVES);
+        }
+        self.tally.end(number, self.record.now());
         let why = self.record.text("stopped");
         self.record.event(node, EventKind::Crash { why, lost: 0 });
         let target = Target::Node(node);

@@ -1,25 +1,29 @@
 //! The servers of a run: processes that are killed, suspended and started again.
 //!
-//! RULES       1. Signals are sent only to processes that this process has started, by their
-//!                handle.
+//! RULES       1. Signals are sent only to processes that this process has started, and to
+//!                their process groups: a script may run the real server as its child.
 //!             2. No server outlives the run. Each ends when its input does, even if this process
 //!                is killed. A suspended one gets a SIGHUP from the system then, because it has a
 //!                process group of its own.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpStream};
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
 
-use nix::sys::signal::{Signal, kill};
+use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 use splitbrain_core::{ClockFault, NodeId, Rng};
 
 use super::Options;
-use crate::clocks::ClockError;
+use crate::clocks::{ClockError, OBEYS};
 use crate::disk::{cut_power, set_broken};
+
+/// The longest wait until the killed children of a server have ended.
+const DEATH_MAX: Duration = Duration::from_secs(3);
 
 /// A server, whether it runs or not.
 #[derive(Debug)]
@@ -51,6 +55,10 @@ pub(super) struct Server {
     clock: ClockError,
     /// Whether it was asked to end.
     is_leaving: bool,
+    /// Whether its port stayed open when its process group had ended.
+    pub(super) outlives: bool,
+    /// Whether it has ended since its disk was last broken.
+    pub(super) has_failed: bool,
 }
 
 /// What a server is told of its cluster.
@@ -117,6 +125,8 @@ impl Server {
             broken: 0,
             clock: ClockError::default(),
             is_leaving: false,
+            outlives: false,
+            has_failed: false,
         };
         fs::create_dir_all(server.disk())?;
         Ok(server)
@@ -156,7 +166,7 @@ impl Server {
 
     /// Starts it, unless it runs or a fault keeps it down. Returns whether it was started.
     pub(super) fn start(&mut self) -> io::Result<bool> {
-        if self.process.is_some() || self.held > 0 {
+        if self.process.is_some() || self.held > 0 || self.outlives && self.listens() {
             return Ok(false);
         }
         let output = File::options().append(true).open(&self.output)?;
@@ -165,7 +175,7 @@ impl Server {
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(output);
         let named = |error| io::Error::other(format!("{}: {error}", self.program.display()));
         self.process = Some(command.spawn().map_err(named)?);
-        self.is_leaving = false;
+        (self.is_leaving, self.outlives) = (false, false);
         if self.clock != ClockError::default() {
             self.tell_clock();
         }
@@ -174,7 +184,7 @@ impl Server {
 
     /// Asks it to end, as an operator does.
     pub(super) fn stop(&mut self) {
-        self.is_leaving = self.signal(Signal::SIGTERM);
+        self.is_leaving = self.pid().is_some_and(|pid| kill(pid, Signal::SIGTERM).is_ok());
     }
 
     pub(super) const fn is_running(&self) -> bool {
@@ -183,16 +193,33 @@ impl Server {
 
     /// Kills it. Returns whether it was running.
     pub(super) fn kill(&mut self) -> io::Result<bool> {
+        self.signal(Signal::SIGKILL);
         let Some(mut process) = self.process.take() else { return Ok(false) };
-        process.kill()?;
+        process.kill()?; // it may have left its group
         process.wait()?;
         Ok(true)
     }
 
+    /// After the end of its process: waits until its port is closed, and notes if it stays open.
+    pub(super) fn await_death(&mut self) {
+        let deadline = Instant::now() + if self.outlives { Duration::ZERO } else { DEATH_MAX };
+        while self.listens() && Instant::now() < deadline {
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        self.outlives = self.listens();
+    }
+
+    fn listens(&self) -> bool {
+        TcpStream::connect_timeout(&self.listen, DEATH_MAX).is_ok()
+    }
+
+    fn pid(&self) -> Option<Pid> {
+        i32::try_from(self.process.as_ref()?.id()).ok().map(Pid::from_raw)
+    }
+
     /// Suspends it, or lets it go on. Returns whether it was running.
     pub(super) fn signal(&self, signal: Signal) -> bool {
-        let pid = self.process.as_ref().and_then(|process| i32::try_from(process.id()).ok());
-        pid.is_some_and(|pid| kill(Pid::from_raw(pid), signal).is_ok())
+        self.pid().is_some_and(|group| killpg(group, signal).is_ok())
     }
 
     /// Deletes what the server had not synced, as a power cut does. The server must be down.
@@ -209,6 +236,7 @@ impl Server {
 
     /// Lets its disk fail, or ends one fault that does.
     pub(super) fn break_disk(&mut self, is_broken: bool) -> io::Result<()> {
+        self.has_failed &= !is_broken;
         self.broken = if is_broken { self.broken + 1 } else { self.broken - 1 };
         set_broken(&self.disk(), self.broken > 0)
     }
@@ -220,6 +248,16 @@ impl Server {
             ClockFault::Drift(ppm) => self.clock.rate_ppm += sign * i64::from(ppm),
         }
         self.tell_clock();
+    }
+
+    /// The line with which it confirms the current error of its clocks.
+    pub(super) fn confirmation(&self) -> String {
+        format!("{OBEYS}{}", self.clock.line())
+    }
+
+    /// All its messages for people.
+    pub(super) fn log(&self) -> String {
+        String::from_utf8_lossy(&fs::read(&self.output).unwrap_or_default()).into_owned()
     }
 
     /// Tells the server the error of its clocks. A server that is down hears of it when it starts.
@@ -234,14 +272,17 @@ impl Server {
     pub(super) fn ended(&mut self) -> io::Result<Option<Ended>> {
         let Some(process) = &mut self.process else { return Ok(None) };
         let Some(status) = process.try_wait()? else { return Ok(None) };
+        self.signal(Signal::SIGKILL); // the children that it has left
         self.process = None;
         if self.is_leaving && status.success() {
             return Ok(None);
         }
-        let text = fs::read_to_string(&self.output).unwrap_or_default();
-        let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
+        let text = self.log();
+        let says = |line: &&str| !line.trim().is_empty() && !line.starts_with(OBEYS);
+        let lines: Vec<&str> = text.lines().filter(says).collect();
         let last = lines.last().copied().unwrap_or_default();
         if self.broken > 0 || last.contains(crate::disk::ON_REQUEST) {
+            self.has_failed = true;
             return Ok(None);
         }
         let panic = lines.iter().rposition(|line| line.contains("panicked at"));

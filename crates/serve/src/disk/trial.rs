@@ -83,6 +83,16 @@ pub(crate) fn set_broken(folder: &Path, is_broken: bool) -> io::Result<()> {
     }
 }
 
+/// Whether a server has noted in this folder what it has synced.
+pub(crate) fn has_notes(folder: &Path) -> bool {
+    folder.join(SYNCED).is_file()
+}
+
+/// Whether a server has written anything to this folder.
+pub(crate) fn has_data(folder: &Path) -> bool {
+    fs::read_dir(folder).is_ok_and(|all| all.flatten().any(|entry| entry.file_name() != BROKEN))
+}
+
 /// Takes away what a killed server had not synced: all of it, or any part.
 pub(crate) fn cut_power(folder: &Path, rng: &mut Rng) -> io::Result<()> {
     let Ok(noted) = fs::read_to_string(folder.join(SYNCED)) else { return Ok(()) };

@@ -59,6 +59,7 @@ impl<W: Workload> Hub<'_, W> {
 
     /// Looks for programs that have ended, closed their stdout, or not answered in time.
     pub(super) fn look(&mut self) {
+        self.evidence.look_for_survivors();
         for node in self.nodes() {
             let machine = &mut self.machines[node.index()];
             let Some(process) = &mut machine.process else { continue };
@@ -117,6 +118,7 @@ impl<W: Workload> Hub<'_, W> {
             process.kill();
             self.watchdog.release(process.group());
         }
+        self.evidence.tally.end_pauses(node, self.now);
         machine.awaiting = None;
         machine.input.clear();
         let early = std::mem::take(&mut self.early);
@@ -158,6 +160,7 @@ impl<W: Workload> Hub<'_, W> {
             Target::Node(node) => Some(*node),
             Target::Role(_) => None,
         });
+        self.note_begin(at, target(&fault));
         let Some(node) = target(&fault) else { return };
         let machine = &mut self.machines[node.index()];
         match fault {
@@ -166,6 +169,8 @@ impl<W: Workload> Hub<'_, W> {
                 if let Some(process) = &mut machine.process {
                     process.kill();
                     self.read(node);
+                    self.read_stderr(node);
+                    self.note_kill(at, node);
                     self.remove_process(node);
                     let crash = What::Crash { why: "killed".into(), fault: Some(id) };
                     self.journal.note(self.now, Peer::Node(node), crash);
@@ -186,6 +191,7 @@ impl<W: Workload> Hub<'_, W> {
         let fault = self.faults[at].fault.clone();
         let id = u32::try_from(at).unwrap_or(u32::MAX);
         self.network.end(id);
+        self.note_end(at);
         for Flight { from, to, line, message, owner, .. } in std::mem::take(&mut self.held) {
             self.release(owner, line.len());
             self.transmit(from, to, &line, message, owner);

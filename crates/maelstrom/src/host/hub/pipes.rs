@@ -163,6 +163,9 @@ impl<W: Workload> Hub<'_, W> {
                 watch(Report::Stderr { node, line });
             }
         });
+        if machine.words.has_traceback() {
+            machine.traceback_at.get_or_insert(self.now);
+        }
     }
 }
 

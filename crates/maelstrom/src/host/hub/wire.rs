@@ -61,6 +61,7 @@ impl<W: Workload> Hub<'_, W> {
         };
         match transit {
             Transit::Lost(reason) => {
+                self.evidence.cut_messages += u64::from(reason == DropReason::Partition);
                 self.journal.note(self.now, from, What::Drop { to, message, reason });
             }
             Transit::Held => {

@@ -1,0 +1,86 @@
+//! The evidence that faults took effect.
+//!
+//! PROBLEM     A server must take part in some faults: it notes what it has synced, lets its disk
+//!             fail, and takes the error of its clocks. Another program may do none of this, and
+//!             may keep its data and send its messages elsewhere.
+//! IDEA        Each fault is followed by a look at what it should have changed. The reasons below
+//!             name what a program must do to be hit.
+//! RULES       1. A power cut counts even if everything was synced: a correct server rarely has
+//!                anything to lose.
+//!             2. Disk errors and the lost folder are few, and may come at a moment without effect.
+//!                So another fault of the disk stands in for them. Nothing stands in for power
+//!                cuts.
+
+use splitbrain_core::{DiskLoss, Fault};
+use splitbrain_maelstrom::effect::{self, Effect, PAUSE};
+
+const POWER_CUT: &str = "power cut";
+const DISK_ERROR: &str = "disk error";
+const LOST_FOLDER: &str = "lost folder";
+pub(super) const RESTART: &str = "restart";
+
+/// The reasons why a fault has no effect.
+pub(super) const TOO_SHORT: &str = "none began before the end of the run";
+pub(super) const DOWN: &str = "its server was down; try a longer --time-limit";
+pub(super) const OUTLIVES: &str =
+    "the port of the server stayed open, so a part of the program runs outside its process group";
+pub(super) const ONE_SERVER: &str = "a single server has no links to cut";
+pub(super) const NO_MESSAGE: &str =
+    "no message was stopped; servers must reach one another at the addresses of --peers";
+pub(super) const NO_NOTES: &str =
+    "the program does not note what it has synced, so it lost nothing, as in a kill";
+pub(super) const NO_FAILURE: &str = "no server ended while its disk was broken";
+pub(super) const NO_DATA: &str = "the server had no data in its folder, raft/ID below --data";
+pub(super) const NO_CLOCK: &str = "no server confirmed that it had changed its clocks";
+pub(super) const NO_PROBES: &str =
+    "an operator needs /readyz, but the program does not listen at the port of --probes";
+
+/// The name under which a fault is counted.
+pub(super) const fn kind(fault: &Fault) -> &'static str {
+    match fault {
+        Fault::Crash { disk: DiskLoss::KeepAll, .. } => "kill",
+        Fault::Crash { disk: DiskLoss::Wipe, .. } => LOST_FOLDER,
+        Fault::Crash { .. } => POWER_CUT,
+        Fault::Pause { .. } => PAUSE,
+        Fault::Disk { .. } => DISK_ERROR,
+        Fault::Clock { .. } => "clock fault",
+        _ => "cut",
+    }
+}
+
+/// The reasons for an unknown verdict.
+pub(super) fn undecided(effects: &[Effect]) -> Vec<String> {
+    let is_rare = |effect: &Effect| [DISK_ERROR, LOST_FOLDER].contains(&effect.kind);
+    let is_of_disk = |effect: &Effect| is_rare(effect) || effect.kind == POWER_CUT;
+    let has_hit_disk = effects.iter().any(|effect| is_of_disk(effect) && effect.hit > 0);
+    let has_missed_cuts = effects.iter().any(|effect| effect.kind == POWER_CUT && effect.hit == 0);
+    let is_excused = |effect: &Effect| is_rare(effect) && (has_hit_disk || has_missed_cuts); // rule 2
+    effect::undecided(effects.iter().filter(|effect| !is_excused(effect)))
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_core::workload::lin_kv::LinKv;
+    use splitbrain_core::{History, Time};
+    use splitbrain_maelstrom::effect::Tally;
+
+    use super::*;
+
+    fn reasons(hits: &[&'static str], misses: &[&'static str]) -> Vec<String> {
+        let mut tally = Tally::default();
+        for kind in hits {
+            tally.begin(kind, None, Time::ZERO);
+        }
+        for kind in misses {
+            tally.expect(kind, "missed");
+        }
+        undecided(&tally.finish(&History::<LinKv>::default()))
+    }
+
+    #[test]
+    fn nothing_stands_in_for_power_cuts() {
+        assert_eq!(reasons(&[POWER_CUT], &[DISK_ERROR, LOST_FOLDER]), [""; 0]);
+        assert_eq!(reasons(&[LOST_FOLDER], &[POWER_CUT]), ["no power cut took effect: missed"]);
+        assert_eq!(reasons(&["kill"], &[DISK_ERROR]), ["no disk error took effect: missed"]);
+    }
+}
