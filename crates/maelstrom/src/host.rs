@@ -205,10 +205,13 @@ pub fn test_with<W: Judge>(
     hub.complain_of_unended_lines();
     // Before the programs are stopped: some write a traceback when their input ends.
     let observed = hub.observed();
+    let is_unread = hub.clients.is_auditing();
     let mut run = finish(hub, metrics);
     if run.verdict.findings.is_empty() && !run.interrupted {
         if !nemesis.may_miss {
             run.verdict.undecided.extend(effect::undecided(&observed.effects));
+            let why = "no read was answered after a majority was killed, so a loss could not show";
+            run.verdict.undecided.extend(is_unread.then(|| why.into()));
         }
         if run.verdict.undecided.is_empty() {
             run.verdict.remarks.extend(effect::weakness(&run.history));
@@ -283,6 +286,9 @@ fn awaited<W: Judge>(hub: &mut Hub<'_, W>, complete: bool) -> Option<(Validity, 
     let verdict = judged(hub.options, hub.clients.history());
     let validity = verdict.validity();
     let awaited = match validity {
+        Validity::Valid | Validity::Unknown if hub.clients.is_auditing() => {
+            Some("an answer after the last kill".into())
+        }
         Validity::Valid => None,
         Validity::Unknown if complete => None,
         Validity::Unknown => Some("the answers to the last requests".into()),

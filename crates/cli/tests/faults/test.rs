@@ -32,7 +32,7 @@ fn a_traceback_at_the_end_of_the_input_is_not_shown() {
     assert!(!told.screen.contains("traceback"), "{}", told.screen);
 }
 
-/// With seed 1, the first kill lasts from 1.3 s on.
+/// With seed 1, the first kill begins after 1.5 s, and lasts until the time limit.
 const KILLS: &str = "--node-count 3 --time-limit 3 --nemesis kill --nemesis-interval 1 --seed 1";
 
 #[test]
@@ -41,6 +41,18 @@ fn only_a_disk_helps_if_all_nodes_are_killed() {
     let Some(told) = set(&options, "forgets") else { return };
     told.check(1, &["SET-LOST", "took effect: kill", "all 3 at once"]);
     set(&options, "none").unwrap().check(0, &["hit n0 n1 n2, all 3 at once"]);
+}
+
+#[test]
+fn a_raft_needs_a_disk_if_all_nodes_are_killed() {
+    let raft = |storage: &str| {
+        let faults = "--nemesis kill --nemesis-interval 3 --nemesis-targets all --seed 1";
+        let cluster = "--node-count 3 --rate 20 --time-limit 10";
+        splitbrain(&format!("test {cluster} {faults} --bin python3 ./raft.py {storage}"))
+    };
+    let Some(told) = raft("memory") else { return };
+    told.check(1, &["LIN-", "all 3 at once"]);
+    raft("disk").unwrap().check(0, &["all 3 at once"]);
 }
 
 #[test]

@@ -5,6 +5,8 @@
 //!             unanswered query counts as failed, and its process continues.
 //!             An answer is valid if its `in_reply_to` is the `msg_id` of the open request, and its
 //!             type is `error`, or the type of the request with `_ok`.
+//!             In `lin-kv`, a new write hides the loss of an old one. So during an *audit*, all
+//!             requests read the key of the last acknowledged write, until one gets an answer.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -73,6 +75,11 @@ pub(crate) struct Clients<W: Workload> {
     pub(crate) refusals: Refusals,
     /// Operations with invalid answers. It is useless to repeat them.
     wrong: BTreeSet<OperationId>,
+    /// For each open write, and for the last acknowledged one: a request that reads its key.
+    checks: BTreeMap<OperationId, W::Request>,
+    last_check: Option<W::Request>,
+    /// During an audit: its request, and the number of operations before it.
+    audit: Option<(W::Request, usize)>,
 }
 
 impl<W: Workload> Clients<W> {
@@ -91,6 +98,9 @@ impl<W: Workload> Clients<W> {
             rng: key.derive(1).rng(),
             refusals: Refusals::default(),
             wrong: BTreeSet::new(),
+            checks: BTreeMap::new(),
+            last_check: None,
+            audit: None,
         };
         clients.grow(count, nodes);
         clients
@@ -155,9 +165,37 @@ impl<W: Workload> Clients<W> {
             return None;
         }
         let client = *self.rng.pick(&free);
-        let request = W::generate(self.draw());
-        let request = W::informed(request, &self.clients[client].progress);
-        Some(self.ask(client, request, now))
+        if let Some((request, _)) = &self.audit {
+            return Some(self.ask(client, request.clone(), now));
+        }
+        let draw = self.draw();
+        let request = W::informed(W::generate(draw), &self.clients[client].progress);
+        let overwrites = W::NAME == LinKv::NAME && !W::is_query(&request);
+        let ask = self.ask(client, request, now);
+        if overwrites {
+            self.checks.extend(W::last(draw).map(|read| (ask.operation, read)));
+        }
+        Some(ask)
+    }
+
+    /// Begins an audit, if there is an acknowledged write that a later one could hide.
+    pub(crate) fn begin_audit(&mut self) {
+        self.audit = self.last_check.clone().map(|read| (read, self.history.operations.len()));
+    }
+
+    pub(crate) const fn is_auditing(&self) -> bool {
+        self.audit.is_some()
+    }
+
+    /// Notes an acknowledged write, or the end of the audit.
+    fn follow_audit(&mut self, operation: OperationId, outcome: &Outcome<W::Response>) {
+        let is_ok = matches!(outcome, Outcome::Ok(_));
+        if let Some(check) = self.checks.remove(&operation).filter(|_| is_ok) {
+            self.last_check = Some(check);
+        }
+        if is_ok || matches!(outcome, Outcome::Failed { code, .. } if is_answer::<W>(*code)) {
+            self.audit.take_if(|(_, first)| operation.index() >= *first);
+        }
     }
 
     /// The random input for the next operation.
@@ -169,7 +207,8 @@ impl<W: Workload> Clients<W> {
 
     /// The last request of a client, if the workload has one. The client must be free.
     pub(crate) fn ask_last(&mut self, client: usize, now: Time) -> Option<Ask> {
-        let request = W::last(self.draw())?;
+        let audit = self.audit.as_ref().map(|(request, _)| request.clone());
+        let request = audit.or_else(|| W::last(self.draw()))?;
         Some(self.ask(client, request, now))
     }
 
@@ -313,6 +352,7 @@ impl<W: Workload> Clients<W> {
         outcome: Outcome<W::Response>,
         now: Time,
     ) {
+        self.follow_audit(open.operation, &outcome);
         let completed = self.stamp(now);
         let dead = matches!(outcome, Outcome::Unknown);
         if let (Outcome::Ok(response), Some(at)) = (&outcome, self.by_process.get(&process)) {
@@ -382,6 +422,37 @@ mod tests {
             let next = c.ask(0, Request::Read { key: 1 }, Time::ZERO).process;
             assert_eq!(next, ProcessId(if definite { 0 } else { 2 }), "code {code}");
         }
+    }
+
+    #[test]
+    fn an_audit_reads_the_last_acknowledged_write_until_it_gets_an_answer() {
+        fn turn(c: &mut Clients<LinKv>, reply: impl Fn(&Request) -> &'static str) -> Request {
+            let ask = c.ask_next(Time::ZERO).unwrap();
+            let request = c.history().operations[ask.operation.index()].request.clone();
+            let id = Head::parse(&ask.body).unwrap().msg_id.unwrap();
+            answer(c, ask.process.0, &format!(r#"{{{},"in_reply_to":{id}}}"#, reply(&request)));
+            request
+        }
+        const BUSY: &str = r#""type":"error","code":11"#;
+        let mut c = clients();
+        c.begin_audit();
+        assert!(!c.is_auditing(), "nothing can be lost yet");
+        let key = loop {
+            let writes = |it: &Request| match it {
+                Request::Write { .. } => r#""type":"write_ok""#,
+                _ => BUSY,
+            };
+            if let Request::Write { key, .. } = turn(&mut c, writes) {
+                break key;
+            }
+        };
+        for _ in 0..200 {
+            turn(&mut c, |_| BUSY);
+        }
+        c.begin_audit();
+        assert!((0..20).all(|_| turn(&mut c, |_| BUSY) == Request::Read { key }));
+        turn(&mut c, |_| r#""type":"error","code":20"#);
+        assert!(!c.is_auditing());
     }
 
     #[test]

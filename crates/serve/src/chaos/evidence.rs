@@ -32,8 +32,7 @@ pub(super) const NO_NOTES: &str =
 pub(super) const NO_FAILURE: &str = "no server ended while its disk was broken";
 pub(super) const NO_DATA: &str = "the server had no data in its folder, raft/ID below --data";
 pub(super) const NO_CLOCK: &str = "no server confirmed that it had changed its clocks";
-pub(super) const NO_PROBES: &str =
-    "an operator needs /readyz, but the program does not listen at the port of --probes";
+pub(super) const NO_PROBES: &str = "the program does not serve /readyz at --probes";
 
 /// The name under which a fault is counted.
 pub(super) const fn kind(fault: &Fault) -> &'static str {

@@ -192,6 +192,11 @@ impl<W: Workload> Hub<'_, W> {
         let id = u32::try_from(at).unwrap_or(u32::MAX);
         self.network.end(id);
         self.note_end(at);
+        // A majority may have taken the only copies of a write with it.
+        let down = self.machines.iter().filter(|machine| machine.down > 0).count();
+        if matches!(fault, Fault::Crash { .. }) && 2 * down > self.machines.len() {
+            self.clients.begin_audit();
+        }
         for Flight { from, to, line, message, owner, .. } in std::mem::take(&mut self.held) {
             self.release(owner, line.len());
             self.transmit(from, to, &line, message, owner);
