@@ -7,6 +7,7 @@
 //! RULES       1. One thread does all this, so there is one order of events.
 //!             2. After the last fault, every server must answer again, and all keys are read once
 //!                more.
+//!             3. The first fault of a kind waits while another one keeps its server down.
 //! CAVEATS     The seed gives the same faults and requests, but not the same run: the servers run
 //!             in real time.
 //! READ NEXT   plan.rs → servers.rs → cables.rs → clients.rs → requests.rs → record.rs → rolling.rs
@@ -401,7 +402,9 @@ impl<'a> Chaos<'a> {
         }
         let began = self.record.now();
         let (mut plan, mut open) = (self.options.faults.iter().peekable(), Vec::new());
-        while !self.is_over() && self.record.now() < began + self.options.time_limit {
+        let (mut due, mut end) = (Vec::<&Injection>::new(), began + self.options.time_limit);
+        let latest = end + SETTLE_MAX;
+        while !self.is_over() && self.record.now() < if due.is_empty() { end } else { latest } {
             let at = self.record.now();
             if watch.as_mut().is_some_and(|it| it.has_found_error(self.record.history(), at)) {
                 break;
@@ -412,8 +415,14 @@ impl<'a> Chaos<'a> {
                 faults: self.faults.len(),
             };
             tell(progress);
-            while let Some(next) = plan.next_if(|next| next.at <= progress.at) {
+            due.extend(std::iter::from_fn(|| plan.next_if(|next| next.at <= progress.at)));
+            for next in std::mem::take(&mut due) {
                 let fault = self.aimed(next.fault.clone());
+                if self.must_wait(&fault) {
+                    due.push(next);
+                    end = end.max(at + next.lasts + TURN).min(latest);
+                    continue;
+                }
                 let number = u32::try_from(self.faults.len()).unwrap_or(u32::MAX);
                 let text = self.record.text(fault.to_string());
                 self.record
@@ -429,6 +438,22 @@ impl<'a> Chaos<'a> {
             self.turn()?;
         }
         open.into_iter().try_for_each(|(_, number)| self.end(number))
+    }
+
+    /// Whether a fault would miss only because of another one, while its kind has not taken effect
+    /// yet (rule 3).
+    fn must_wait(&self, fault: &Fault) -> bool {
+        let server = &self.servers[node_of(fault).index()];
+        let has_notes = |server: &Server| has_notes(&server.disk());
+        let is_hidden = match fault {
+            Fault::Partition { .. } => self.servers.iter().any(|server| server.held > 0),
+            Fault::Crash { disk: DiskLoss::Wipe, .. } | Fault::Disk { .. } => false,
+            Fault::Crash { disk: DiskLoss::KeepAll, .. }
+            | Fault::Pause { .. }
+            | Fault::Clock { .. } => !server.is_running() && !server.outlives,
+            _ => !has_notes(server) && self.servers.iter().any(has_notes),
+        };
+        is_hidden && self.tally.so_far(evidence::kind(fault)).1 == 0
     }
 
     /// The fault. If it hits the role `leader`, its target is now the server that leads.

@@ -45,11 +45,14 @@ pub(super) fn run(
 ) -> io::Result<Counted> {
     let mut chaos = Chaos::started(options, Wiring::Cables, interrupt)?;
     chaos.clients.patience = PATIENCE;
+    // Requests may fail while the servers start for the first time.
+    let early = chaos.record.operations().len();
     chaos.roll(rounds, tell)?;
     chaos.read_all()?;
     let mut counted = chaos.finish();
     let run = &mut counted.run;
-    let failed = run.history.operations.iter().filter(|operation| has_failed(operation)).count();
+    let failed =
+        run.history.operations[early..].iter().filter(|operation| has_failed(operation)).count();
     if failed > 0 && !run.interrupted && run.findings.is_empty() {
         let (all, restarts) = (run.history.operations.len(), run.faults.len());
         let sentence = format!(
