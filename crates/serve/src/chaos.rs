@@ -7,7 +7,8 @@
 //! RULES       1. One thread does all this, so there is one order of events.
 //!             2. After the last fault, every server must answer again, and all keys are read once
 //!                more.
-//!             3. The first fault of a kind waits while another one keeps its server down.
+//!             3. The first fault of a kind waits while another one keeps its server down. If the
+//!                first cut stops no message, it is repeated.
 //! CAVEATS     The seed gives the same faults and requests, but not the same run: the servers run
 //!             in real time.
 //! READ NEXT   plan.rs → servers.rs → cables.rs → clients.rs → requests.rs → record.rs → rolling.rs
@@ -138,6 +139,12 @@ pub struct Progress {
 /// The longest wait for a server, at the start and after the last fault. A healthy one needs a
 /// second or two, even on a busy machine.
 const SETTLE_MAX: Duration = Duration::from_secs(30);
+/// The number of attempts for the first cut, and the duration of the later ones: long enough for an
+/// election.
+const CUTS_MAX: usize = 3;
+const CUT_AGAIN: Duration = Duration::from_millis(1_500);
+/// A fault that ends at most this long after the time limit is awaited.
+const LATE_MAX: Duration = Duration::from_millis(500);
 /// The longest wait for events.
 const TURN: Duration = Duration::from_millis(5);
 
@@ -401,11 +408,16 @@ impl<'a> Chaos<'a> {
             self.tally.expect(evidence::kind(&injection.fault), evidence::TOO_SHORT);
         }
         let began = self.record.now();
-        let (mut plan, mut open) = (self.options.faults.iter().peekable(), Vec::new());
-        let (mut due, mut end) = (Vec::<&Injection>::new(), began + self.options.time_limit);
+        let (mut plan, mut open) = (self.options.faults.iter().cloned().peekable(), Vec::new());
+        let (mut due, mut end) = (Vec::<Injection>::new(), began + self.options.time_limit);
         let latest = end + SETTLE_MAX;
-        while !self.is_over() && self.record.now() < if due.is_empty() { end } else { latest } {
+        loop {
             let at = self.record.now();
+            let is_done =
+                at >= end && due.is_empty() && open.iter().all(|(ends, _)| *ends > end + LATE_MAX);
+            if self.is_over() || is_done || at >= latest {
+                break;
+            }
             if watch.as_mut().is_some_and(|it| it.has_found_error(self.record.history(), at)) {
                 break;
             }
@@ -419,25 +431,42 @@ impl<'a> Chaos<'a> {
             for next in std::mem::take(&mut due) {
                 let fault = self.aimed(next.fault.clone());
                 if self.must_wait(&fault) {
-                    due.push(next);
                     end = end.max(at + next.lasts + TURN).min(latest);
+                    due.push(next);
                     continue;
                 }
-                let number = u32::try_from(self.faults.len()).unwrap_or(u32::MAX);
-                let text = self.record.text(fault.to_string());
-                self.record
-                    .event(node_of(&fault), EventKind::FaultBegin { injection: number, text });
-                self.begin(&fault)?;
-                open.push((at + next.lasts, number));
-                self.faults.push(Injection { at, lasts: next.lasts, fault });
+                open.push((at + next.lasts, self.inject(Injection { at, fault, ..next })?));
             }
             let now = self.record.now();
             for (_, number) in open.extract_if(.., |(end, _)| *end <= now) {
                 self.end(number)?;
+                if let Some(again) = self.repetition(number) {
+                    end = end.max(now + again.lasts).min(latest);
+                    due.push(again);
+                }
             }
             self.turn()?;
         }
         open.into_iter().try_for_each(|(_, number)| self.end(number))
+    }
+
+    /// Lets a fault begin, and records it. Returns its number.
+    fn inject(&mut self, injection: Injection) -> io::Result<u32> {
+        let number = u32::try_from(self.faults.len()).unwrap_or(u32::MAX);
+        let (node, text) =
+            (node_of(&injection.fault), self.record.text(injection.fault.to_string()));
+        self.record.event(node, EventKind::FaultBegin { injection: number, text });
+        self.begin(&injection.fault)?;
+        self.faults.push(injection);
+        Ok(number)
+    }
+
+    /// A longer cut in place of this fault, if it is a cut and none has taken effect yet (rule 3).
+    fn repetition(&self, injection: u32) -> Option<Injection> {
+        let ended = &self.faults[injection as usize];
+        let is_cut = matches!(ended.fault, Fault::Partition { .. }) && self.options.servers > 1;
+        let is_owed = matches!(self.tally.so_far(evidence::kind(&ended.fault)), (..CUTS_MAX, 0));
+        (is_cut && is_owed).then(|| Injection { lasts: CUT_AGAIN, ..ended.clone() })
     }
 
     /// Whether a fault would miss only because of another one, while its kind has not taken effect
