@@ -172,7 +172,6 @@ fn screen<W: Judge>(
         p99: nanos(quantiles.p99),
         max: nanos(quantiles.max),
     });
-    let invalid = run.verdict.validity() == Validity::Invalid;
     let step = |command: String, what: &str| Step { command, what: what.into() };
     let mut next = Vec::new();
     if let Some(finding) = run.verdict.findings.first() {
@@ -186,7 +185,7 @@ fn screen<W: Judge>(
     }
     let operations = run.history.operations.len() as u64;
     let counts = Counts {
-        seed: Some(options.seed),
+        seed: (run.verdict.validity() == Validity::Invalid).then_some(options.seed),
         worlds: 1,
         worlds_planned: 1,
         operations: (operations, operations),
@@ -198,7 +197,7 @@ fn screen<W: Judge>(
         program: &options.program_name(),
         verdict: &run.verdict,
         evidence,
-        counts: if invalid { counts } else { Counts { seed: None, ..counts } },
+        counts,
         metrics: Some(Metrics {
             operations: metrics.operations,
             writes: metrics.updates,

@@ -53,7 +53,8 @@ pub(super) fn undecided(effects: &[Effect]) -> Vec<String> {
     let is_of_disk = |effect: &Effect| is_rare(effect) || effect.kind == POWER_CUT;
     let has_hit_disk = effects.iter().any(|effect| is_of_disk(effect) && effect.hit > 0);
     let has_missed_cuts = effects.iter().any(|effect| effect.kind == POWER_CUT && effect.hit == 0);
-    let is_excused = |effect: &Effect| is_rare(effect) && (has_hit_disk || has_missed_cuts); // rule 2
+    // Rule 2. If power cuts have missed, their reason is enough.
+    let is_excused = |effect: &Effect| is_rare(effect) && (has_hit_disk || has_missed_cuts);
     effect::undecided(effects.iter().filter(|effect| !is_excused(effect)))
 }
 
