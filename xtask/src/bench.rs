@@ -31,7 +31,7 @@ struct Bench {
     run: &'static [&'static str],
 }
 
-const OURS: [Bench; 9] = [
+const OURS: [Bench; 10] = [
     Bench { title: "simulator", run: &["--package", "splitbrain-benches", "--example", "sim"] },
     Bench { title: "shrinking", run: &["--package", "splitbrain-benches", "--example", "shrink"] },
     Bench { title: "explorer", run: &["--package", "splitbrain-benches", "--example", "explore"] },
@@ -49,6 +49,7 @@ const OURS: [Bench; 9] = [
         run: &["--package", "splitbrain-check", "--example", "transactions"],
     },
     Bench { title: "weak models", run: &["--package", "splitbrain-check", "--example", "weak"] },
+    Bench { title: "errors", run: &["--package", "splitbrain-check", "--example", "errors"] },
     Bench { title: "raft", run: &["--package", "splitbrain-benches", "--example", "raft"] },
 ];
 

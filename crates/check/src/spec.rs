@@ -4,15 +4,19 @@
 mod bag;
 mod counter;
 mod element_names;
+mod elements;
 mod holder_names;
 mod key_value;
 mod lock;
 mod log;
 mod multi_register;
 mod mutex;
+mod pieces;
 mod queue;
 mod set;
+mod split;
 mod stack;
+mod sums;
 mod text_names;
 mod texts;
 

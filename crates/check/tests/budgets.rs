@@ -14,8 +14,8 @@ fn done<Call>(call: Call, invoked: u32, returned: u32) -> Entry<Call> {
     Entry { call, invoked, returned: Some(returned) }
 }
 
-/// Late operations that name these values. Values that no operation names would count as equal,
-/// which makes a search short.
+/// Late refusals of all these values. If the register holds one of them, that is an error which only
+/// a search finds.
 fn naming(values: Range<u64>) -> impl Iterator<Item = Entry<RegisterCall>> {
     values.map(|value| done(RegisterCall::Refused(value), 200, 201))
 }
@@ -24,7 +24,6 @@ fn naming(values: Range<u64>) -> impl Iterator<Item = Entry<RegisterCall>> {
 fn out_of_budget_is_unknown() {
     let write = |value, at| done(RegisterCall::Write(value), at, 100 + at);
     let mut history: Vec<_> = (0..20).map(|at| write(u64::from(at % 10), at)).collect();
-    history.push(done(RegisterCall::Read(Some(77)), 50, 99));
     history.extend(naming(0..10));
     let judge =
         |budget| judge_object(&Register::default(), &history, &Numbered, budget, Asked::Verdict);
@@ -42,9 +41,8 @@ fn keys_share_their_budget() {
     let on = |key, call| KeyedCall { key, call };
     let hard = |key| {
         let write = move |at| done(on(key, RegisterCall::Write(u64::from(at % 6))), at, 100 + at);
-        let read = done(on(key, RegisterCall::Read(Some(77))), 50, 99);
         let named = naming(0..6).map(move |it| done(on(key, it.call), 200, 201));
-        (0..12).map(write).chain([read]).chain(named)
+        (0..12).map(write).chain(named)
     };
     let easy = |key| [done(on(key, RegisterCall::Write(1)), 0, 1)];
     let judge = |history: &[_], states, threads| {

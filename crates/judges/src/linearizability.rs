@@ -17,6 +17,7 @@
 //!             Histories that can be decided without a search are not searched: see
 //!             [`Spec::decide`]. Calls that cannot be told apart count as equal: see
 //!             [`Spec::merged`].
+//!             A judge looks for a plain error before it searches: see refute.rs.
 //!             Four reductions keep the searches small.
 //!             D  An unused open operation can still be used later. So if two configurations have
 //!                the same state and the same pending operations, the one that used fewer open
@@ -30,7 +31,7 @@
 //!             T  States and calls are numbered, and steps between states are cached.
 //! CAVEATS     Beyond the budget, the answer is unknown.
 //! READ NEXT   linearizability/breadth.rs → candidates.rs → frontier.rs → depth.rs → fast.rs →
-//!             minimal.rs → recent.rs → judge.rs
+//!             minimal.rs → recent.rs → refute.rs → judge.rs
 
 mod breadth;
 mod candidates;
@@ -47,6 +48,8 @@ mod online;
 mod parts;
 mod plan;
 mod recent;
+#[doc(hidden)]
+pub mod refute;
 mod steps;
 mod trail;
 
@@ -66,6 +69,8 @@ use parts::parts;
 use crate::Budget;
 #[doc(hidden)]
 pub use crate::sequential::OperationText as Told; // its name in version 0.1.0
+#[doc(hidden)]
+pub use crate::sequential::Refutation;
 use crate::sequential::Spec;
 pub use crate::sequential::{Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Words};
 
@@ -126,6 +131,11 @@ fn search_part<S: Spec>(spec: &S, entries: &[Entry<S::Call>], budget: Budget) ->
     if let Some(answer) = spec.decide(entries) {
         return Search { answer, configurations: 0 };
     }
+    search_undecided(spec, entries, budget)
+}
+
+/// Like [`search_part`], for entries that [`Spec::decide`] does not decide.
+fn search_undecided<S: Spec>(spec: &S, entries: &[Entry<S::Call>], budget: Budget) -> Search {
     let merged = spec.merged(entries);
     let entries = merged.as_deref().unwrap_or(entries);
     let Explored { answer, configurations, .. } = explore(spec, entries, budget, Recorded::No);

@@ -47,8 +47,13 @@ use crate::budget::Budget;
 use crate::cases::operation_id;
 
 pub use access::Access;
+#[doc(hidden)]
+pub use access::Names;
+#[doc(hidden)]
+pub use ladder::ladder_named;
 pub use ladder::{Ladder, Rung, ladder};
 
+use access::Plain;
 use readings::Readings;
 use session::{Guarantee, guarantee};
 
@@ -176,17 +181,23 @@ impl Model {
 /// The verdict is valid, invalid with the violation, or unknown with the reason: the budget, values
 /// that were written twice, or an empty history.
 pub fn judge(accesses: &[Access], model: Model, budget: Budget) -> Verdict {
+    judge_named(accesses, &Plain, model, budget)
+}
+
+/// Like [`judge`], for a history whose keys and values have names of their own.
+#[doc(hidden)]
+pub fn judge_named(accesses: &[Access], names: &dyn Names, model: Model, budget: Budget) -> Verdict {
     let mut verdict = Verdict::default();
     if !accesses.iter().any(|access| access.end == End::Ok) {
         verdict.undecided.push("no operation was answered".into());
         return verdict;
     }
     match model {
-        Model::Linearizable => return linearizable::linearizable(accesses, budget),
-        Model::Eventual => return convergence::eventual(accesses),
+        Model::Linearizable => return linearizable::linearizable(accesses, names, budget),
+        Model::Eventual => return convergence::eventual(accesses, names),
         _ => (),
     }
-    let readings = Readings::new(accesses);
+    let readings = Readings::new(accesses, names);
     if let Some(finding) = thin_air(&readings) {
         verdict.findings.push(finding);
         return verdict;
@@ -215,7 +226,7 @@ pub fn judge(accesses: &[Access], model: Model, budget: Budget) -> Verdict {
 /// Finds a read of a value that nobody wrote. All models forbid this.
 fn thin_air(readings: &Readings<'_>) -> Option<Finding> {
     let (read, failed) = readings.thin_air.first()?;
-    let words = readings.accesses[*read].words();
+    let words = readings.accesses[*read].words(readings.names);
     let sentence = match failed {
         Some(_) => format!("{words}, though the write of it had failed"),
         None => format!("{words}, which nobody ever wrote"),

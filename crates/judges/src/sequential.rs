@@ -14,7 +14,7 @@ mod failure;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-pub use failure::{Failure, Named, OperationText, Words};
+pub use failure::{Failure, Named, OperationText, Refutation, Words};
 
 /// An operation in the form that the search needs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -139,6 +139,22 @@ pub trait Spec: Sync {
     /// Decides without a search, if possible. The answer must be exactly that of the search,
     /// including the failing entry.
     fn decide(&self, _entries: &[Entry<Self::Call>]) -> Option<Answer> {
+        None
+    }
+
+    /// Like [`decide`](Self::decide), but only says whether the history is linearizable.
+    #[doc(hidden)]
+    fn holds(&self, entries: &[Entry<Self::Call>]) -> Option<bool> {
+        match self.decide(entries)? {
+            Answer::Linearizable => Some(true),
+            Answer::NotLinearizable { .. } => Some(false),
+            Answer::Unknown(_) => None,
+        }
+    }
+
+    /// Finds a response that is wrong in every order, in one pass over the history.
+    #[doc(hidden)]
+    fn refute(&self, _entries: &[Entry<Self::Call>]) -> Option<Refutation> {
         None
     }
 

@@ -10,9 +10,9 @@
 use std::collections::BTreeSet;
 
 use crate::calls::SetCall;
-use crate::linearizability::cut::{Cut, by_beginnings};
+use crate::linearizability::cut::Cut;
 use crate::linearizability::fast::zones::{FIRST, Ranked, fit, order};
-use crate::linearizability::{Answer, Entry, Placed};
+use crate::linearizability::{Entry, Placed};
 use crate::table::Numbers;
 
 /// A history of a set that only grows, in which at most one operation adds each value.
@@ -25,10 +25,11 @@ struct Growing<'a> {
     values: Numbers<u64>,
 }
 
-/// Decides a history of a set.
-pub(crate) fn decide(entries: &[Entry<SetCall>]) -> Option<Answer> {
+/// For a set that only grows, returns a function that says whether a prefix of the history is
+/// linearizable.
+pub(crate) fn prefixes(entries: &[Entry<SetCall>]) -> Option<impl Fn(Cut) -> Option<bool>> {
     let growing = Growing::new(entries)?;
-    by_beginnings(entries, |cut| Some(growing.ranked(cut).is_some_and(fit)))
+    Some(move |cut| Some(growing.ranked(cut).is_some_and(fit)))
 }
 
 /// Returns an order that explains a linearizable history.

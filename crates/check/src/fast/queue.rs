@@ -15,8 +15,8 @@
 use std::collections::BTreeMap;
 
 use crate::calls::QueueCall;
-use crate::linearizability::cut::{Cut, NEVER, Span, by_beginnings};
-use crate::linearizability::{Answer, Entry};
+use crate::linearizability::cut::{Cut, NEVER, Span};
+use crate::linearizability::Entry;
 use crate::table::Numbers;
 
 /// The order in which elements leave the container.
@@ -64,8 +64,12 @@ pub(super) struct Elements {
     pub(super) unsure: bool,
 }
 
-/// Decides a history of a queue or a bag, if no value was enqueued twice.
-pub(crate) fn decide(entries: &[Entry<QueueCall>], order: Order) -> Option<Answer> {
+/// For a queue or a bag in which no value was enqueued twice, returns a function that says whether
+/// a prefix of the history is linearizable.
+pub(crate) fn prefixes(
+    entries: &[Entry<QueueCall>],
+    order: Order,
+) -> Option<impl Fn(Cut) -> Option<bool>> {
     let mut values = Numbers::default();
     let moves: Vec<Move> = entries
         .iter()
@@ -77,7 +81,7 @@ pub(crate) fn decide(entries: &[Entry<QueueCall>], order: Order) -> Option<Answe
         })
         .collect();
     each_goes_in_once(&moves, values.values().len())?;
-    by_beginnings(entries, |cut| {
+    Some(move |cut| {
         let elements = Elements::new(entries, &moves, values.values().len(), cut);
         let holds = elements.as_ref().is_some_and(|elements| {
             elements.may_be_empty() && (order == Order::Any || in_order(&elements.elements))

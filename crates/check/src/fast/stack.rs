@@ -15,12 +15,13 @@
 
 use super::queue::{Element, Elements, Move, each_goes_in_once};
 use crate::calls::StackCall;
-use crate::linearizability::cut::{NEVER, by_beginnings};
-use crate::linearizability::{Answer, Entry};
+use crate::linearizability::cut::{Cut, NEVER};
+use crate::linearizability::Entry;
 use crate::table::Numbers;
 
-/// Decides a history of a stack, if no value was pushed twice.
-pub(crate) fn decide(entries: &[Entry<StackCall>]) -> Option<Answer> {
+/// For a stack on which no value was pushed twice, returns a function that says whether a prefix of
+/// the history is linearizable.
+pub(crate) fn prefixes(entries: &[Entry<StackCall>]) -> Option<impl Fn(Cut) -> Option<bool>> {
     let mut values = Numbers::default();
     let moves: Vec<Move> = entries
         .iter()
@@ -32,7 +33,7 @@ pub(crate) fn decide(entries: &[Entry<StackCall>]) -> Option<Answer> {
         })
         .collect();
     each_goes_in_once(&moves, values.values().len())?;
-    by_beginnings(entries, |cut| {
+    Some(move |cut| {
         let elements = Elements::new(entries, &moves, values.values().len(), cut);
         let holds = elements
             .as_ref()

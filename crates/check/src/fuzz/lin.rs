@@ -3,7 +3,8 @@
 //! The comparison covers both searches, the algorithms that need no search, and [`Online`], which
 //! judges a history while it is being recorded. It also covers what they report: the first return
 //! after which no order of the operations is possible, the orders that explain valid histories, and
-//! the minimal sets of operations that show an error.
+//! the minimal sets of operations that show an error. A refutation must never come before the first
+//! failing return.
 
 use splitbrain_core::Rng;
 
@@ -34,15 +35,48 @@ pub(super) const MODELS: &[Model] = &[
     Model { name: "lin-mutex", run: run::<Mutex> },
     Model { name: "lin-lock", run: run::<Lock> },
     Model { name: "lin-log", run: run::<Log> },
+    Model { name: "refute-register", run: refute::<Register> },
+    Model { name: "refute-key-value", run: refute::<KeyValue> },
+    Model { name: "refute-multi-register", run: refute::<MultiRegister> },
+    Model { name: "refute-set", run: refute::<Set> },
+    Model { name: "refute-counter", run: refute::<Counter> },
+    Model { name: "refute-queue", run: refute::<Queue> },
+    Model { name: "refute-bag", run: refute::<Bag> },
+    Model { name: "refute-stack", run: refute::<Stack> },
+    Model { name: "refute-mutex", run: refute::<Mutex> },
+    Model { name: "refute-lock", run: refute::<Lock> },
+    Model { name: "refute-log", run: refute::<Log> },
 ];
 
 fn run<S: Subject>(rng: &mut Rng, count: u64) -> Outcome {
     let spec = S::default();
     let mut tally = Tally::default();
     for number in 0..count {
-        let history = without_bugs(|| random(&spec, rng));
+        let history = without_bugs(|| random(&spec, rng, 7));
         let wrong = compare(&spec, &history, number, &mut tally);
         if let Some(wrong) = wrong {
+            return Err(format!("history {number}: {wrong}: {history:?}"));
+        }
+    }
+    Ok(tally)
+}
+
+/// Compares refutations with the search, on histories that are too long to try every order. The
+/// tally counts the refuted histories as fast.
+fn refute<S: Subject>(rng: &mut Rng, count: u64) -> Outcome {
+    let spec = S::default();
+    let mut tally = Tally::default();
+    for number in 0..count {
+        let history = without_bugs(|| random(&spec, rng, 14));
+        let failure = match without_bugs(|| search(&spec, &history, Budget::default()).answer) {
+            Answer::Linearizable => None,
+            Answer::NotLinearizable { at } => Some(at),
+            Answer::Unknown(_) => continue,
+        };
+        tally.histories += 1;
+        tally.invalid += u64::from(failure.is_some());
+        tally.fast += u64::from(spec.refute(&history).is_some());
+        if let Some(wrong) = wrongly_refuted(&spec, &history, failure) {
             return Err(format!("history {number}: {wrong}: {history:?}"));
         }
     }
@@ -59,10 +93,11 @@ enum Client {
     Served(usize),
 }
 
-/// A history as the clients of a real object would see it, now and then with a wrong answer.
-fn random<S: Subject>(spec: &S, rng: &mut Rng) -> Vec<Entry<S::Call>> {
+/// A history as the clients of a real object would see it, now and then with a wrong answer. It
+/// has at most `most` operations.
+fn random<S: Subject>(spec: &S, rng: &mut Rng, most: u64) -> Vec<Entry<S::Call>> {
     let clients = usize::try_from(rng.between(2, 4)).unwrap_or(2);
-    let count = usize::try_from(rng.between(3, 7)).unwrap_or(3);
+    let count = usize::try_from(rng.between(3, most)).unwrap_or(3);
     let values = match rng.below(2) {
         0 => Values::Unique,
         _ => Values::Few(rng.between(2, 4)),
@@ -161,7 +196,8 @@ fn compare<S: Subject>(
             return Some(format!("without a search: {wrong}"));
         }
     }
-    if let Some(wrong) = failure.and_then(|at| wrongly_named(spec, history, at)) {
+    let misnamed = || failure.and_then(|at| wrongly_named(spec, history, at));
+    if let Some(wrong) = wrongly_refuted(spec, history, failure).or_else(misnamed) {
         return Some(wrong);
     }
     let rarely = number.is_multiple_of(8);
@@ -237,6 +273,20 @@ fn online<S: Subject>(
         }
         _ => Some(format!("during the run: {said:?}, but {failure:?}")),
     }
+}
+
+/// Checks that a refutation is a proof, and that [`Spec::holds`] is right.
+fn wrongly_refuted<S: Spec>(
+    spec: &S,
+    history: &[Entry<S::Call>],
+    failure: Option<usize>,
+) -> Option<String> {
+    if let Some(holds) = spec.holds(history).filter(|holds| *holds != failure.is_none()) {
+        return Some(format!("it fails at {failure:?}, and `holds` is {holds}"));
+    }
+    let at = spec.refute(history)?.at;
+    let is_proof = failure.is_some_and(|first| history[first].returned <= history[at].returned);
+    (!is_proof).then(|| format!("it fails at {failure:?}, and {at} is refuted"))
 }
 
 /// Checks a failure that [`Spec::at_sight`] has named: the operations that it shows must prove the

@@ -12,6 +12,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_core::workload::key_name;
 use splitbrain_core::{End, ErrorCode, OperationId, Time, Verdict};
 
 use super::Question;
@@ -24,7 +25,7 @@ use crate::spec::{
     MultiRegister, Mutex, MutexCall, Register, RegisterCall, Set, SetCall, Spec, Stack, StackCall,
     Text,
 };
-use crate::{FileError, Value};
+use crate::{FileError, Value, memory};
 
 /// The call that an operation makes, or `None` if the operation proves nothing.
 pub(super) type Meant<C> = Result<Option<C>, String>;
@@ -128,6 +129,29 @@ impl Words for OfRecords<'_> {
         };
         let at = self.records.iter().position(is_it)?;
         u32::try_from(at).ok().map(OperationId)
+    }
+}
+
+/// The texts with which the judges of a shared memory describe keys and values.
+pub(super) struct OfRegisters {
+    pub(super) names: Names,
+    pub(super) initial: Option<u64>,
+}
+
+impl memory::Names for OfRegisters {
+    fn key(&self, key: u64) -> String {
+        match self.names.key_of(key).unwrap_or_default() {
+            Value::Int(number @ 0..) => key_name(number.cast_unsigned()),
+            key => key.to_string(),
+        }
+    }
+
+    fn value(&self, value: u64) -> String {
+        self.names.value_of(value).unwrap_or_default().to_string()
+    }
+
+    fn initial(&self) -> Option<u64> {
+        self.initial
     }
 }
 

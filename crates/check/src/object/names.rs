@@ -93,29 +93,6 @@ impl Names {
     pub(super) fn key_of(&self, number: u64) -> Option<Value> {
         named(&self.keys, number, self.plain[1])
     }
-
-    /// Lists the numbers of values and keys that are not numbers themselves.
-    pub(super) fn legend(&self) -> Vec<(String, String)> {
-        const SHOWN: usize = 20;
-        let list = |values: &[Value]| {
-            let each = values.iter().enumerate().take(SHOWN);
-            let mut list: Vec<String> =
-                each.map(|(at, value)| format!("{at} is {value}")).collect();
-            if values.len() > SHOWN {
-                list.push(format!("{} more", values.len() - SHOWN));
-            }
-            list.join(", ")
-        };
-        let mut legend = Vec::new();
-        for (what, numbers, plain) in
-            [("values", &self.values, self.plain[0]), ("keys", &self.keys, self.plain[1])]
-        {
-            if !plain && numbers.values().iter().any(|value| !value.is_nil()) {
-                legend.push((what.into(), list(numbers.values())));
-            }
-        }
-        legend
-    }
 }
 
 /// The number for nil if values keep their own numbers. No history has a value this large.

@@ -1,14 +1,11 @@
 //! Histories of registers, judged by one, several or all models of a shared memory.
-//!
-//! CAVEATS     The judges of a shared memory use only numbers. If values or keys are not numbers, a
-//!             remark lists the number of each.
 
 use splitbrain_core::{End, Validity, Verdict};
 
 use super::Question;
-use super::linearizable::{Registers, register, register_call};
+use super::linearizable::{OfRegisters, Registers, register, register_call};
 use super::names::{Call, Names};
-use crate::memory::{Access, Model, judge, ladder as all_models};
+use crate::memory::{Access, Model, judge_named, ladder_named};
 use crate::record::independent;
 use crate::spec::RegisterCall;
 use crate::{FileError, Value};
@@ -25,7 +22,7 @@ pub(super) fn memory(question: &Question<'_>) -> Result<Verdict, FileError> {
     }
     let mut verdict = Verdict::default();
     for model in models {
-        let of_model = judge(&accesses, model, question.budget);
+        let of_model = judge_named(&accesses, &names, model, question.budget);
         let validity = of_model.validity();
         for finding in of_model.findings {
             if !verdict.findings.contains(&finding) {
@@ -36,7 +33,6 @@ pub(super) fn memory(question: &Question<'_>) -> Result<Verdict, FileError> {
         verdict.undecided.extend(of_model.undecided.iter().map(|why| format!("{name}: {why}")));
         verdict.remarks.push((name.into(), validity.to_string()));
     }
-    verdict.remarks.extend(names.legend());
     Ok(verdict)
 }
 
@@ -52,7 +48,7 @@ pub(super) fn rungs(question: &Question<'_>) -> Result<Verdict, FileError> {
     if let Some(why) = undecided {
         return Ok(Verdict { undecided: vec![why], ..Verdict::NOTHING });
     }
-    let ladder = all_models(&accesses, question.budget);
+    let ladder = ladder_named(&accesses, &names, question.budget);
     let mut verdict = Verdict::default();
     for rung in ladder.first_broken() {
         for finding in &rung.verdict.findings {
@@ -77,14 +73,13 @@ pub(super) fn rungs(question: &Question<'_>) -> Result<Verdict, FileError> {
         verdict.remarks.push(("strongest".into(), strongest.join(", ")));
     }
     verdict.remarks.push(("ladder".into(), ladder.to_string()));
-    verdict.remarks.extend(names.legend());
     Ok(verdict)
 }
 
 /// Operations in the form that the judges of a shared memory need.
 struct Accesses {
     accesses: Vec<Access>,
-    names: Names,
+    names: OfRegisters,
     /// The reason why they are not available.
     undecided: Option<String>,
 }
@@ -130,5 +125,6 @@ fn accesses(question: &Question<'_>) -> Result<Accesses, FileError> {
     }
     let why = "the value that registers hold at first is written or replaced, too: a weaker model \
                cannot tell the two apart";
+    let names = OfRegisters { names, initial };
     Ok(Accesses { accesses, names, undecided: written.then(|| why.into()) })
 }

@@ -1,8 +1,9 @@
 //! A bag, which Jepsen calls an unordered queue.
 
-use super::{QueueCall, Spec, element_names};
+use super::{QueueCall, Spec, element_names, elements};
 use crate::fast::queue::{self, Order};
-use crate::linearizability::{Answer, Entry, Failure, Named, Words};
+use crate::linearizability::cut::{Cut, by_beginnings};
+use crate::linearizability::{Answer, Entry, Failure, Named, Refutation, Words};
 
 /// A bag, empty at first. Each element comes out as often as it went in, in any order.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -58,7 +59,15 @@ impl Spec for Bag {
     }
 
     fn decide(&self, entries: &[Entry<QueueCall>]) -> Option<Answer> {
-        queue::decide(entries, Order::Any)
+        by_beginnings(entries, queue::prefixes(entries, Order::Any)?)
+    }
+
+    fn holds(&self, entries: &[Entry<QueueCall>]) -> Option<bool> {
+        queue::prefixes(entries, Order::Any)?(Cut::END)
+    }
+
+    fn refute(&self, entries: &[Entry<QueueCall>]) -> Option<Refutation> {
+        elements::refute(entries, element_names::Order::Any, |call| call.moves())
     }
 
     fn describe(&self, state: &Vec<u64>, words: &dyn Words) -> String {

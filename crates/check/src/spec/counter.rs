@@ -1,7 +1,7 @@
 //! A counter.
 
-use super::Spec;
-use crate::linearizability::Words;
+use super::{Spec, sums};
+use crate::linearizability::{Entry, Refutation, Words};
 
 /// A number that starts at zero. Adds wrap around at 64 bits, as on most machines.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -44,6 +44,14 @@ impl Spec for Counter {
 
     fn is_pure(&self, call: &CounterCall) -> bool {
         matches!(call, CounterCall::Read(_))
+    }
+
+    fn refute(&self, entries: &[Entry<CounterCall>]) -> Option<Refutation> {
+        sums::refute(entries, |call| match *call {
+            CounterCall::Add(delta) => (delta, None),
+            CounterCall::AddAndGet { delta, sum } => (delta, Some(sum)),
+            CounterCall::Read(sum) => (0, Some(sum)),
+        })
     }
 
     fn describe(&self, state: &i64, _: &dyn Words) -> String {

@@ -2,11 +2,14 @@
 
 use smol_str::SmolStr;
 
+use super::pieces::Pieces;
+use super::split::Splitter;
 use super::texts::Texts;
 use super::{Spec, text_names};
 use crate::linearizability::cut::{Cut, by_beginnings};
 use crate::linearizability::fast::versions::{explained, holds};
-use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Words};
+use crate::linearizability::refute::{Event, events};
+use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Refutation, Words};
 
 /// A text. Short texts need no allocation, and nearly all texts in a history are short.
 ///
@@ -45,6 +48,25 @@ pub enum KeyValueCall {
     Refused(Text),
     /// A deletion, whether or not the key had a text.
     Delete,
+}
+
+impl KeyValueCall {
+    /// The text with which the call replaces the whole text.
+    fn put(&self) -> Option<&str> {
+        match self {
+            Self::Put(text) | Self::Cas { to: text, .. } => Some(text),
+            Self::Delete => Some(""),
+            _ => None,
+        }
+    }
+
+    /// The text that the call appends, unless it is empty.
+    fn appended(&self) -> Option<&str> {
+        match self {
+            Self::Append(text) if !text.is_empty() => Some(text),
+            _ => None,
+        }
+    }
 }
 
 impl Spec for KeyValue {
@@ -86,6 +108,51 @@ impl Spec for KeyValue {
         by_beginnings(entries, |cut| {
             let acts = texts.acts(entries, cut, |acts| holds(entries, acts, cut))?;
             Some(acts.is_some())
+        })
+    }
+
+    fn holds(&self, entries: &[Entry<KeyValueCall>]) -> Option<bool> {
+        let texts = Texts::new(self.initial.as_ref(), entries)?;
+        Some(texts.acts(entries, Cut::END, |acts| holds(entries, acts, Cut::END))?.is_some())
+    }
+
+    /// A missing text counts as an empty one here.
+    fn refute(&self, entries: &[Entry<KeyValueCall>]) -> Option<Refutation> {
+        let initial = self.initial.as_deref().unwrap_or_default();
+        let calls = || entries.iter().map(|entry| &entry.call);
+        let starts = calls().filter_map(KeyValueCall::put).chain([initial]);
+        let mut splitter = Splitter::new(starts, calls().filter_map(KeyValueCall::appended));
+        let piece = |call: &KeyValueCall| match call.put() {
+            Some(text) => splitter.start(text),
+            None => splitter.addition(call.appended()?),
+        };
+        let written: Vec<Option<usize>> = calls().map(piece).collect();
+        let names = splitter.texts();
+        let name = |piece: usize| {
+            let text = Text::from(names[piece]);
+            move |words: &dyn Words| words.text(&text)
+        };
+        let mut pieces = Pieces::new(entries, splitter.start(initial)?, name);
+        events(entries).find_map(|event| match event {
+            Event::Request(at) => {
+                pieces.request(at, written[at]?);
+                None
+            }
+            Event::Response(at) => {
+                let refutation = text_names::found(&entries[at].call).and_then(|text| {
+                    let Some(split) = splitter.split(text) else {
+                        let text = Text::from(text);
+                        return Some(Refutation::new(at, [], move |words| {
+                            let (what, text) = (words.operation(at).what, words.text(&text));
+                            format!("{what} found {text}, which no puts and appends can make")
+                        }));
+                    };
+                    let refutation = pieces.find(at, &split);
+                    refutation.or_else(|| pieces.follow(at, *split.last()?, written[at]?))
+                });
+                written[at].inspect(|piece| pieces.response(at, *piece));
+                refutation
+            }
         })
     }
 

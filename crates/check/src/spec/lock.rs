@@ -1,7 +1,10 @@
 //! A lock that knows its holder, and issues fencing tokens.
 
+use std::collections::BTreeMap;
+
 use super::{Spec, holder_names};
-use crate::linearizability::{Failure, Named, Words};
+use crate::linearizability::refute::{Content, Event, Touch, events, of_cells};
+use crate::linearizability::{Entry, Failure, Named, Refutation, Words};
 
 /// A lock with a holder. An acquire may return a fencing token. Each token is greater than all
 /// earlier ones, so a resource behind the lock can reject a former holder.
@@ -74,6 +77,23 @@ impl Spec for Lock {
         matches!(call, LockCall::Held | LockCall::NotHeld { .. })
     }
 
+    fn refute(&self, entries: &[Entry<LockCall>]) -> Option<Refutation> {
+        let describe = |words: &dyn Words, _, holder: Content| match holder {
+            Some(holder) => format!("the lock held by {}", words.holder(holder)),
+            None => "the lock free".into(),
+        };
+        let holders = of_cells(entries, &|_| None, describe, |call| {
+            let (found, left) = match *call {
+                LockCall::Acquire { holder, .. } => (None, Some(holder)),
+                LockCall::Release { holder } => (Some(holder), None),
+                LockCall::Held | LockCall::NotHeld { .. } => return None,
+            };
+            Some(Touch { cell: 0, found: Some(found), left: Some(left) })
+        });
+        let both = holders.into_iter().chain(refute_tokens(entries));
+        both.min_by_key(|refutation| (entries[refutation.at].returned, refutation.at))
+    }
+
     fn describe(&self, state: &LockState, words: &dyn Words) -> String {
         let token =
             state.token.map_or(String::new(), |token| format!(", the last token is {token}"));
@@ -86,4 +106,24 @@ impl Spec for Lock {
     fn name(&self, failure: &Failure<'_, Self>) -> Option<Named> {
         holder_names::of_lock(failure)
     }
+}
+
+/// Finds a token that was given twice, or after a greater one.
+fn refute_tokens(entries: &[Entry<LockCall>]) -> Option<Refutation> {
+    let mut given: BTreeMap<u64, usize> = BTreeMap::new();
+    events(entries).find_map(|event| {
+        let Event::Response(at) = event else { return None };
+        let LockCall::Acquire { token: Some(token), .. } = entries[at].call else { return None };
+        let excludes = |(other, entry): &(&u64, &usize)| {
+            **other == token || entries[**entry].returned < Some(entries[at].invoked)
+        };
+        let Some((&other, &entry)) = given.range(token..).find(excludes) else {
+            given.insert(token, at);
+            return None;
+        };
+        Some(Refutation::new(at, [entry], move |words| {
+            let [what, earlier] = [at, entry].map(|entry| words.operation(entry).what);
+            format!("{what} got the token {token}, though {earlier} had got {other}")
+        }))
+    })
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::Spec;
-use crate::linearizability::Words;
+use crate::linearizability::refute::{Cells, Content, Event, Touch, events};
+use crate::linearizability::{Entry, Refutation, Words};
 
 /// Registers under keys. One call reads and writes several of them at the same instant.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -78,6 +79,24 @@ impl Spec for MultiRegister {
         (size_of::<BTreeMap<u64, u64>>() + 4 * state.len() * size_of::<u64>()) as u64
     }
 
+    fn refute(&self, entries: &[Entry<Vec<Access>>]) -> Option<Refutation> {
+        let initial = |key| self.initial.get(&key).copied();
+        let mut cells = Cells::new(&initial, describe_register);
+        events(entries).find_map(|event| match event {
+            Event::Request(at) => {
+                cells.request(at, &entries[at], touches(&entries[at].call).unwrap_or_default());
+                None
+            }
+            Event::Response(at) => match touches(&entries[at].call) {
+                Ok(_) => cells.response(at),
+                Err((key, value)) => Some(Refutation::new(at, [], move |words| {
+                    let (what, found) = (words.operation(at).what, describe_register(words, key, value));
+                    format!("{what} found {found}, against its own earlier access")
+                })),
+            },
+        })
+    }
+
     fn describe(&self, state: &BTreeMap<u64, u64>, words: &dyn Words) -> String {
         const SHOWN: usize = 6;
         let texts =
@@ -89,4 +108,25 @@ impl Spec for MultiRegister {
             more => format!("the registers hold {}, and {} more", texts.join(", "), more - SHOWN),
         }
     }
+}
+
+fn describe_register(words: &dyn Words, key: u64, value: Content) -> String {
+    let value = value.map_or("no value".into(), |value| words.value(value));
+    format!("{value} in register {}", words.key(key))
+}
+
+/// Returns what a call does to each register, or a read that contradicts the call itself.
+fn touches(call: &[Access]) -> Result<Vec<Touch>, (u64, Content)> {
+    let mut touches: BTreeMap<u64, Touch> = BTreeMap::new();
+    for access in call {
+        let cell = access.key();
+        let touch = touches.entry(cell).or_insert(Touch { cell, found: None, left: None });
+        match (*access, touch.left.or(touch.found)) {
+            (Access::Write { value, .. }, _) => touch.left = Some(Some(value)),
+            (Access::Read { value, .. }, None) => touch.found = Some(value),
+            (Access::Read { value, .. }, Some(known)) if value != known => return Err((cell, value)),
+            (Access::Read { .. }, Some(_)) => (),
+        }
+    }
+    Ok(touches.into_values().collect())
 }

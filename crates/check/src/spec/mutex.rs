@@ -1,7 +1,8 @@
 //! A mutex that does not know its holder.
 
 use super::{Spec, holder_names};
-use crate::linearizability::{Failure, Named, Words};
+use crate::linearizability::refute::{Content, Touch, of_cells};
+use crate::linearizability::{Entry, Failure, Named, Refutation, Words};
 
 /// A mutex as in Knossos: it is held or free, whichever client uses it. It is free at first.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -41,6 +42,22 @@ impl Spec for Mutex {
 
     fn is_pure(&self, call: &MutexCall) -> bool {
         matches!(call, MutexCall::Held | MutexCall::Free)
+    }
+
+    fn refute(&self, entries: &[Entry<MutexCall>]) -> Option<Refutation> {
+        const HELD: Content = Some(0);
+        let describe = |_: &dyn Words, _, content: Content| {
+            format!("the mutex {}", if content == HELD { "held" } else { "free" })
+        };
+        of_cells(entries, &|_| None, describe, |call| {
+            let (found, left) = match call {
+                MutexCall::Acquire => (None, HELD),
+                MutexCall::Release => (HELD, None),
+                MutexCall::Held => (HELD, HELD),
+                MutexCall::Free => (None, None),
+            };
+            Some(Touch { cell: 0, found: Some(found), left: Some(left) })
+        })
     }
 
     fn describe(&self, held: &bool, _: &dyn Words) -> String {

@@ -1,10 +1,11 @@
 //! A queue: first in, first out.
 
 use super::element_names::Move;
-use super::{Spec, element_names};
+use super::{Spec, element_names, elements};
 pub use crate::calls::QueueCall;
 use crate::fast::queue::{self, Order};
-use crate::linearizability::{Answer, Entry, Failure, Named, Words};
+use crate::linearizability::cut::{Cut, by_beginnings};
+use crate::linearizability::{Answer, Entry, Failure, Named, Refutation, Words};
 
 /// A queue, empty at first. Its elements come out in the order in which they went in.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -52,7 +53,15 @@ impl Spec for Queue {
     }
 
     fn decide(&self, entries: &[Entry<QueueCall>]) -> Option<Answer> {
-        queue::decide(entries, Order::Fifo)
+        by_beginnings(entries, queue::prefixes(entries, Order::Fifo)?)
+    }
+
+    fn holds(&self, entries: &[Entry<QueueCall>]) -> Option<bool> {
+        queue::prefixes(entries, Order::Fifo)?(Cut::END)
+    }
+
+    fn refute(&self, entries: &[Entry<QueueCall>]) -> Option<Refutation> {
+        elements::refute(entries, element_names::Order::First, |call| call.moves())
     }
 
     fn describe(&self, state: &Vec<u64>, words: &dyn Words) -> String {

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use super::Spec;
 pub use crate::calls::SetCall;
 use crate::fast::growing;
-use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Words};
+use crate::linearizability::cut::{Cut, by_beginnings};
+use crate::linearizability::refute::{Cells, Content, Event, Touch, events};
+use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Refutation, Words};
 
 /// A set, empty at first.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -64,7 +66,38 @@ impl Spec for Set {
     }
 
     fn decide(&self, entries: &[Entry<SetCall>]) -> Option<Answer> {
-        growing::decide(entries)
+        by_beginnings(entries, growing::prefixes(entries)?)
+    }
+
+    fn holds(&self, entries: &[Entry<SetCall>]) -> Option<bool> {
+        growing::prefixes(entries)?(Cut::END)
+    }
+
+    /// Each element is a cell. A read finds all of them, but of the missing elements only those
+    /// matter that were there at their last sight.
+    fn refute(&self, entries: &[Entry<SetCall>]) -> Option<Refutation> {
+        let mut cells = Cells::new(&|_| None, |words, element, content| {
+            let with = if content == THERE { "with" } else { "without" };
+            format!("the set {with} {}", words.value(element))
+        });
+        let mut there = BTreeSet::new();
+        events(entries).find_map(|event| match event {
+            Event::Request(at) => {
+                cells.request(at, &entries[at], touches(&entries[at].call, &there));
+                None
+            }
+            Event::Response(at) => {
+                match &entries[at].call {
+                    SetCall::Add { value, .. } | SetCall::Contains { value, found: true } => {
+                        there.insert(*value);
+                    }
+                    SetCall::Remove { value, .. } => _ = there.remove(value),
+                    SetCall::Read(shown) => there.extend(&(shown - &there)),
+                    SetCall::Contains { .. } => (),
+                }
+                cells.response(at)
+            }
+        })
     }
 
     fn order(&self, entries: &[Entry<SetCall>]) -> Option<Vec<Placed>> {
@@ -93,5 +126,27 @@ impl Spec for Set {
             }
             _ => None,
         })
+    }
+}
+
+/// The contents of the cell of an element that is in the set.
+const THERE: Content = Some(0);
+
+/// Returns what a call does to the elements that it names, and a read also to those in `there`.
+fn touches(call: &SetCall, there: &BTreeSet<u64>) -> Vec<Touch> {
+    let content = |is_there: bool| THERE.filter(|_| is_there);
+    let touch = |cell: u64, found: Option<bool>, left: Option<bool>| Touch {
+        cell,
+        found: found.map(content),
+        left: left.map(content),
+    };
+    match call {
+        SetCall::Add { value, new } => vec![touch(*value, new.map(|new| !new), Some(true))],
+        SetCall::Remove { value, found } => vec![touch(*value, *found, Some(false))],
+        SetCall::Contains { value, found } => vec![touch(*value, Some(*found), None)],
+        SetCall::Read(shown) => {
+            let missing = there.difference(shown).map(|value| touch(*value, Some(false), None));
+            shown.iter().map(|value| touch(*value, Some(true), None)).chain(missing).collect()
+        }
     }
 }

@@ -1,10 +1,11 @@
 //! A stack: last in, first out.
 
 use super::element_names::Move;
-use super::{Spec, element_names};
+use super::{Spec, element_names, elements};
 pub use crate::calls::StackCall;
 use crate::fast::stack;
-use crate::linearizability::{Answer, Entry, Failure, Named, Words};
+use crate::linearizability::cut::{Cut, by_beginnings};
+use crate::linearizability::{Answer, Entry, Failure, Named, Refutation, Words};
 
 /// A stack, empty at first. The element that went in last comes out first.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -55,7 +56,15 @@ impl Spec for Stack {
     }
 
     fn decide(&self, entries: &[Entry<StackCall>]) -> Option<Answer> {
-        stack::decide(entries)
+        by_beginnings(entries, stack::prefixes(entries)?)
+    }
+
+    fn holds(&self, entries: &[Entry<StackCall>]) -> Option<bool> {
+        stack::prefixes(entries)?(Cut::END)
+    }
+
+    fn refute(&self, entries: &[Entry<StackCall>]) -> Option<Refutation> {
+        elements::refute(entries, element_names::Order::Last, |call| call.moves())
     }
 
     fn describe(&self, state: &Vec<u64>, words: &dyn Words) -> String {

@@ -330,7 +330,7 @@ impl<'a> Story<'a> {
 }
 
 /// The text that an operation found. A missing text counts as empty.
-fn found(call: &KeyValueCall) -> Option<&str> {
+pub(super) fn found(call: &KeyValueCall) -> Option<&str> {
     match call {
         KeyValueCall::Get(text) => Some(text.as_deref().unwrap_or_default()),
         KeyValueCall::Cas { from, .. } => Some(from),

@@ -217,8 +217,9 @@ impl Texts {
             let mut node = node?;
             while !std::mem::replace(&mut seen[node as usize], true) {
                 let Node { parent, piece, .. } = self.nodes[node as usize];
-                let writer = self.first_writer[piece as usize] as usize;
-                node = match (parent, self.deeds[writer]) {
+                // Nobody writes the initial text, so it cannot follow another piece.
+                let writer = Some(self.first_writer[piece as usize]).filter(|it| *it != NONE)?;
+                node = match (parent, self.deeds[writer as usize]) {
                     (START, Deed::Replaced(from)) => from?,
                     (START, _) => 0,
                     (parent, _) => parent,

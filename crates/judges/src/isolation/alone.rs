@@ -53,14 +53,29 @@ pub(super) fn judge<I: Explain>(
         );
         return Verdict { undecided: vec![why], ..Verdict::NOTHING };
     };
-    let mut verdict = memory::judge(&accesses, weaker, options.budget);
-    if !is_numbered(history) {
-        let keys = (0..).map(Key).take(history.key_count().min(REPORTED));
-        let names =
-            keys.map(|key| format!("{} is {}", key_name(u64::from(key.0)), history.key_name(key)));
-        verdict.remarks.push(("keys".into(), names.collect::<Vec<_>>().join(", ")));
+    memory::judge_named(&accesses, history, weaker, options.budget)
+}
+
+/// In accesses, keys and values have the numbers that the history has given them.
+impl memory::Names for Transactions {
+    fn key(&self, key: u64) -> String {
+        match self.key_name(Key(small(key))) {
+            Name::Integer(number @ 0..) => key_name(number.cast_unsigned()),
+            name => name.to_string(),
+        }
     }
-    verdict
+
+    fn value(&self, value: u64) -> String {
+        self.value_name(Value(small(value))).to_string()
+    }
+
+    fn nothing(&self, key: u64) -> String {
+        Self::nothing(self, Key(small(key)))
+    }
+}
+
+fn small(number: u64) -> u32 {
+    u32::try_from(number).expect("keys and values have numbers of 32 bits")
 }
 
 fn linearizable<I: Explain>(history: &Transactions, options: &Options, infer: Infer<I>) -> Verdict {
@@ -104,12 +119,11 @@ fn linearizable<I: Explain>(history: &Transactions, options: &Options, infer: In
 
 /// The transactions as operations on registers, if each of them is one such operation.
 fn accesses(history: &Transactions) -> Option<Vec<Access>> {
-    let numbered = is_numbered(history);
     let access = |id: OperationId| {
         let key = history.ops(id).next()?.key();
         Some(Access {
             process: history.process(id),
-            key: number(history, key).filter(|_| numbered).unwrap_or(u64::from(key.0)),
+            key: u64::from(key.0),
             call: call(history, id)?,
             invoked: history.invoked(id),
             completed: history.completed(id),
@@ -118,18 +132,6 @@ fn accesses(history: &Transactions) -> Option<Vec<Access>> {
         })
     };
     history.ids().map(access).collect()
-}
-
-/// Whether all keys are numbers. The judges of shared memory accept no other keys.
-fn is_numbered(history: &Transactions) -> bool {
-    (0..).map(Key).take(history.key_count()).all(|key| number(history, key).is_some())
-}
-
-fn number(history: &Transactions, key: Key) -> Option<u64> {
-    match history.key_name(key) {
-        Name::Integer(name) => u64::try_from(name).ok(),
-        Name::Text(_) => None,
-    }
 }
 
 fn call(history: &Transactions, id: OperationId) -> Option<RegisterCall> {

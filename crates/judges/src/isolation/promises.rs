@@ -48,6 +48,9 @@ const TIME: &[Dependency] = &[Dependency::Process, Dependency::Realtime];
 /// already broken. It also tries an order that respects the sessions before one that does not.
 pub(crate) const MANY: usize = 2_000;
 
+/// The reason why the search stops early.
+const VIOLATED: &str = "the expected model is already violated";
+
 /// The models with an order of their own, each after the weaker ones. Repeatable read equals
 /// serializability here, because transactions read only keys and no predicates.
 const PROMISES: &[(Model, Promise)] = &[
@@ -89,17 +92,17 @@ pub(super) fn broken<I: Explain>(
     let mut broken = Broken::default();
     let mut kept: Vec<Model> = Vec::new();
     if history.len() > MANY && options.models.iter().all(|model| impossible.contains(model)) {
-        let why = "the expected model is already violated";
-        broken.given_up.push((Model::MonotonicAtomicView, why.into()));
+        broken.given_up.push((Model::MonotonicAtomicView, VIOLATED.into()));
         return broken;
     }
+    let mut of_strongest = None;
     let strongest = PROMISES.last().filter(|(model, _)| !impossible.contains(model));
     if let Some((model, promise)) = strongest
         && fits(history.len(), options.budget)
     {
         match asked.order(*promise) {
             Ok(None) => return broken,
-            Ok(Some(_)) => (),
+            Ok(finding) => of_strongest = finding,
             // The budget ran out, but the steps that this model forces do not contradict each
             // other. The weaker models force fewer steps, so they have no contradiction either.
             Err(why) => {
@@ -116,10 +119,19 @@ pub(super) fn broken<I: Explain>(
     if history.len() > MANY && asked.order(causal) == Ok(None) {
         kept.push(Model::CausalCerone);
     }
+    // In a long history, a schedule takes much longer to find than a contradiction. So if an
+    // expected model has none, the schedules of the other models are not searched.
+    let is_long = history.len() > MANY;
+    let refuted = is_long.then(|| asked.refute(options, impossible, of_strongest, &mut kept));
+    let refuted = refuted.flatten();
     for (model, promise) in PROMISES {
         let follows = broken.models.iter().any(|weaker| model.is_at_least(*weaker));
         let holds = kept.iter().any(|stronger| stronger.is_at_least(*model));
         if follows || holds || impossible.contains(model) {
+            continue;
+        }
+        if refuted.is_some() && !matches!(promise, Promise::Known(_)) {
+            broken.given_up.push((*model, VIOLATED.into()));
             continue;
         }
         let expected = options.models.iter().any(|expected| expected.is_at_least(*model));
@@ -133,6 +145,10 @@ pub(super) fn broken<I: Explain>(
             }
             Err(why) => broken.given_up.push((*model, why)),
         }
+    }
+    if let Some((model, finding)) = refuted {
+        broken.models.push(model);
+        broken.finding.get_or_insert(finding);
     }
     broken
 }
@@ -149,6 +165,33 @@ struct Asked<'a, I> {
 }
 
 impl<I: Explain> Asked<'_, I> {
+    /// Returns an expected model without an order, and the reason. Tries the strongest ones first,
+    /// and adds those with an order to `kept`. `of_strongest` is the finding for the last model of
+    /// `PROMISES`, if it is known.
+    fn refute(
+        &self,
+        options: &Options,
+        impossible: &[Model],
+        mut of_strongest: Option<Finding>,
+        kept: &mut Vec<Model>,
+    ) -> Option<(Model, Finding)> {
+        let mut tried = kept.clone();
+        for (model, promise) in PROMISES.iter().rev() {
+            let known = of_strongest.take();
+            let is_implied = |models: &[Model]| models.iter().any(|it| it.is_at_least(*model));
+            if !is_implied(&options.models) || is_implied(&tried) || impossible.contains(model) {
+                continue;
+            }
+            tried.push(*model);
+            match known.map_or_else(|| self.order(*promise), |finding| Ok(Some(finding))) {
+                Ok(Some(finding)) => return Some((*model, finding)),
+                Ok(None) => kept.push(*model),
+                Err(_) => (),
+            }
+        }
+        None
+    }
+
     /// Returns a finding if there is no such order, and an error if that is not known.
     fn order(&self, promise: Promise) -> Result<Option<Finding>, String> {
         let budget = self.budget;

@@ -1,16 +1,25 @@
 //! Judges a history of any object, and gives the reason.
+//!
+//! PROBLEM     One plain error among many timeouts makes every search long: the one for the verdict,
+//!             and those for the fewest operations that show the error.
+//! IDEA        Look for a refutation first (refute.rs). If there is one, the verdict is known. Short
+//!             searches then only look for an earlier failure and for a better explanation.
 
 use splitbrain_core::{Finding, OperationId, Point, Proof, Refused, Verdict, side_by_side};
 
-use super::minimal::{Hold, minimal};
+use super::minimal::{Hold, minimal, minimal_within};
 use super::parts::{Part, parts};
 use super::recent::{Recent, recent};
 use super::{
-    Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Recorded, Search, Stuck, Words,
-    explore, search_part,
+    Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Recorded, Refutation, Search, Stuck, Words,
+    explore, search_part, search_undecided,
 };
 use crate::Budget;
 use crate::sequential::Spec;
+
+/// In a part with more entries than this, the operations that show a failure are not searched among
+/// all entries, unless that needs no search.
+const LONG: usize = 1_000;
 
 /// The output that the caller wants from a judge in addition to its verdict.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,7 +96,7 @@ fn judge_all<S: Spec>(
     asked: Asked,
 ) -> Verdict {
     let (searches, left) = search_all(spec, parts, budget);
-    let is_told = |(answer, _): &&(Answer, Budget)| match answer {
+    let is_told = |found: &&Found| match found.search.answer {
         Answer::Linearizable => asked == Asked::Points,
         Answer::NotLinearizable { .. } => true,
         Answer::Unknown(_) => false,
@@ -95,8 +104,8 @@ fn judge_all<S: Spec>(
     let budget = left.share(searches.iter().filter(is_told).count());
     let mut judge = Judge { spec, words, budget, asked, verdict: Verdict::default() };
     let mut findings = Vec::new();
-    for (part, (answer, had)) in parts.iter().zip(searches) {
-        findings.extend(judge.part(part, answer, had));
+    for (part, found) in parts.iter().zip(&searches) {
+        findings.extend(judge.part(part, found));
     }
     judge.verdict.findings = worst_first(findings);
     if judge.verdict.findings.is_empty() {
@@ -107,8 +116,16 @@ fn judge_all<S: Spec>(
     judge.verdict
 }
 
-/// Searches each part. Returns the answer for each part with the budget that it had, and the budget
-/// that is left.
+/// The result for one part.
+struct Found {
+    search: Search,
+    /// The budget that the search had.
+    had: Budget,
+    /// The refutation of the failing return, if there is one.
+    refutation: Option<Refutation>,
+}
+
+/// Searches each part. Returns the result for each part, and the budget that is left.
 ///
 /// First, all parts are searched in parallel, with equal budgets. Then the parts that ran out of
 /// budget share the rest and are searched again, one after the other.
@@ -116,7 +133,7 @@ fn search_all<S: Spec>(
     spec: &S,
     parts: &[Part<S::Call>],
     budget: Budget,
-) -> (Vec<(Answer, Budget)>, Budget) {
+) -> (Vec<Found>, Budget) {
     /// The maximum number of searches that hold their states in memory at once, for any number of
     /// threads.
     const AT_ONCE: usize = 16;
@@ -124,26 +141,72 @@ fn search_all<S: Spec>(
         memory_bytes: budget.memory_bytes / parts.len().clamp(1, AT_ONCE) as u64,
         ..budget.share(parts.len())
     };
-    let search = |part: &Part<S::Call>| search_part(spec, &part.entries, share);
+    let search = |part: &Part<S::Call>| examine(spec, &part.entries, share);
     let searches = side_by_side(parts, budget.threads.min(AT_ONCE), search, |_| false);
+    let mut found: Vec<Found> = searches.collect();
     let mut left = budget;
-    let mut found = Vec::with_capacity(parts.len());
-    for Search { answer, configurations } in searches {
-        left.states -= configurations.min(left.states);
-        found.push((answer, share));
+    for Found { search, .. } in &found {
+        left.states -= search.configurations.min(left.states);
     }
-    let gave_up = |(answer, _): &(Answer, Budget)| matches!(answer, Answer::Unknown(_));
+    let gave_up = |found: &Found| matches!(found.search.answer, Answer::Unknown(_));
     let mut poor = found.iter().filter(|it| gave_up(it)).count();
     for (part, found) in parts.iter().zip(&mut found).filter(|(_, found)| gave_up(found)) {
         let more = left.share(poor);
         poor -= 1;
         if more.states > share.states || more.memory_bytes > share.memory_bytes {
-            let Search { answer, configurations } = search_part(spec, &part.entries, more);
-            left.states -= configurations.min(left.states);
-            *found = (answer, more);
+            let search = search_part(spec, &part.entries, more);
+            left.states -= search.configurations.min(left.states);
+            *found = Found { search, had: more, refutation: None };
         }
     }
     (found, left)
+}
+
+/// Judges one part, with as little search as possible.
+fn examine<S: Spec>(spec: &S, entries: &[Entry<S::Call>], had: Budget) -> Found {
+    /// The search for a failure before a refuted one may visit so many configurations, and so many
+    /// more for each entry.
+    const EARLIER: (u64, u64) = (1 << 18, 16);
+    /// Its memory. This limit ends it sooner if the states are large, and the steps slow.
+    const EARLIER_BYTES: u64 = 64 << 20;
+    let plain = |search| Found { search, had, refutation: None };
+    let holds = spec.holds(entries);
+    if holds == Some(true) {
+        return plain(Search { answer: Answer::Linearizable, configurations: 0 });
+    }
+    let Some(refutation) = spec.refute(entries) else {
+        return plain(match holds {
+            Some(_) => search_part(spec, entries, had),
+            None => search_undecided(spec, entries, had),
+        });
+    };
+    let (chosen, mut earlier) = begun(entries, refutation.at);
+    open_from(&mut earlier, &chosen, refutation.at, entries[refutation.at].returned);
+    let states = had.states.min(EARLIER.0 + EARLIER.1 * earlier.len() as u64);
+    let brief = Budget { states, memory_bytes: had.memory_bytes.min(EARLIER_BYTES), ..had };
+    let Search { answer, configurations } = search_part(spec, &earlier, brief);
+    let failing = |at| Search { answer: Answer::NotLinearizable { at }, configurations };
+    match answer {
+        Answer::NotLinearizable { at } => plain(failing(chosen[at])),
+        Answer::Linearizable | Answer::Unknown(_) => {
+            Found { search: failing(refutation.at), had, refutation: Some(refutation) }
+        }
+    }
+}
+
+/// Returns the numbers of the entries that had begun when `at` returned, and these entries.
+fn begun<Call: Clone>(entries: &[Entry<Call>], at: usize) -> (Vec<usize>, Vec<Entry<Call>>) {
+    let end = entries[at].returned.unwrap_or(u32::MAX);
+    let begun = entries.iter().enumerate().filter(|(_, entry)| entry.invoked <= end);
+    begun.map(|(number, entry)| (number, entry.clone())).unzip()
+}
+
+/// Removes the return of `at`, which is at the position `end`, and all later returns. `numbers` has
+/// the number of each entry.
+fn open_from<Call>(entries: &mut [Entry<Call>], numbers: &[usize], at: usize, end: Option<u32>) {
+    for (entry, number) in entries.iter_mut().zip(numbers) {
+        entry.returned = entry.returned.filter(|returned| (Some(*returned), *number) < (end, at));
+    }
 }
 
 struct Judge<'a, S: Spec> {
@@ -156,17 +219,17 @@ struct Judge<'a, S: Spec> {
 }
 
 impl<S: Spec> Judge<'_, S> {
-    /// Turns the answer for a part into a finding, or adds it to the verdict. `had` is the budget
-    /// of the search that gave the answer.
-    fn part(&mut self, part: &Part<S::Call>, answer: Answer, had: Budget) -> Option<Finding> {
-        match answer {
+    /// Turns the result for a part into a finding, or adds it to the verdict.
+    fn part(&mut self, part: &Part<S::Call>, found: &Found) -> Option<Finding> {
+        let Found { search, had, refutation } = found;
+        match search.answer {
             Answer::Linearizable => {
                 if self.asked == Asked::Points {
                     self.points(part);
                 }
                 None
             }
-            Answer::NotLinearizable { at } => Some(self.finding(part, at)),
+            Answer::NotLinearizable { at } => Some(self.finding(part, at, refutation.as_ref())),
             Answer::Unknown(why) => {
                 let what = match &*self.name(part) {
                     "" => String::new(),
@@ -208,66 +271,84 @@ impl<S: Spec> Judge<'_, S> {
         Point { operation: self.words.id(part.index[placed.entry]), after: placed.after }
     }
 
-    fn finding(&self, part: &Part<S::Call>, at: usize) -> Finding {
+    fn finding(&self, part: &Part<S::Call>, at: usize, refuted: Option<&Refutation>) -> Finding {
+        /// In a long history with a refutation, the states for the longest order may have so many
+        /// bytes in total, and so many more for each entry.
+        const STATE_BYTES: (u64, u64) = (1 << 22, 256);
         let words = OfPart { words: self.words, index: &part.index };
         let name = self.name(part);
         let entries = &part.entries;
         let failure = Failure { entries, held: &[], at, part: &name, words: &words };
         let Named { id, sentence, mut shown, more } =
             self.spec.at_sight(&failure).unwrap_or_else(|| {
-                let Recent { held, before } = self.needed(entries, at);
-                let failure = Failure { held: &held, ..failure };
-                self.spec.name(&failure).unwrap_or_else(|| {
-                    let before = before.iter().map(|state| self.spec.describe(state, &words));
-                    failure.no_order(&before.collect::<Vec<_>>())
-                })
+                match refuted {
+                    Some(refutation) => self.name_refuted(&failure, refutation),
+                    None => self.name_needed(&failure, &self.needed(entries, at)),
+                }
             });
         shown.sort_unstable();
         shown.dedup();
         let shown = shown.into_iter().map(|entry| words.id(entry)).chain(more);
         let finding = Finding::new(id, sentence).operations(shown);
-        match self.stuck(part, at) {
+        let is_brief = refuted.is_some() && entries.len() > LONG;
+        let bytes = is_brief.then(|| STATE_BYTES.0 + STATE_BYTES.1 * entries.len() as u64);
+        match self.stuck(part, at, bytes) {
             Some(stuck) => finding.proof(self.proof(part, at, &stuck)),
             None => finding,
         }
     }
 
+    fn name_needed(&self, failure: &Failure<'_, S>, needed: &Recent<S::State>) -> Named {
+        let failure = Failure { held: &needed.held, ..*failure };
+        self.spec.name(&failure).unwrap_or_else(|| {
+            let before = needed.before.iter().map(|state| self.spec.describe(state, failure.words));
+            failure.no_order(&before.collect::<Vec<_>>())
+        })
+    }
+
+    /// Names a failure by the fewest operations that show it, if a short search finds them.
+    /// Otherwise, the refutation has the operations.
+    fn name_refuted(&self, failure: &Failure<'_, S>, refutation: &Refutation) -> Named {
+        /// The maximum number of configurations in that search.
+        const FEWEST: u64 = 1 << 16;
+        let budget = Budget { states: self.budget.states.min(FEWEST), ..self.budget };
+        let search = || minimal_within(self.spec, failure.entries, failure.at, budget);
+        if let Some(holds) = (failure.entries.len() <= LONG).then(search).flatten() {
+            return self.name_needed(failure, &held(&holds));
+        }
+        let failure = Failure { held: &refutation.shown, ..*failure };
+        self.spec.name(&failure).unwrap_or_else(|| failure.refuted(refutation))
+    }
+
     /// Returns the operations that show the failure at the return of `at`.
     fn needed(&self, entries: &[Entry<S::Call>], at: usize) -> Recent<S::State> {
-        /// A longer history is searched only near its end, unless it needs no search.
-        const LONG: usize = 1_000;
         if entries.len() > LONG && self.spec.decide(entries).is_none() {
             let only = || Recent { held: vec![at], before: Vec::new() };
             return recent(self.spec, entries, at, self.budget).unwrap_or_else(only);
         }
         let whole = || vec![Hold::Whole; entries.len()];
-        let holds = minimal(self.spec, entries, at, self.budget).unwrap_or_else(whole);
-        let held = (0..entries.len()).filter(|entry| holds[*entry] != Hold::Free).collect();
-        Recent { held, before: Vec::new() }
+        held(&minimal(self.spec, entries, at, self.budget).unwrap_or_else(whole))
     }
 
     /// Returns the longest order of the operations that had begun when the failing operation
     /// returned. If that search takes too long, returns an order of all operations that had
-    /// returned by then.
-    fn stuck(&self, part: &Part<S::Call>, at: usize) -> Option<Stuck<S::State>> {
+    /// returned by then. `bytes` limits the total size of the states on the way.
+    fn stuck(&self, part: &Part<S::Call>, at: usize, bytes: Option<u64>) -> Option<Stuck<S::State>> {
         /// The maximum number of configurations in the search for the longest order.
         const LONGEST: u64 = 1 << 15;
-        let end = part.entries[at].returned?;
-        let chosen: Vec<usize> =
-            (0..part.entries.len()).filter(|entry| part.entries[*entry].invoked <= end).collect();
-        let mut entries: Vec<_> = chosen.iter().map(|entry| part.entries[*entry].clone()).collect();
-        let budget = Budget { states: self.budget.states.min(LONGEST), ..self.budget };
+        let (chosen, mut entries) = begun(&part.entries, at);
+        let mut bytes = bytes.unwrap_or(u64::MAX);
+        let memory_bytes = self.budget.memory_bytes.min(bytes);
+        let budget = Budget { states: self.budget.states.min(LONGEST), memory_bytes, ..self.budget };
         let found = explore(self.spec, &entries, budget, Recorded::Yes).stuck;
         let stuck = found.or_else(|| {
-            for (entry, of) in entries.iter_mut().zip(&chosen) {
-                let before = |returned: &u32| (*returned, *of) < (end, at);
-                entry.returned = entry.returned.filter(before);
-            }
+            open_from(&mut entries, &chosen, at, part.entries[at].returned);
             let order = self.spec.order(&entries)?;
             let mut state = self.spec.initial();
             let mut is_placed = vec![false; entries.len()];
             for placed in &order {
                 state = self.spec.step(&state, &entries[placed.entry].call).into_iter().next()?;
+                bytes = bytes.checked_sub(self.spec.bytes(&state))?;
                 is_placed[placed.entry] = true;
             }
             let next = (0..entries.len()).filter(|entry| !is_placed[*entry]).collect();
@@ -313,6 +394,12 @@ impl<S: Spec> Judge<'_, S> {
         }
         format!("{does}, but here {}", self.spec.describe(state, self.words))
     }
+}
+
+/// The entries that have a constraint.
+fn held<State>(holds: &[Hold]) -> Recent<State> {
+    let held = (0..holds.len()).filter(|entry| holds[*entry] != Hold::Free).collect();
+    Recent { held, before: Vec::new() }
 }
 
 /// The words for one part. The entries of a part have their own numbers.

@@ -11,7 +11,7 @@
 //!             freed later. So after one pass, every operation that is left is needed.
 
 use super::breadth::Begin;
-use super::{Answer, Entry, Recorded, Search, explore_from, search_part};
+use super::{Answer, Entry, Recorded, Search, explore_from, search_undecided};
 use crate::Budget;
 use crate::sequential::Spec;
 
@@ -39,6 +39,17 @@ pub fn minimal<S: Spec>(
     minimal_from(spec, &[], entries, at, budget)
 }
 
+/// Like [`minimal`], but returns `None` as soon as the budget runs out.
+pub(super) fn minimal_within<S: Spec>(
+    spec: &S,
+    entries: &[Entry<S::Call>],
+    at: usize,
+    budget: Budget,
+) -> Option<Vec<Hold>> {
+    let (end, holds) = (entries[at].returned?, Vec::new());
+    Shrink { spec, begins: &[], entries, end, budget, holds, gives_up: true }.run(at)
+}
+
 /// Like [`minimal`], for an object that may begin in any of the states in `begins`. If `begins` is
 /// empty, the object begins in its initial state.
 pub(super) fn minimal_from<S: Spec>(
@@ -49,20 +60,7 @@ pub(super) fn minimal_from<S: Spec>(
     budget: Budget,
 ) -> Option<Vec<Hold>> {
     let end = entries[at].returned?;
-    let mut shrink = Shrink { spec, begins, entries, end, budget, holds: Vec::new() };
-    shrink.holds = entries.iter().map(|entry| shrink.most(entry)).collect();
-    if !shrink.fails() {
-        return None;
-    }
-    // The oldest operations are freed first, so that those that are left are close to the failure.
-    let mut order: Vec<usize> = (0..entries.len()).filter(|index| *index != at).collect();
-    order.sort_unstable_by_key(|index| entries[*index].invoked);
-    shrink.lower(&order, Hold::Free);
-    order.retain(|index| {
-        shrink.holds[*index] == Hold::Whole && !spec.is_pure(&entries[*index].call)
-    });
-    shrink.lower(&order, Hold::Begun);
-    Some(shrink.holds)
+    Shrink { spec, begins, entries, end, budget, holds: Vec::new(), gives_up: false }.run(at)
 }
 
 struct Shrink<'a, S: Spec> {
@@ -74,9 +72,33 @@ struct Shrink<'a, S: Spec> {
     /// The remaining budget.
     budget: Budget,
     holds: Vec<Hold>,
+    /// Whether there is no result if the budget runs out.
+    gives_up: bool,
 }
 
 impl<S: Spec> Shrink<'_, S> {
+    fn run(mut self, at: usize) -> Option<Vec<Hold>> {
+        let entries = self.entries;
+        self.holds = entries.iter().map(|entry| self.most(entry)).collect();
+        if !self.fails() {
+            return None;
+        }
+        // The oldest operations are freed first, so that those that are left are close to the
+        // failure.
+        let mut order: Vec<usize> = (0..entries.len()).filter(|index| *index != at).collect();
+        order.sort_unstable_by_key(|index| entries[*index].invoked);
+        self.lower(&order, Hold::Free);
+        order.retain(|index| {
+            self.holds[*index] == Hold::Whole && !self.spec.is_pure(&entries[*index].call)
+        });
+        self.lower(&order, Hold::Begun);
+        (!self.has_given_up()).then_some(self.holds)
+    }
+
+    const fn has_given_up(&self) -> bool {
+        self.gives_up && self.budget.states == 0
+    }
+
     fn most(&self, entry: &Entry<S::Call>) -> Hold {
         match entry.returned {
             Some(returned) if returned <= self.end => Hold::Whole,
@@ -89,7 +111,7 @@ impl<S: Spec> Shrink<'_, S> {
     /// them at once and, if that is impossible, does the same with each half.
     fn lower(&mut self, indices: &[usize], to: Hold) {
         let before: Vec<Hold> = indices.iter().map(|index| self.holds[*index]).collect();
-        if before.iter().all(|hold| *hold <= to) {
+        if self.has_given_up() || before.iter().all(|hold| *hold <= to) {
             return;
         }
         for index in indices {
@@ -122,7 +144,11 @@ impl<S: Spec> Shrink<'_, S> {
         let all = || self.entries.iter().zip(&self.holds);
         if self.begins.is_empty() {
             let entries: Vec<_> = all().filter_map(held).collect();
-            let Search { answer, configurations } = search_part(self.spec, &entries, self.budget);
+            if let Some(holds) = self.spec.holds(&entries) {
+                return !holds;
+            }
+            let Search { answer, configurations } =
+                search_undecided(self.spec, &entries, self.budget);
             self.budget.states = self.budget.states.saturating_sub(configurations);
             return matches!(answer, Answer::NotLinearizable { .. });
         }

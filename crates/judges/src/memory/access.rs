@@ -1,6 +1,6 @@
 //! One operation on one register, as the consistency models weaker than linearizability see it.
 
-use splitbrain_core::workload::Workload;
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{End, ErrorCode, History, Outcome, ProcessId};
 
@@ -30,6 +30,34 @@ pub struct Access {
     pub last: bool,
 }
 
+/// The texts for the numbers that stand for keys and values in accesses.
+pub trait Names {
+    /// The name of a key.
+    fn key(&self, key: u64) -> String {
+        key_name(key)
+    }
+
+    /// The name of a value.
+    fn value(&self, value: u64) -> String {
+        value.to_string()
+    }
+
+    /// The value that all registers hold at first. In accesses, a read of it finds no value.
+    fn initial(&self) -> Option<u64> {
+        None
+    }
+
+    /// The name of what a register holds at first.
+    fn nothing(&self, _key: u64) -> String {
+        self.initial().map_or("nothing".into(), |value| self.value(value))
+    }
+}
+
+/// The names of a `lin-kv` history, whose keys and values are numbers.
+pub(super) struct Plain;
+
+impl Names for Plain {}
+
 impl Access {
     /// The operations of a `lin-kv` history. An operation that shows nothing about the value, such
     /// as one that ended in an error, is included and marked as failed.
@@ -57,37 +85,29 @@ impl Access {
     }
 
     /// The operation in words: `c1's read x = 7`, `c2's write y=8`.
-    pub(crate) fn words(&self) -> String {
-        match self.asked_and_answered() {
+    pub(crate) fn words(&self, names: &dyn Names) -> String {
+        match self.asked_and_answered(names) {
             (asked, answer) if answer.is_empty() => asked,
             (asked, answer) => format!("{asked} = {answer}"),
         }
     }
 
     /// The request and the answer in words: `c1's read x` and `7`, or `c2's write y=8` and no text.
-    pub(crate) fn asked_and_answered(&self) -> (String, String) {
-        let key = self.key;
-        let request = match self.call {
-            RegisterCall::Read(_) => Request::Read { key },
-            RegisterCall::Write(value) => Request::Write { key, value },
-            RegisterCall::Cas { from, to } => Request::Cas { key, from, to },
+    pub(crate) fn asked_and_answered(&self, names: &dyn Names) -> (String, String) {
+        let (key, value) = (names.key(self.key), |value| names.value(value));
+        let (request, answer) = match self.call {
+            RegisterCall::Read(Some(found)) => (format!("read {key}"), value(found)),
+            RegisterCall::Read(None) => (format!("read {key}"), names.nothing(self.key)),
+            RegisterCall::Write(new) => (format!("write {key}={}", value(new)), String::new()),
+            RegisterCall::Cas { from, to } => {
+                (format!("cas {key}: {}→{}", value(from), value(to)), String::new())
+            }
             RegisterCall::Differs(from) | RegisterCall::Refused(from) => {
-                let asked = format!("{}'s compare of {} with {from}", self.process, name(key));
-                return (asked, "another value".into());
+                (format!("compare of {key} with {}", value(from)), "another value".into())
             }
         };
-        let answer = match self.call {
-            RegisterCall::Read(Some(value)) => value.to_string(),
-            RegisterCall::Read(None) => "nothing".into(),
-            _ => String::new(),
-        };
-        (format!("{}'s {}", self.process, LinKv::describe_request(&request)), answer)
+        (format!("{}'s {request}", self.process), answer)
     }
-}
-
-/// The name of a register's key.
-pub(crate) fn name(key: u64) -> String {
-    LinKv::describe_request(&Request::Read { key }).replace("read ", "")
 }
 
 fn call(request: &Request, outcome: &Outcome<Response>) -> (RegisterCall, End) {

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{End, Finding, Verdict};
 
-use super::access::{Access, name};
+use super::access::{Access, Names};
 use crate::cases::operation_id;
 
 /// The facts about one key.
@@ -30,7 +30,7 @@ struct Key {
 }
 
 /// Judges eventual consistency: `EVENTUAL-DIVERGED`.
-pub(crate) fn eventual(accesses: &[Access]) -> Verdict {
+pub(crate) fn eventual(accesses: &[Access], names: &dyn Names) -> Verdict {
     let mut keys: BTreeMap<u64, Key> = BTreeMap::new();
     for (at, access) in accesses.iter().enumerate() {
         let key = keys.entry(access.key).or_default();
@@ -60,9 +60,9 @@ pub(crate) fn eventual(accesses: &[Access]) -> Verdict {
             if value(first) != value(other) && verdict.findings.is_empty() {
                 let sentence = format!(
                     "after everything had settled, replicas still differ on {}: {}, and {}",
-                    name(*number),
-                    accesses[*first].words(),
-                    accesses[*other].words()
+                    names.key(*number),
+                    accesses[*first].words(names),
+                    accesses[*other].words(names)
                 );
                 let shown = [*first, *other].map(operation_id);
                 verdict

@@ -13,7 +13,8 @@ use std::fmt;
 
 use splitbrain_core::{Validity, Verdict};
 
-use super::{Access, Model, judge};
+use super::access::{Names, Plain};
+use super::{Access, Model, judge_named};
 use crate::budget::Budget;
 
 /// A model, and the verdict about it.
@@ -57,6 +58,11 @@ pub struct Ladder {
 /// assert_eq!(ladder.strongest(), [Model::Sequential]);
 /// ```
 pub fn ladder(accesses: &[Access], budget: Budget) -> Ladder {
+    ladder_named(accesses, &Plain, budget)
+}
+
+/// Like [`ladder`], for a history whose keys and values have names of their own.
+pub fn ladder_named(accesses: &[Access], names: &dyn Names, budget: Budget) -> Ladder {
     let mut verdicts: Vec<Option<(Verdict, Option<Model>)>> = vec![None; Model::ALL.len()];
     let place = |model: Model| Model::ALL.iter().position(|other| *other == model).unwrap_or(0);
     // The strongest model comes first: if it holds, the others need no judgement. The others follow
@@ -68,7 +74,7 @@ pub fn ladder(accesses: &[Access], budget: Budget) -> Ladder {
         if verdicts[place(model)].is_some() {
             continue;
         }
-        let verdict = judge(accesses, model, budget);
+        let verdict = judge_named(accesses, names, model, budget);
         let validity = verdict.validity();
         for (other, of) in Model::ALL.iter().zip(&mut verdicts) {
             let follows = match validity {

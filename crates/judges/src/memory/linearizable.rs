@@ -2,14 +2,15 @@
 
 use splitbrain_core::{End, OperationId, Verdict};
 
-use super::access::{Access, name};
+use super::access::{Access, Names};
 use crate::budget::Budget;
 use crate::cases::operation_id;
 use crate::linearizability::{Asked, Entry, OperationText, Words, judge_object};
-use crate::spec::{Keyed, KeyedCall, Register};
+use crate::spec::{Keyed, KeyedCall, Register, RegisterCall};
 
 /// Judges linearizability, with the findings of `linearizability`: `LIN-STALE-READ` and the others.
-pub(super) fn linearizable(accesses: &[Access], budget: Budget) -> Verdict {
+pub(super) fn linearizable(accesses: &[Access], names: &dyn Names, budget: Budget) -> Verdict {
+    let initial = names.initial();
     let mut entries = Vec::new();
     let mut index = Vec::new();
     for (at, access) in accesses.iter().enumerate() {
@@ -18,17 +19,22 @@ pub(super) fn linearizable(accesses: &[Access], budget: Budget) -> Verdict {
             continue;
         }
         let returned = (!open).then_some(access.completed.unwrap_or(u32::MAX));
-        let call = KeyedCall { key: access.key, call: access.call };
+        let call = match access.call {
+            RegisterCall::Read(None) => RegisterCall::Read(initial),
+            call => call,
+        };
+        let call = KeyedCall { key: access.key, call };
         entries.push(Entry { call, invoked: access.invoked, returned });
         index.push(at);
     }
-    let words = InHistory { accesses, index: &index };
-    judge_object(&Keyed(Register::default()), &entries, &words, budget, Asked::Verdict)
+    let words = InHistory { accesses, names, index: &index };
+    judge_object(&Keyed(Register { initial }), &entries, &words, budget, Asked::Verdict)
 }
 
 /// The texts for a history's operations. Entry `i` is the access at the place `index[i]`.
 struct InHistory<'a> {
     accesses: &'a [Access],
+    names: &'a dyn Names,
     index: &'a [usize],
 }
 
@@ -39,12 +45,16 @@ impl Words for InHistory<'_> {
 
     fn operation(&self, entry: usize) -> OperationText {
         let access = &self.accesses[self.index[entry]];
-        let (what, answer) = access.asked_and_answered();
+        let (what, answer) = access.asked_and_answered(self.names);
         OperationText { what, answer, invoked: None, completed: None }
     }
 
     fn key(&self, key: u64) -> String {
-        name(key)
+        self.names.key(key)
+    }
+
+    fn value(&self, value: u64) -> String {
+        self.names.value(value)
     }
 
     fn failed_write(&self, entry: usize, value: u64) -> Option<OperationId> {

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::End;
 
-use super::access::{Access, name};
+use super::access::{Access, Names};
 use super::rows::number;
 use super::sessions::{Builder, INITIAL, ReadFrom, Sessions};
 use crate::table::{Numbers, Table};
@@ -26,6 +26,7 @@ use crate::table::{Numbers, Table};
 /// A history as the weak models see it.
 pub(crate) struct Readings<'a> {
     pub(crate) accesses: &'a [Access],
+    pub(crate) names: &'a dyn Names,
     pub(crate) sessions: Sessions,
     /// Reads of a value that nobody wrote: the place of the read in the history, and of the failed
     /// write of that value, if there was one.
@@ -55,7 +56,7 @@ enum Source {
 }
 
 impl<'a> Readings<'a> {
-    pub(crate) fn new(accesses: &'a [Access]) -> Self {
+    pub(crate) fn new(accesses: &'a [Access], names: &'a dyn Names) -> Self {
         let mut writers: Table<(u64, u64), Writer> = Table::default();
         for (at, access) in accesses.iter().enumerate() {
             if let (Some(value), true) = (access.call.written(), access.end != End::Failed) {
@@ -84,16 +85,16 @@ impl<'a> Readings<'a> {
         let ambiguous = unclear.next().map(|first| {
             let access = &accesses[first];
             let value = access.call.observed().flatten().unwrap_or(0);
-            let what = format!("{}={value}", name(access.key));
+            let what = format!("{}={}", names.key(access.key), names.value(value));
             (1 + unclear.count(), what)
         });
         let sessions = sessions(accesses, &happened, &sources);
-        Self { accesses, sessions, thin_air, ambiguous }
+        Self { accesses, names, sessions, thin_air, ambiguous }
     }
 
     /// A node in words.
     pub(crate) fn words(&self, node: u32) -> String {
-        self.accesses[self.sessions.operation(node)].words()
+        self.accesses[self.sessions.operation(node)].words(self.names)
     }
 }
 

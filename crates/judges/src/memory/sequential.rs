@@ -25,7 +25,6 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{End, Finding, Point, Proof, Refused, Verdict};
 
-use super::access::name;
 use super::causal::{self, finding, out_of_budget};
 use super::causality::Clocks;
 use super::proof;
@@ -357,9 +356,10 @@ impl<'a> Search<'a> {
 
     fn why_not(&self, step: Step) -> String {
         let access = &self.readings.accesses[step.access];
-        let (words, key) = (access.words(), name(access.key));
+        let names = self.readings.names;
+        let (words, key) = (access.words(names), names.key(access.key));
         let holds = self.values[self.state[step.key as usize] as usize];
-        let holds = holds.map_or("nothing".into(), |value| value.to_string());
+        let holds = holds.map_or_else(|| names.nothing(access.key), |value| names.value(value));
         if !self.fits(step) {
             format!("{words} does not fit, because {key} is {holds} by then")
         } else if self.is_its_turn(step) {

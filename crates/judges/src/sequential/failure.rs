@@ -111,6 +111,32 @@ pub struct Named {
     pub more: Vec<OperationId>,
 }
 
+/// The proof that a history up to a response is not linearizable, found without a search.
+pub struct Refutation {
+    /// The entry with this response.
+    pub at: usize,
+    /// The entries that show the error, in order. `at` is among them.
+    pub shown: Vec<usize>,
+    why: Box<Why>,
+}
+
+/// Puts a reason into words.
+type Why = dyn Fn(&dyn Words) -> String + Send + Sync;
+
+impl Refutation {
+    /// Refutes the response of `at`. `why` gives the reason.
+    pub fn new(
+        at: usize,
+        others: impl IntoIterator<Item = usize>,
+        why: impl Fn(&dyn Words) -> String + Send + Sync + 'static,
+    ) -> Self {
+        let mut shown: Vec<usize> = others.into_iter().chain([at]).collect();
+        shown.sort_unstable();
+        shown.dedup();
+        Self { at, shown, why: Box::new(why) }
+    }
+}
+
 impl<S: Spec> Failure<'_, S> {
     /// The operation of an entry, in words.
     pub fn operation(&self, entry: usize) -> OperationText {
@@ -162,17 +188,27 @@ impl<S: Spec> Failure<'_, S> {
         if self.held.len() > SHOWN {
             text.push(format!("and {} more", self.held.len() - SHOWN));
         }
-        let of = match self.part {
-            "" => String::new(),
-            part => format!(" of the operations on {part}"),
-        };
         let before = match before {
             [] => String::new(),
             [one] => format!(": before that, {one}"),
             [one, rest @ ..] => format!(": before that, {one}, or {} other states", rest.len()),
         };
-        let sentence = format!("no order{of} explains {}{before}", text.join(", "));
+        let sentence = format!("{} explains {}{before}", self.no_order_of(), text.join(", "));
         Named { id: "LIN-NO-ORDER", sentence, shown: self.held.to_vec(), more: Vec::new() }
+    }
+
+    /// The general name, with the reason of a refutation.
+    pub(crate) fn refuted(&self, refutation: &Refutation) -> Named {
+        let why = (refutation.why)(self.words);
+        let sentence = format!("{} explains the answers: {why}", self.no_order_of());
+        Named { id: "LIN-NO-ORDER", sentence, shown: refutation.shown.clone(), more: Vec::new() }
+    }
+
+    fn no_order_of(&self) -> String {
+        match self.part {
+            "" => "no order".into(),
+            part => format!("no order of the operations on {part}"),
+        }
     }
 
     fn when(&self, entry: usize, operation: &OperationText) -> String {

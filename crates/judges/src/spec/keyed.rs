@@ -1,7 +1,7 @@
 //! Many objects of one kind, each under a key.
 
 use super::Spec;
-use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Words};
+use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Refutation, Words};
 
 /// Independent objects of one kind, one for each key: a key-value store is `Keyed(Register)`.
 ///
@@ -45,6 +45,14 @@ impl<S: Spec> Spec for Keyed<S> {
 
     fn decide(&self, entries: &[Entry<Self::Call>]) -> Option<Answer> {
         self.0.decide(&without_keys(entries))
+    }
+
+    fn holds(&self, entries: &[Entry<Self::Call>]) -> Option<bool> {
+        self.0.holds(&without_keys(entries))
+    }
+
+    fn refute(&self, entries: &[Entry<Self::Call>]) -> Option<Refutation> {
+        self.0.refute(&without_keys(entries))
     }
 
     fn merged(&self, entries: &[Entry<Self::Call>]) -> Option<Vec<Entry<Self::Call>>> {

@@ -1,9 +1,10 @@
 //! A register: it holds one value or none.
 
 use super::Spec;
-use crate::linearizability::cut::by_beginnings;
+use crate::linearizability::cut::{Cut, by_beginnings};
 use crate::linearizability::fast::versions::{Act, explained, holds};
-use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Words};
+use crate::linearizability::refute::{Content, Touch, of_cells};
+use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Refutation, Words};
 use crate::table::Numbers;
 
 /// A register with compare-and-set: one key of a key-value store.
@@ -116,6 +117,19 @@ impl Spec for Register {
     fn decide(&self, entries: &[Entry<RegisterCall>]) -> Option<Answer> {
         let acts = self.acts(entries)?;
         by_beginnings(entries, |cut| Some(holds(entries, &acts, cut)))
+    }
+
+    fn holds(&self, entries: &[Entry<RegisterCall>]) -> Option<bool> {
+        Some(holds(entries, &self.acts(entries)?, Cut::END))
+    }
+
+    fn refute(&self, entries: &[Entry<RegisterCall>]) -> Option<Refutation> {
+        let describe = |words: &dyn Words, _, content: Content| {
+            content.map_or("no value".into(), |value| words.value(value))
+        };
+        of_cells(entries, &|_| self.initial, describe, |call| {
+            Some(Touch { cell: 0, found: call.observed(), left: call.written().map(Some) })
+        })
     }
 
     /// Values that no call reads or compares cannot be told apart, so one of them stands for all.
