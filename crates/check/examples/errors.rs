@@ -70,7 +70,8 @@ fn cases(object: &Object) -> Vec<Case> {
             let long = of(Plan { operations: 15_000, ..plan });
             let weak = |model| Case { model, flaws: &[Flaw::Phantom], ..long };
             let sessions = Case { model: "strong-session-serializable", ..long };
-            vec![long, sessions, weak("snapshot-isolation"), weak("read-committed")]
+            let longer = of(Plan { operations: 50_000, ..plan });
+            vec![long, longer, sessions, weak("snapshot-isolation"), weak("read-committed")]
         }
         // After a timeout, nobody knows who holds the lock.
         "mutex" | "lock" => vec![of(Plan { timeouts: 0, ..plan })],

@@ -96,7 +96,8 @@ fn a_read_of_half_the_sum_costs_no_more_than_three_valid_histories() {
         let read = Entry { call: CounterCall::Read(sum), invoked: 50_000, returned: Some(50_001) };
         let history: Vec<_> = (0..2_000).map(add).chain([read]).collect();
         let counter = Counted(AtomicU64::new(0));
-        let verdict = judge_object(&counter, &history, &Numbered, Budget::default(), Asked::Verdict);
+        let verdict =
+            judge_object(&counter, &history, &Numbered, Budget::default(), Asked::Verdict);
         (verdict, counter.0.into_inner())
     };
     let ((valid, few), (invalid, more)) = (judge(2_001_000), judge(1_000_500));

@@ -41,11 +41,17 @@ enum Claim {
     Lacks,
     /// The value is the sum of its answer.
     Total,
-    /// The value is a state or a limit, not part of an operation.
-    Nothing,
+    /// The value is the sum of the coins in its answer.
+    Coins,
+    /// It tried to write the value, and failed.
+    Refused,
+    /// It wrote each value of the list.
+    Appended,
+    /// The list is a part of its answer.
+    Part,
 }
 
-use Claim::{Has, Lacks, Nothing, Read, Total, Wrote};
+use Claim::{Appended, Coins, Has, Lacks, Part, Read, Refused, Total, Wrote};
 use Who::{Earlier, Last, Next, Row};
 
 /// `*` is the value, `_` another value, and `@` an operation. All phrases that fit count.
@@ -55,19 +61,51 @@ const PHRASES: &[(&str, Who, Claim)] = &[
     (" showed *", Last, Read),
     (" wrote *", Last, Wrote),
     ("@ appended *", Last, Wrote),
-    ("write of *", Last, Wrote),
+    ("'s write of *", Last, Wrote),
     ("append of *", Last, Wrote),
     ("*, which @ wrote", Next, Wrote),
     ("*, which @ appended", Next, Wrote),
     ("the * that @ appended", Next, Wrote),
-    ("shows no *", Last, Lacks),
     ("and not *", Last, Lacks),
     ("a total of *", Last, Total),
-    ("the total is *", Last, Nothing),
-    ("and @ found *: transfers", Last, Total),
+    ("found *: transfers", Last, Total),
     ("* by @", Next, Has),
-    ("zzz *", Earlier, Has),
-    ("zzz *", Row, Has),
+    ("yet shows no *", Earlier, Lacks),
+    ("yet found *", Earlier, Has),
+    ("without *", Last, Lacks),
+    ("without the * that @", Last, Lacks),
+    (" and appended *", Last, Appended),
+    ("had appended *", Last, Appended),
+    ("end in *", Last, Part),
+    ("and in it *", Last, Part),
+    ("goes on with *", Last, Part),
+    ("@ with *", Last, Part),
+    ("differ after *", Next, Part),
+    ("*, though the write of it had failed", Row, Refused),
+    ("*, whose enqueue had failed", Row, Refused),
+    ("*, whose send to", Row, Refused),
+    ("so * of @", Next, Wrote),
+    ("* was sent to", Next, Has),
+    (" writes of * had ended", Row, Wrote),
+    ("* was shown to @", Next, Read),
+    ("had begun to take *", Row, Wrote),
+    ("the others hold *", Last, Total),
+    ("* was acknowledged to @", Next, Wrote),
+    ("* was accepted", Row, Wrote),
+    ("coin * was shown", Row, Read),
+    ("shows * coins", Last, Coins),
+];
+
+/// Behind these words, a sentence has only states and limits.
+const STATES: &[&str] = &[
+    ", but here ",
+    ": before that, ",
+    "but the adds requested",
+    "but the acknowledged adds",
+    "the adds lead to",
+    "a multiple of",
+    "but the total is",
+    "and there were",
 ];
 
 #[test]
@@ -85,13 +123,60 @@ fn every_value_that_a_finding_ascribes_to_an_operation_is_that_operations() {
             for finding in judge(object.name, model, &records, budget).findings {
                 match check(&finding, &records) {
                     Ok(count) => quotes += count,
-                    Err((phrase, why)) => _ = wrong.entry(phrase).or_insert(format!("{why}\n  {model} {plan:?}")),
+                    Err((phrase, why)) => {
+                        _ = wrong.entry(phrase).or_insert(format!("{why}\n  {model} {plan:?}"))
+                    }
                 }
             }
         }
-        assert!(quotes > 0 || object.name == "mutex", "{}: no finding has a value", object.name);
+        if quotes == 0 && object.name != "mutex" {
+            wrong.insert(object.name.into(), format!("{}: no finding has a value", object.name));
+        }
     }
     assert!(wrong.is_empty(), "{}", wrong.into_values().collect::<Vec<_>>().join("\n"));
+}
+
+#[test]
+fn reads_in_incompatible_orders_are_quoted_as_they_were_and_not_as_the_lists_went_on() {
+    let steps = [
+        "[:append 7 10]",
+        "[:append 7 20]",
+        "[:r 7 [10]]",
+        "[:r 7 [20]]",
+        "[:append 7 30]",
+        "[:append 7 40]",
+        "[:r 7 [20 40]]",
+        "[:r 7 [10 30]]",
+    ];
+    let event = |kind, step| format!("{{:process 0, :type :{kind}, :f :txn, :value [{step}]}}\n");
+    let text: String =
+        steps.iter().flat_map(|step| ["invoke", "ok"].map(|kind| event(kind, step))).collect();
+    let verdict = judge("list-append", "", &records(&text), Budget::default());
+    let finding = verdict.findings.iter().find(|it| it.id == "incompatible-order").unwrap();
+    let quoted = |reader, list| {
+        [" read key 7", ""]
+            .iter()
+            .any(|verb| finding.sentence.contains(&format!("{reader}{verb} as {list}")))
+    };
+    assert!(quoted("T2", "[10]") && quoted("T3", "[20]"), "{}", finding.sentence);
+}
+
+#[test]
+fn weak_models_quote_keys_and_values_that_are_not_numbers() {
+    let event = |kind, f, value| {
+        format!("{{:process 0, :type :{kind}, :f :{f}, :key :door, :value {value}}}\n")
+    };
+    let steps = [("write", ":open"), ("write", ":shut"), ("read", ":open")];
+    let text: String = steps
+        .iter()
+        .flat_map(|(f, value)| ["invoke", "ok"].map(|kind| event(kind, f, value)))
+        .collect();
+    let verdict = judge("register", "read-your-writes", &records(&text), Budget::default());
+    let sentence = &verdict.findings[0].sentence;
+    assert!(
+        sentence.starts_with("c1's read :door = :open misses c1's write :door=:shut"),
+        "{sentence}"
+    );
 }
 
 fn plan(object: &Object, seed: u64) -> (Plan, &'static str) {
@@ -109,14 +194,21 @@ fn plan(object: &Object, seed: u64) -> (Plan, &'static str) {
     (plan, *rng.pick(&models))
 }
 
-/// Returns the number of values in a finding, or a misquote: its phrase and its description.
+/// Returns the number of values in a finding, or a misquote: its kind and its description.
 fn check(finding: &Finding, records: &[Record]) -> Result<usize, (String, String)> {
-    let mut texts = vec![(&finding.sentence, finding.operations.clone())];
+    // The rows of a session guarantee are a cycle, without the reads that made a write known.
+    let rows = match finding.id.starts_with("SESSION") {
+        true => (0..).map(OperationId).take(records.len()).collect(),
+        false => finding.operations.clone(),
+    };
+    let mut texts = vec![(&finding.sentence, rows)];
     match &finding.proof {
         None => (),
         Some(Proof::Cycle(edges)) => {
-            let rows = || finding.operations.iter().copied();
-            texts.extend(edges.iter().map(|it| (&it.why, rows().chain([it.from, it.to]).collect())));
+            let rows = texts[0].1.clone();
+            let rows = || rows.iter().copied();
+            texts
+                .extend(edges.iter().map(|it| (&it.why, rows().chain([it.from, it.to]).collect())));
         }
         Some(Proof::Stuck { next, .. }) => {
             texts.extend(next.iter().map(|it| (&it.why, vec![it.operation])));
@@ -135,11 +227,17 @@ fn check(finding: &Finding, records: &[Record]) -> Result<usize, (String, String
         for (at, quote) in &sentence.quotes {
             for (who, claim) in sentence.claims(*at) {
                 let named = sentence.operations(*at, who, &rows, records);
-                if !matches!(claim, Nothing) && !named.iter().any(|it| holds(it, claim, quote)) {
-                    let from = sentence.form[..*at].iter().rev().take(14).rev();
-                    let phrase = from.chain(sentence.form[*at..].iter().take(6)).collect();
-                    let named: Vec<_> = named.iter().map(|it| format!("{} → {}", it.asked, it.answered)).collect();
-                    return Err((phrase, format!("{}: {text}\n  not {who:?} {claim:?} {quote:?}: {named:?}", finding.id)));
+                if !named.iter().any(|it| holds(it, claim, quote)) {
+                    let phrase = format!("{} {who:?} {claim:?}", finding.id);
+                    let named: Vec<_> =
+                        named.iter().map(|it| format!("{} → {}", it.asked, it.answered)).collect();
+                    return Err((
+                        phrase,
+                        format!(
+                            "{}: {text}\n  not {who:?} {claim:?} {quote:?}: {named:?}",
+                            finding.id
+                        ),
+                    ));
                 }
             }
             count += 1;
@@ -170,15 +268,16 @@ impl Sentence {
         while let Some(first) = rest.chars().next() {
             let (at, after) = (sentence.form.len(), &rest[first.len_utf8()..]);
             let is_word = sentence.form.last().is_some_and(|it| it.is_alphanumeric() || *it == '#');
-            let (sign, tail) = if let ('T' | 'c', false, Some((number, tail))) = (first, is_word, number(after)) {
-                sentence.names.push((at, first, usize::try_from(number).expect("it is small")));
-                ('@', tail)
-            } else if let Some((quote, tail)) = sentence.quote(rest).filter(|_| !is_word) {
-                sentence.quotes.push((at, quote));
-                ('_', tail)
-            } else {
-                (first, after)
-            };
+            let (sign, tail) =
+                if let ('T' | 'c', false, Some((number, tail))) = (first, is_word, number(after)) {
+                    sentence.names.push((at, first, usize::try_from(number).expect("it is small")));
+                    ('@', tail)
+                } else if let Some((quote, tail)) = sentence.quote(rest).filter(|_| !is_word) {
+                    sentence.quotes.push((at, quote));
+                    ('_', tail)
+                } else {
+                    (first, after)
+                };
             sentence.form.push(sign);
             rest = tail;
         }
@@ -188,7 +287,8 @@ impl Sentence {
     /// Reads a quote at the beginning of `text`. A short number counts only behind an equals sign.
     fn quote<'a>(&self, text: &'a str) -> Option<(Quote, &'a str)> {
         if let Some((value, tail)) = number(text) {
-            let is_value = value >= 1_000 || self.form.ends_with(&['=']) || self.form.ends_with(&['=', ' ']);
+            let is_value =
+                value >= 1_000 || self.form.ends_with(&['=']) || self.form.ends_with(&['=', ' ']);
             return is_value.then_some((Quote::Value(value), tail));
         }
         let (items, tail) = match text.chars().next()? {
@@ -208,16 +308,32 @@ impl Sentence {
     /// What the sentence says about the quote at this place.
     fn claims(&self, at: usize) -> Vec<(Who, Claim)> {
         let [before, after] = [&self.form[..at], &self.form[at + 1..]].map(String::from_iter);
+        if STATES.iter().any(|words| before.contains(words)) {
+            return Vec::new();
+        }
         let fits = |(phrase, ..): &&(&str, Who, Claim)| {
             let (left, right) = phrase.split_once('*').expect("a phrase has a value");
             before.ends_with(left) && after.starts_with(right)
         };
-        let claims: Vec<_> = PHRASES.iter().filter(fits).map(|it| (it.1, it.2)).collect();
-        if claims.is_empty() { vec![(if before.contains('@') { Last } else { Next }, Has)] } else { claims }
+        let mut claims: Vec<_> = PHRASES.iter().filter(fits).map(|it| (it.1, it.2)).collect();
+        if after.starts_with(" coins") {
+            claims.retain(|(_, claim)| matches!(claim, Coins));
+        }
+        if claims.is_empty() {
+            vec![(if before.contains('@') { Last } else { Next }, Has)]
+        } else {
+            claims
+        }
     }
 
     /// The operations that `who` can be, for the quote at this place.
-    fn operations<'a>(&self, at: usize, who: Who, rows: &[OperationId], records: &'a [Record]) -> Vec<&'a Record> {
+    fn operations<'a>(
+        &self,
+        at: usize,
+        who: Who,
+        rows: &[OperationId],
+        records: &'a [Record],
+    ) -> Vec<&'a Record> {
         let rows = rows.iter().map(|id| &records[id.index()]);
         let (before, after) = self.names.split_at(self.names.partition_point(|it| it.0 < at));
         let name = match who {
@@ -228,7 +344,9 @@ impl Sentence {
         };
         match name {
             Some((_, 'T', number)) => records.get(*number).into_iter().collect(),
-            Some((_, _, client)) => rows.filter(|it| it.process.0 as usize + 1 == *client).collect(),
+            Some((_, _, client)) => {
+                rows.filter(|it| it.process.0 as usize + 1 == *client).collect()
+            }
             None => rows.collect(),
         }
     }
@@ -242,7 +360,8 @@ fn number(text: &str) -> Option<(i64, &str)> {
 /// Whether a claim is true of an operation.
 fn holds(record: &Record, claim: Claim, quote: &Quote) -> bool {
     let (mut read, mut wrote) = (Vec::new(), Vec::new());
-    let is_read = |op: &&Value| matches!(op.list().and_then(|op| op.first()?.name()), Some("r" | "poll"));
+    let is_read =
+        |op: &&Value| matches!(op.list().and_then(|op| op.first()?.name()), Some("r" | "poll"));
     if &*record.function == "txn" {
         let ops = |value| Value::list(value).unwrap_or_default().iter();
         read.extend(ops(&record.answered).filter(is_read));
@@ -258,8 +377,23 @@ fn holds(record: &Record, claim: Claim, quote: &Quote) -> bool {
         (Wrote, _) => has(&wrote),
         (Lacks, _) => !has(&read),
         (Total, Quote::Value(total)) => numbers(&record.answered).iter().sum::<i64>() == *total,
-        (Total, Quote::List(_)) => false,
-        (Nothing, _) => true,
+        (Coins, Quote::Value(total)) => {
+            numbers(&record.answered)
+                .iter()
+                .filter(|it| (10_000..30_000).contains(*it))
+                .sum::<i64>()
+                == *total
+        }
+        (Total | Coins, Quote::List(_)) => false,
+        (Refused, _) => record.end == End::Failed && has(&wrote),
+        (Appended, Quote::List(values)) => {
+            values.iter().flatten().all(|value| holds(record, Wrote, &Quote::Value(*value)))
+        }
+        (Part, Quote::List(values)) => [&record.asked, &record.answered].iter().any(|text| {
+            let whole: Vec<_> = numbers(text).into_iter().map(Some).collect();
+            values.is_empty() || whole.windows(values.len()).any(|part| part == values)
+        }),
+        (Appended | Part, Quote::Value(_)) => holds(record, Has, quote),
     }
 }
 

@@ -186,7 +186,12 @@ pub fn judge(accesses: &[Access], model: Model, budget: Budget) -> Verdict {
 
 /// Like [`judge`], for a history whose keys and values have names of their own.
 #[doc(hidden)]
-pub fn judge_named(accesses: &[Access], names: &dyn Names, model: Model, budget: Budget) -> Verdict {
+pub fn judge_named(
+    accesses: &[Access],
+    names: &dyn Names,
+    model: Model,
+    budget: Budget,
+) -> Verdict {
     let mut verdict = Verdict::default();
     if !accesses.iter().any(|access| access.end == End::Ok) {
         verdict.undecided.push("no operation was answered".into());

@@ -309,7 +309,9 @@ impl Set<'_> {
                 let missing = self.missing_where(element, known.0);
                 format!("{value} was {how} {who}{at}, yet {missing}")
             };
-            cases.add(sentence, [known.1, self.reads[element.missing_first].operation]);
+            let named = Some(when.1).filter(|named| *named != known.1);
+            let lacking = self.reads[element.missing_first].operation;
+            cases.add(sentence, named.into_iter().chain([known.1, lacking]));
         }
         cases.into_verdict(verdict);
     }

@@ -340,6 +340,17 @@ impl Transactions {
         format!("[{} ... {}]", names(start), names(end))
     }
 
+    /// Describes a list up to the element at `at`: `[3 8 ...]`.
+    pub(crate) fn describe_until(&self, list: &[Value], at: usize) -> String {
+        match list.split_at_checked(at + 1) {
+            Some((shown, [_, ..])) => {
+                let text = self.describe_list(shown);
+                format!("{} ...]", text.strip_suffix(']').unwrap_or(&text))
+            }
+            _ => self.describe_list(list),
+        }
+    }
+
     /// Describes the part of a list around the element at `at`: `[... 3 8 ...]`.
     pub(crate) fn describe_around(&self, list: &[Value], at: usize) -> String {
         const SHOWN: usize = 4;

@@ -15,8 +15,8 @@
 use std::collections::BTreeMap;
 
 use crate::calls::QueueCall;
-use crate::linearizability::cut::{Cut, NEVER, Span};
 use crate::linearizability::Entry;
+use crate::linearizability::cut::{Cut, NEVER, Span};
 use crate::table::Numbers;
 
 /// The order in which elements leave the container.

@@ -15,8 +15,8 @@
 
 use super::queue::{Element, Elements, Move, each_goes_in_once};
 use crate::calls::StackCall;
-use crate::linearizability::cut::{Cut, NEVER};
 use crate::linearizability::Entry;
+use crate::linearizability::cut::{Cut, NEVER};
 use crate::table::Numbers;
 
 /// For a stack on which no value was pushed twice, returns a function that says whether a prefix of

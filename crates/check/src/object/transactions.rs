@@ -146,6 +146,7 @@ impl Reading {
     /// Returns a hint for an invalid history that is valid with other initial values: the values
     /// that were read although nobody wrote them.
     fn hint(&self, options: &Options) -> Option<(String, String)> {
+        const LONG: usize = 2_000;
         let history = &self.history;
         let ops = || history.ids().flat_map(|id| history.ops(id));
         let written: BTreeSet<_> = ops()
@@ -173,6 +174,10 @@ impl Reading {
         };
         let mut history = history.clone();
         let undecided = begin_with(&mut history, &initial);
+        // A long history that is valid only under a weaker model takes too long for a hint.
+        let models =
+            if history.len() > LONG { Options::default().models } else { options.models.clone() };
+        let options = &Options { models, ..options.clone() };
         let is_valid = self.judge_as(&history, options).validity() == Validity::Valid;
         (undecided.is_none() && is_valid).then(|| advice(&initial))
     }

@@ -90,7 +90,8 @@ impl Spec for MultiRegister {
             Event::Response(at) => match touches(&entries[at].call) {
                 Ok(_) => cells.response(at),
                 Err((key, value)) => Some(Refutation::new(at, [], move |words| {
-                    let (what, found) = (words.operation(at).what, describe_register(words, key, value));
+                    let (what, found) =
+                        (words.operation(at).what, describe_register(words, key, value));
                     format!("{what} found {found}, against its own earlier access")
                 })),
             },
@@ -124,7 +125,9 @@ fn touches(call: &[Access]) -> Result<Vec<Touch>, (u64, Content)> {
         match (*access, touch.left.or(touch.found)) {
             (Access::Write { value, .. }, _) => touch.left = Some(Some(value)),
             (Access::Read { value, .. }, None) => touch.found = Some(value),
-            (Access::Read { value, .. }, Some(known)) if value != known => return Err((cell, value)),
+            (Access::Read { value, .. }, Some(known)) if value != known => {
+                return Err((cell, value));
+            }
             (Access::Read { .. }, Some(_)) => (),
         }
     }

@@ -114,7 +114,11 @@ where
         Some(Refutation::new(at, [other], move |words| {
             let [what, other] = [at, other].map(|entry| words.operation(entry).what);
             let (side, piece) = (["before", "after"][side], piece(words));
-            format!("{what} has {} right {side} {piece}, where {other} has {}", new(words), old(words))
+            format!(
+                "{what} has {} right {side} {piece}, where {other} has {}",
+                new(words),
+                old(words)
+            )
         }))
     }
 
@@ -150,7 +154,9 @@ where
                 Refutation::new(at, [writer, done.witness, later], move |words| {
                     let [what, later] = [at, later].map(|entry| words.operation(entry).what);
                     let (piece, other) = (piece(words), other(words));
-                    format!("{what} found {other} before {piece}, which was there before {later} began")
+                    format!(
+                        "{what} found {other} before {piece}, which was there before {later} began"
+                    )
                 })
             })
         })
@@ -173,7 +179,9 @@ where
             let [what, wrote, saw] = [at, writer, witness].map(|entry| words.operation(entry).what);
             match witness == writer {
                 true => format!("{what} began after {wrote} had returned, yet misses its effect"),
-                false => format!("{what} began after {saw} had found {}, yet misses it", name(words)),
+                false => {
+                    format!("{what} began after {saw} had found {}, yet misses it", name(words))
+                }
             }
         }))
     }

@@ -18,6 +18,8 @@
 
 use std::collections::BTreeMap;
 
+use splitbrain_core::OperationId;
+
 use super::{KeyValue, KeyValueCall, Text};
 use crate::linearizability::{Failure, Named};
 
@@ -89,11 +91,14 @@ impl<'a> Story<'a> {
         let (part, why) = match &self.pieces {
             Err(rest) => {
                 failed = self.failure.words.failed_text(at, rest);
-                let why = match failed {
-                    Some(_) => "though the write of it had failed",
-                    None => "which nobody ever wrote",
-                };
-                (*rest, why)
+                match failed {
+                    Some(_) => {
+                        let (text, writer) = self.failed_piece(rest);
+                        failed = writer;
+                        (text, "though the write of it had failed")
+                    }
+                    None => (*rest, "which nobody ever wrote"),
+                }
             }
             Ok(pieces) => {
                 let early = pieces.iter().find(|piece| !begun(piece))?;
@@ -109,6 +114,15 @@ impl<'a> Story<'a> {
         let mut named = named("LIN-PHANTOM-READ", sentence, later.chain([at]));
         named.more.extend(failed);
         Some(named)
+    }
+
+    /// Returns the shortest beginning of `rest` whose write failed, and this write.
+    fn failed_piece(&self, rest: &'a str) -> (&'a str, Option<OperationId>) {
+        let failed = |end: usize| self.failure.words.failed_text(self.failure.at, &rest[..end]);
+        let ends: Vec<usize> = rest.char_indices().map(|(at, _)| at).collect();
+        let first = ends.partition_point(|end| failed(*end).is_none());
+        let end = ends.get(first).copied().unwrap_or(rest.len());
+        (&rest[..end], failed(end))
     }
 
     /// A piece appears more often than it was written.

@@ -64,7 +64,8 @@ impl Plan {
             processes: self.clients + 1,
             text: String::new(),
         };
-        let mut clients: Vec<_> = (1..=self.clients).map(|process| (process, Doing::Idle)).collect();
+        let mut clients: Vec<_> =
+            (1..=self.clients).map(|process| (process, Doing::Idle)).collect();
         let mut begun = 0;
         while begun < self.operations || clients.iter().any(|it| !matches!(it.1, Doing::Idle)) {
             let (process, doing) = &mut clients[below(&mut run.rng, self.clients)];
@@ -199,7 +200,10 @@ impl Run {
 
     fn event(&mut self, process: usize, kind: &str, request: &Request, value: &Value, more: &str) {
         let (function, node) = (request.0, process % 3 + 1);
-        _ = write!(self.text, "{{:process {process}, :node \"n{node}\", :type :{kind}, :f :{function}");
+        _ = write!(
+            self.text,
+            "{{:process {process}, :node \"n{node}\", :type :{kind}, :f :{function}"
+        );
         if let Some(key) = request.2 {
             _ = write!(self.text, ", :key {key}");
         }

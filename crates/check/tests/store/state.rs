@@ -55,8 +55,17 @@ impl Requests {
         requests
     }
 
-    pub(super) fn draw(&mut self, rng: &mut Rng, kind: Kind, state: &State, process: usize) -> Request {
-        let reads = matches!(kind, Kind::Read | Kind::Last) || kind == Kind::Any && rng.below(2) == 0;
+    pub(super) fn draw(
+        &mut self,
+        rng: &mut Rng,
+        kind: Kind,
+        state: &State,
+        process: usize,
+    ) -> Request {
+        let reads =
+            matches!(kind, Kind::Read | Kind::Last) || kind == Kind::Any && rng.below(2) == 0;
+        // A history of look-ups alone would count as one with independent keys.
+        let reads = reads && (self.object != "dht" || self.written > 0);
         let (new, old) = (self.value(rng, reads), Int(1_000 + self.written));
         let held = state.cells.get(&0).cloned();
         let (function, value) = match (self.object, reads) {
@@ -64,7 +73,9 @@ impl Requests {
             ("cas-register" | "lin-kv", _) if kind == Kind::Any => {
                 ("cas", List(vec![held.unwrap_or(old), self.value(rng, false)]))
             }
-            ("ladder" | "register" | "cas-register" | "lin-kv" | "comments", false) => ("write", new),
+            ("ladder" | "register" | "cas-register" | "lin-kv" | "comments", false) => {
+                ("write", new)
+            }
             ("key-value", false) if kind == Kind::Any && rng.below(4) == 0 => {
                 let cas = List(vec![held.unwrap_or_else(|| piece(&old)), piece(&new)]);
                 rng.pick(&[("put", piece(&new)), ("cas", cas)]).clone()
@@ -90,7 +101,13 @@ impl Requests {
         Request(function, value, is_keyed.then(|| self.only.unwrap_or(3 + int(rng.below(2)))))
     }
 
-    fn rarer(&mut self, rng: &mut Rng, kind: Kind, reads: bool, new: Value) -> (&'static str, Value) {
+    fn rarer(
+        &mut self,
+        rng: &mut Rng,
+        kind: Kind,
+        reads: bool,
+        new: Value,
+    ) -> (&'static str, Value) {
         let op = |name: &str, key: Value, value| List(vec![Value::keyword(name), key, value]);
         match (self.object, reads) {
             ("broadcast", false) => ("broadcast", new),
@@ -117,7 +134,14 @@ impl Requests {
                 let poll = List(vec![Value::keyword("poll")]);
                 let send = op("send", Int(self.only.unwrap_or(int(rng.below(2)))), new);
                 let both = vec![poll.clone(), send.clone()];
-                ("txn", List(if kind == Kind::Any && !reads { both } else { vec![if reads { poll } else { send }] }))
+                (
+                    "txn",
+                    List(if kind == Kind::Any && !reads {
+                        both
+                    } else {
+                        vec![if reads { poll } else { send }]
+                    }),
+                )
             }
             ("unique-ids", _) => ("generate", Nil),
             ("echo", _) => ("echo", self.value(rng, false)),
@@ -181,8 +205,12 @@ impl State {
         let list = self.lists.entry(0).or_default();
         let pair = asked.list().unwrap_or_default();
         match (*function, object) {
-            ("txn", _) => return Some(List(pair.iter().map(|op| self.op(object, process, op)).collect())),
-            ("cas", _) => *self.cells.get_mut(&cell).filter(|held| **held == pair[0])? = pair[1].clone(),
+            ("txn", _) => {
+                return Some(List(pair.iter().map(|op| self.op(object, process, op)).collect()));
+            }
+            ("cas", _) => {
+                *self.cells.get_mut(&cell).filter(|held| **held == pair[0])? = pair[1].clone()
+            }
             ("write", "comments") | ("append", "log") => list.push(asked.clone()),
             ("write" | "put", _) => _ = self.cells.insert(cell, asked.clone()),
             ("append", _) => {
@@ -195,14 +223,18 @@ impl State {
             ("transfer", _) => self.sum += 1,
             ("pay", _) if list.iter().any(|it| it.field("coin") == Some(&pair[0])) => return None,
             ("pay", _) => list.push(map([("coin", pair[0].clone()), ("to", pair[1].clone())])),
-            ("add" | "enqueue" | "push" | "broadcast" | "post" | "store", _) => list.push(asked.clone()),
+            ("add" | "enqueue" | "push" | "broadcast" | "post" | "store", _) => {
+                list.push(asked.clone())
+            }
             ("acquire", _) if self.holder.is_none() => {
                 (self.holder, self.sum) = (Some(process), self.sum + 1_000);
                 return Some(Int(self.sum));
             }
             // A lock whose holder has timed out would stay held for ever, so a mutex lets anyone
             // release it.
-            ("release", _) if object == "mutex" || self.holder == Some(process) => _ = self.holder.take()?,
+            ("release", _) if object == "mutex" || self.holder == Some(process) => {
+                _ = self.holder.take()?
+            }
             ("acquire" | "release", _) => return None,
             ("echo", _) => (),
             _ => return self.read(object, request),
@@ -221,7 +253,9 @@ impl State {
                 Int(self.sum)
             }
             ("compare", _) => {
-                let place = |at: usize| list.iter().position(|it| Some(it) == asked.list().and_then(|two| two.get(at)));
+                let place = |at: usize| {
+                    list.iter().position(|it| Some(it) == asked.list().and_then(|two| two.get(at)))
+                };
                 Value::text(if place(0)? < place(1)? { "not_after" } else { "not_before" })
             }
             ("find", _) => {
@@ -231,7 +265,9 @@ impl State {
             // The account that collects the fees cannot send a transaction.
             ("transact", _) => return None,
             (_, "contracts") => {
-                let holding = |account| map([("account", Int(account)), ("coins", Int(20_000)), ("tokens", Int(100))]);
+                let holding = |account| {
+                    map([("account", Int(account)), ("coins", Int(20_000)), ("tokens", Int(100))])
+                };
                 List(vec![List(Vec::new()), List((1..=4).map(holding).collect()), Int(1)])
             }
             (_, "counter" | "g-counter" | "pn-counter") => Int(self.sum),
@@ -259,7 +295,10 @@ impl State {
             }
             _ => {
                 let polled = self.lists.iter().map(|(log, messages)| {
-                    let next = self.positions.entry((process, *log)).or_insert(messages.len().saturating_sub(4));
+                    let next = self
+                        .positions
+                        .entry((process, *log))
+                        .or_insert(messages.len().saturating_sub(4));
                     let new = (0..).zip(messages).skip(std::mem::replace(next, messages.len()));
                     (Int(*log), List(new.map(|(at, it)| List(vec![Int(at), it.clone()])).collect()))
                 });
@@ -277,7 +316,9 @@ pub(super) fn phantom(object: &str, request: &Request, answer: Option<Value>) ->
     let answer = answer.unwrap_or(Nil);
     let parts = answer.list().unwrap_or_default();
     match (object, request.0) {
-        ("key-value", _) => Value::text(&format!("{PHANTOM};{}", answer.name().unwrap_or_default())),
+        ("key-value", _) => {
+            Value::text(&format!("{PHANTOM};{}", answer.name().unwrap_or_default()))
+        }
         ("kafka", _) => {
             let polled = Map(vec![(Int(9), List(vec![List(vec![Int(0), ghost])]))]);
             List(vec![List(vec![Value::keyword("poll"), polled])])
@@ -314,7 +355,8 @@ pub(super) fn garble(request: &Request, answer: &mut Value, rng: &mut Rng) {
             if is_plain && request.0 != "cas" && rng.below(4) > 0 {
                 return shuffle(answer, rng);
             }
-            let at = if items[0].name().is_some() { items.len() - 1 } else { below(rng, items.len()) };
+            let at =
+                if items[0].name().is_some() { items.len() - 1 } else { below(rng, items.len()) };
             garble(request, &mut items[at], rng);
         }
         Map(pairs) if !pairs.is_empty() => {

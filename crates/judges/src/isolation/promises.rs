@@ -95,14 +95,27 @@ pub(super) fn broken<I: Explain>(
         broken.given_up.push((Model::MonotonicAtomicView, VIOLATED.into()));
         return broken;
     }
-    let mut of_strongest = None;
+    // In a long history, an order takes much longer to find than a contradiction. So the expected
+    // models come first.
+    let is_long = history.len() > MANY;
     let strongest = PROMISES.last().filter(|(model, _)| !impossible.contains(model));
-    if let Some((model, promise)) = strongest
-        && fits(history.len(), options.budget)
-    {
+    let strongest = strongest.filter(|_| fits(history.len(), budget));
+    // The other models together get as much budget as the strongest one.
+    let share = budget.share(PROMISES.len());
+    if is_long && strongest.is_none_or(|(model, _)| !is_expected(options, *model)) {
+        asked.budget = share;
+        if let Some((model, finding)) = asked.refute(options, impossible, &mut kept) {
+            return asked.violated(options, impossible, model, finding);
+        }
+    }
+    if let Some((model, promise)) = strongest {
+        asked.budget = budget;
         match asked.order(*promise) {
             Ok(None) => return broken,
-            Ok(finding) => of_strongest = finding,
+            Ok(Some(finding)) if is_long && is_expected(options, *model) => {
+                return asked.violated(options, impossible, *model, finding);
+            }
+            Ok(Some(_)) => (),
             // The budget ran out, but the steps that this model forces do not contradict each
             // other. The weaker models force fewer steps, so they have no contradiction either.
             Err(why) => {
@@ -111,46 +124,18 @@ pub(super) fn broken<I: Explain>(
             }
         }
     }
-    // The other models together get as much budget as the strongest one.
-    asked.budget = budget.share(PROMISES.len());
+    asked.budget = share;
     // Even in a long history, the first three orders of `PROMISES` can be found. If the third one
     // exists, so do the other two.
-    let causal = Promise::Known(Level::Causal);
-    if history.len() > MANY && asked.order(causal) == Ok(None) {
+    let is_kept = kept.iter().any(|model| model.is_at_least(Model::CausalCerone));
+    if is_long && !is_kept && asked.order(Promise::Known(Level::Causal)) == Ok(None) {
         kept.push(Model::CausalCerone);
     }
-    // In a long history, a schedule takes much longer to find than a contradiction. So if an
-    // expected model has none, the schedules of the other models are not searched.
-    let is_long = history.len() > MANY;
-    let refuted = is_long.then(|| asked.refute(options, impossible, of_strongest, &mut kept));
-    let refuted = refuted.flatten();
-    for (model, promise) in PROMISES {
-        let follows = broken.models.iter().any(|weaker| model.is_at_least(*weaker));
-        let holds = kept.iter().any(|stronger| stronger.is_at_least(*model));
-        if follows || holds || impossible.contains(model) {
-            continue;
-        }
-        if refuted.is_some() && !matches!(promise, Promise::Known(_)) {
-            broken.given_up.push((*model, VIOLATED.into()));
-            continue;
-        }
-        let expected = options.models.iter().any(|expected| expected.is_at_least(*model));
-        match asked.order(*promise) {
-            Ok(None) => kept.push(*model),
-            Ok(Some(finding)) => {
-                broken.models.push(*model);
-                if expected && broken.finding.is_none() {
-                    broken.finding = Some(finding);
-                }
-            }
-            Err(why) => broken.given_up.push((*model, why)),
-        }
-    }
-    if let Some((model, finding)) = refuted {
-        broken.models.push(model);
-        broken.finding.get_or_insert(finding);
-    }
-    broken
+    asked.each(PROMISES, options, impossible, kept)
+}
+
+fn is_expected(options: &Options, model: Model) -> bool {
+    options.models.iter().any(|expected| expected.is_at_least(model))
 }
 
 /// A history, and the known facts about it.
@@ -165,31 +150,75 @@ struct Asked<'a, I> {
 }
 
 impl<I: Explain> Asked<'_, I> {
-    /// Returns an expected model without an order, and the reason. Tries the strongest ones first,
-    /// and adds those with an order to `kept`. `of_strongest` is the finding for the last model of
-    /// `PROMISES`, if it is known.
+    /// Searches for the order of each of these models, the weakest first. `kept` has models whose
+    /// order is known to exist.
+    fn each(
+        &self,
+        promises: &[(Model, Promise)],
+        options: &Options,
+        impossible: &[Model],
+        mut kept: Vec<Model>,
+    ) -> Broken {
+        let mut broken = Broken::default();
+        for (model, promise) in promises {
+            let follows = broken.models.iter().any(|weaker| model.is_at_least(*weaker));
+            let holds = kept.iter().any(|stronger| stronger.is_at_least(*model));
+            if follows || holds || impossible.contains(model) {
+                continue;
+            }
+            match self.order(*promise) {
+                Ok(None) => kept.push(*model),
+                Ok(Some(finding)) => {
+                    broken.models.push(*model);
+                    if is_expected(options, *model) && broken.finding.is_none() {
+                        broken.finding = Some(finding);
+                    }
+                }
+                Err(why) => broken.given_up.push((*model, why)),
+            }
+        }
+        broken
+    }
+
+    /// Returns an expected model without a schedule, and the reason. Tries only the strongest ones,
+    /// and adds those with a schedule to `kept`.
     fn refute(
         &self,
         options: &Options,
         impossible: &[Model],
-        mut of_strongest: Option<Finding>,
         kept: &mut Vec<Model>,
     ) -> Option<(Model, Finding)> {
-        let mut tried = kept.clone();
+        let mut tried: Vec<Model> = Vec::new();
         for (model, promise) in PROMISES.iter().rev() {
-            let known = of_strongest.take();
-            let is_implied = |models: &[Model]| models.iter().any(|it| it.is_at_least(*model));
-            if !is_implied(&options.models) || is_implied(&tried) || impossible.contains(model) {
-                continue;
-            }
-            tried.push(*model);
-            match known.map_or_else(|| self.order(*promise), |finding| Ok(Some(finding))) {
-                Ok(Some(finding)) => return Some((*model, finding)),
-                Ok(None) => kept.push(*model),
-                Err(_) => (),
+            let is_new = !tried.iter().any(|stronger| stronger.is_at_least(*model));
+            let is_schedule = matches!(promise, Promise::Schedule(..));
+            if is_new && is_schedule && is_expected(options, *model) && !impossible.contains(model)
+            {
+                tried.push(*model);
+                match self.order(*promise) {
+                    Ok(Some(finding)) => return Some((*model, finding)),
+                    Ok(None) => kept.push(*model),
+                    Err(_) => (),
+                }
             }
         }
         None
+    }
+
+    /// The result for a long history in which an expected model has no order. Only the first two
+    /// models of `PROMISES` are tried, too: they are fast, and their findings are simpler.
+    fn violated(
+        &self,
+        options: &Options,
+        impossible: &[Model],
+        model: Model,
+        finding: Finding,
+    ) -> Broken {
+        let mut broken = self.each(&PROMISES[..2], options, impossible, Vec::new());
+        broken.models.push(model);
+        broken.finding.get_or_insert(finding);
+        broken.given_up.push((Model::CausalCerone, VIOLATED.into()));
+        broken
     }
 
     /// Returns a finding if there is no such order, and an error if that is not known.

@@ -11,8 +11,8 @@ use super::minimal::{Hold, minimal, minimal_within};
 use super::parts::{Part, parts};
 use super::recent::{Recent, recent};
 use super::{
-    Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Recorded, Refutation, Search, Stuck, Words,
-    explore, search_part, search_undecided,
+    Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Recorded, Refutation, Search,
+    Stuck, Words, explore, search_part, search_undecided,
 };
 use crate::Budget;
 use crate::sequential::Spec;
@@ -129,11 +129,7 @@ struct Found {
 ///
 /// First, all parts are searched in parallel, with equal budgets. Then the parts that ran out of
 /// budget share the rest and are searched again, one after the other.
-fn search_all<S: Spec>(
-    spec: &S,
-    parts: &[Part<S::Call>],
-    budget: Budget,
-) -> (Vec<Found>, Budget) {
+fn search_all<S: Spec>(spec: &S, parts: &[Part<S::Call>], budget: Budget) -> (Vec<Found>, Budget) {
     /// The maximum number of searches that hold their states in memory at once, for any number of
     /// threads.
     const AT_ONCE: usize = 16;
@@ -280,11 +276,9 @@ impl<S: Spec> Judge<'_, S> {
         let entries = &part.entries;
         let failure = Failure { entries, held: &[], at, part: &name, words: &words };
         let Named { id, sentence, mut shown, more } =
-            self.spec.at_sight(&failure).unwrap_or_else(|| {
-                match refuted {
-                    Some(refutation) => self.name_refuted(&failure, refutation),
-                    None => self.name_needed(&failure, &self.needed(entries, at)),
-                }
+            self.spec.at_sight(&failure).unwrap_or_else(|| match refuted {
+                Some(refutation) => self.name_refuted(&failure, refutation),
+                None => self.name_needed(&failure, &self.needed(entries, at)),
             });
         shown.sort_unstable();
         shown.dedup();
@@ -309,9 +303,11 @@ impl<S: Spec> Judge<'_, S> {
     /// Names a failure by the fewest operations that show it, if a short search finds them.
     /// Otherwise, the refutation has the operations.
     fn name_refuted(&self, failure: &Failure<'_, S>, refutation: &Refutation) -> Named {
-        /// The maximum number of configurations in that search.
-        const FEWEST: u64 = 1 << 16;
-        let budget = Budget { states: self.budget.states.min(FEWEST), ..self.budget };
+        /// The maximum number of configurations in that search, times the number of entries: each
+        /// freed entry is a possible step from each configuration.
+        const STEPS: u64 = 1 << 22;
+        let states = STEPS / failure.entries.len().max(64) as u64;
+        let budget = Budget { states: self.budget.states.min(states), ..self.budget };
         let search = || minimal_within(self.spec, failure.entries, failure.at, budget);
         if let Some(holds) = (failure.entries.len() <= LONG).then(search).flatten() {
             return self.name_needed(failure, &held(&holds));
@@ -333,13 +329,19 @@ impl<S: Spec> Judge<'_, S> {
     /// Returns the longest order of the operations that had begun when the failing operation
     /// returned. If that search takes too long, returns an order of all operations that had
     /// returned by then. `bytes` limits the total size of the states on the way.
-    fn stuck(&self, part: &Part<S::Call>, at: usize, bytes: Option<u64>) -> Option<Stuck<S::State>> {
+    fn stuck(
+        &self,
+        part: &Part<S::Call>,
+        at: usize,
+        bytes: Option<u64>,
+    ) -> Option<Stuck<S::State>> {
         /// The maximum number of configurations in the search for the longest order.
         const LONGEST: u64 = 1 << 15;
         let (chosen, mut entries) = begun(&part.entries, at);
         let mut bytes = bytes.unwrap_or(u64::MAX);
         let memory_bytes = self.budget.memory_bytes.min(bytes);
-        let budget = Budget { states: self.budget.states.min(LONGEST), memory_bytes, ..self.budget };
+        let budget =
+            Budget { states: self.budget.states.min(LONGEST), memory_bytes, ..self.budget };
         let found = explore(self.spec, &entries, budget, Recorded::Yes).stuck;
         let stuck = found.or_else(|| {
             open_from(&mut entries, &chosen, at, part.entries[at].returned);

@@ -168,7 +168,13 @@ impl<'a> Cells<'a> {
     }
 
     /// Looks for a write that explains what the touch found.
-    fn find(&mut self, at: usize, now: u32, touch: Touch, other: Option<Mark>) -> Option<Refutation> {
+    fn find(
+        &mut self,
+        at: usize,
+        now: u32,
+        touch: Touch,
+        other: Option<Mark>,
+    ) -> Option<Refutation> {
         let (cell, found, describe) = (touch.cell, touch.found?, self.describe);
         let finds = move |words: &dyn Words| {
             format!("{} found {}", words.operation(at).what, describe(words, cell, found))
@@ -224,6 +230,7 @@ impl<'a> Cells<'a> {
 
     fn source(&mut self, cell: u64, content: Content) -> &mut Source {
         let made = || usize::from((self.initial)(cell) == content);
-        self.sources.or_insert_with((cell, content), || Source { made: made(), ..Source::default() })
+        self.sources
+            .or_insert_with((cell, content), || Source { made: made(), ..Source::default() })
     }
 }

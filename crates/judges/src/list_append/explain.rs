@@ -81,8 +81,9 @@ impl Pair<'_> {
         if second.place == NONE {
             let read = self.witness(key, first.place)?;
             let sentence = format!(
-                "T{to} appended {b} to {name}, and no read shows it: so it came after T{from}'s \
-                 {a}, which T{}'s read of {name} shows: {}",
+                "T{to} appended {b} to {name}, and {} it: so it came after T{from}'s {a}, which \
+                 T{}'s read of {name} shows: {}",
+                self.unread(key, second),
                 read.transaction,
                 self.shown(&read, first.place),
             );
@@ -129,7 +130,12 @@ impl Pair<'_> {
         });
         let (key, read, missed) = pairs.min_by_key(|(_, _, append)| append.place)?;
         let (name, b) = (self.key(key), self.name(missed.value));
-        let phrase = format!("T{from} missed T{to}'s append of {b} to {name}");
+        // A read in another order may show the element, and still end in an earlier version.
+        let is_shown = self.history.list(read.list, read.length).contains(&Value(missed.value));
+        let phrase = match is_shown {
+            true => format!("T{from}'s read of {name} ends before T{to}'s append of {b}"),
+            false => format!("T{from} missed T{to}'s append of {b} to {name}"),
+        };
         if read.length == 0 {
             // Every append comes after an empty list, so no other read has to show it.
             let sentence = format!(
@@ -140,17 +146,29 @@ impl Pair<'_> {
         let showed = format!("T{from}'s read of {name} showed {}", self.shown(&read, read.length));
         if missed.place == NONE {
             let sentence = format!(
-                "{showed}, and T{to} appended {b} to it, which no read shows: it came later"
+                "{showed}, and T{to} appended {b} to it, which {}: it came later",
+                self.unread(key, missed)
             );
             return Some(Why { phrase, sentence, key: Some(Key(key)), witnesses: Vec::new() });
         }
         let witness = self.witness(key, missed.place)?;
+        let without = if is_shown { "whose last element is older than" } else { "without" };
         let sentence = format!(
-            "{showed}, without the {b} that T{to} appended: T{}'s read of {name} showed {}",
+            "{showed}, {without} the {b} that T{to} appended: T{}'s read of {name} showed {}",
             witness.transaction,
             self.shown(&witness, missed.place),
         );
         Some(self.because(phrase, sentence, key, &witness))
+    }
+
+    /// Says that an append is not among the versions of its list.
+    fn unread(&self, key: u32, append: &Append) -> &'static str {
+        let mut lists =
+            self.index.shown(key).iter().map(|it| self.history.list(it.list, it.length));
+        match lists.any(|list| list.contains(&Value(append.value))) {
+            true => "the longest read lacks",
+            false => "no read shows",
+        }
     }
 
     fn because(&self, phrase: String, sentence: String, key: u32, read: &Read) -> Why {

@@ -25,8 +25,7 @@ pub(super) fn shown(history: &Transactions, index: &Index, key: u32, cases: &mut
                 continue;
             }
             let element = history.value_name(*value);
-            let reader = || reader(history, index, key, shown, at);
-            let who = || reader().unwrap_or(NONE);
+            let who = || transaction(reader(history, index, key, shown, at));
             match failed {
                 Some(failed) => {
                     let writer = failed.transaction;
@@ -69,32 +68,41 @@ fn repeats(
     let list = history.list(shown.list, shown.length);
     let mut seen = BTreeSet::new();
     let Some(at) = list.iter().position(|value| !seen.insert(*value)) else { return };
-    let who = || reader(history, index, key, shown, at).unwrap_or(NONE);
+    let read = || reader(history, index, key, shown, at);
+    let who = || transaction(read());
     let sentence = || {
         format!(
             "T{}'s read of {} shows {} twice: {}",
             who(),
             key_text(history, Key(key)),
             history.value_name(list[at]),
-            history.describe_list(&list[..=at]),
+            history.describe_until(list_of(history, read()), at),
         )
     };
     cases.add(Anomaly::DuplicateElements, sentence, once_with(who));
 }
 
 /// The first acknowledged read that shows the element at `at` of a list; otherwise the first read
-/// that shows it.
+/// that shows it. The read may show only a beginning of the list.
 fn reader(
     history: &Transactions,
     index: &Index,
     key: u32,
     shown: &Shown,
     at: usize,
-) -> Option<u32> {
+) -> Option<Read> {
     let shows = |read: &&Read| read.list == shown.list && read.length as usize > at;
     let reads = || index.reads.of(key).iter().filter(shows);
     let is_ok = |read: &&Read| history.outcome(OperationId(read.transaction)) == End::Ok;
-    reads().find(is_ok).or_else(|| reads().next()).map(|read| read.transaction)
+    reads().find(is_ok).or_else(|| reads().next()).copied()
+}
+
+fn transaction(read: Option<Read>) -> u32 {
+    read.map_or(NONE, |read| read.transaction)
+}
+
+fn list_of(history: &Transactions, read: Option<Read>) -> &[Value] {
+    read.map_or(&[], |read| history.list(read.list, read.length))
 }
 
 /// Reports `incompatible-order`: reads that contradict each other about the order of the appends;
@@ -104,19 +112,19 @@ pub(super) fn orders(history: &Transactions, index: &Index, key: u32, cases: &mu
     if let [longest, others @ ..] = index.shown(key) {
         for shown in others.iter().filter(|shown| shown.common < shown.length) {
             let at = shown.common as usize;
-            let one = || reader(history, index, key, shown, at).unwrap_or(NONE);
-            let other = || reader(history, index, key, longest, at).unwrap_or(NONE);
+            let one = || reader(history, index, key, shown, at);
+            let other = || reader(history, index, key, longest, at);
             let sentence = || {
-                let show = |list: &[Value]| history.describe_around(list, at);
-                let mine = show(history.list(shown.list, shown.length));
-                let theirs = show(history.list(longest.list, longest.length));
-                let (one, other) = (one(), other());
+                let reads = [one(), other()];
+                let [mine, theirs] =
+                    reads.map(|read| history.describe_around(list_of(history, read), at));
+                let [one, other] = reads.map(transaction);
                 format!(
                     "T{one} read {name} as {mine}, and T{other} as {theirs}: neither is the \
                      beginning of the other"
                 )
             };
-            let who = once_with(one).chain(once_with(other));
+            let who = once_with(one).chain(once_with(other)).map(transaction);
             cases.add(Anomaly::IncompatibleOrder, sentence, who);
         }
     }
