@@ -37,7 +37,7 @@ enum Claim {
     Has,
     Read,
     Wrote,
-    /// Its answer lacks the value.
+    /// One of its reads lacks the value.
     Lacks,
     /// The value is the sum of its answer.
     Total,
@@ -124,7 +124,7 @@ fn every_value_that_a_finding_ascribes_to_an_operation_is_that_operations() {
                 match check(&finding, &records) {
                     Ok(count) => quotes += count,
                     Err((phrase, why)) => {
-                        _ = wrong.entry(phrase).or_insert(format!("{why}\n  {model} {plan:?}"))
+                        _ = wrong.entry(phrase).or_insert(format!("{why}\n  {model} {plan:?}"));
                     }
                 }
             }
@@ -375,7 +375,7 @@ fn holds(record: &Record, claim: Claim, quote: &Quote) -> bool {
         (Has, _) => has(&[&record.asked, &record.answered]) || has(&Vec::from_iter(&record.key)),
         (Read, _) => has(&read),
         (Wrote, _) => has(&wrote),
-        (Lacks, _) => !has(&read),
+        (Lacks, _) => read.iter().any(|answer| !contains(answer, quote)),
         (Total, Quote::Value(total)) => numbers(&record.answered).iter().sum::<i64>() == *total,
         (Coins, Quote::Value(total)) => {
             numbers(&record.answered)

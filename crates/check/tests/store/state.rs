@@ -209,7 +209,7 @@ impl State {
                 return Some(List(pair.iter().map(|op| self.op(object, process, op)).collect()));
             }
             ("cas", _) => {
-                *self.cells.get_mut(&cell).filter(|held| **held == pair[0])? = pair[1].clone()
+                *self.cells.get_mut(&cell).filter(|held| **held == pair[0])? = pair[1].clone();
             }
             ("write", "comments") | ("append", "log") => list.push(asked.clone()),
             ("write" | "put", _) => _ = self.cells.insert(cell, asked.clone()),
@@ -224,7 +224,7 @@ impl State {
             ("pay", _) if list.iter().any(|it| it.field("coin") == Some(&pair[0])) => return None,
             ("pay", _) => list.push(map([("coin", pair[0].clone()), ("to", pair[1].clone())])),
             ("add" | "enqueue" | "push" | "broadcast" | "post" | "store", _) => {
-                list.push(asked.clone())
+                list.push(asked.clone());
             }
             ("acquire", _) if self.holder.is_none() => {
                 (self.holder, self.sum) = (Some(process), self.sum + 1_000);
@@ -233,7 +233,7 @@ impl State {
             // A lock whose holder has timed out would stay held for ever, so a mutex lets anyone
             // release it.
             ("release", _) if object == "mutex" || self.holder == Some(process) => {
-                _ = self.holder.take()?
+                _ = self.holder.take()?;
             }
             ("acquire" | "release", _) => return None,
             ("echo", _) => (),

@@ -11,8 +11,8 @@ use super::minimal::{Hold, minimal, minimal_within};
 use super::parts::{Part, parts};
 use super::recent::{Recent, recent};
 use super::{
-    Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Recorded, Refutation, Search,
-    Stuck, Words, explore, search_part, search_undecided,
+    ALONE, Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Recorded, Refutation,
+    Search, Stuck, Words, explore, search_part, search_undecided,
 };
 use crate::Budget;
 use crate::sequential::Spec;
@@ -20,6 +20,10 @@ use crate::sequential::Spec;
 /// In a part with more entries than this, the operations that show a failure are not searched among
 /// all entries, unless that needs no search.
 const LONG: usize = 1_000;
+
+/// In a long part with a refutation, the states of a search for an explanation may have so many
+/// bytes in total. Those of the longest order may have so many more for each entry.
+const STATE_BYTES: (u64, u64) = (1 << 22, 256);
 
 /// The output that the caller wants from a judge in addition to its verdict.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -268,9 +272,6 @@ impl<S: Spec> Judge<'_, S> {
     }
 
     fn finding(&self, part: &Part<S::Call>, at: usize, refuted: Option<&Refutation>) -> Finding {
-        /// In a long history with a refutation, the states for the longest order may have so many
-        /// bytes in total, and so many more for each entry.
-        const STATE_BYTES: (u64, u64) = (1 << 22, 256);
         let words = OfPart { words: self.words, index: &part.index };
         let name = self.name(part);
         let entries = &part.entries;
@@ -313,7 +314,23 @@ impl<S: Spec> Judge<'_, S> {
             return self.name_needed(failure, &held(&holds));
         }
         let failure = Failure { held: &refutation.shown, ..*failure };
-        self.spec.name(&failure).unwrap_or_else(|| failure.refuted(refutation))
+        self.spec.name(&failure).unwrap_or_else(|| match self.last_few(&failure) {
+            Some(recent) => self.name_needed(&failure, &recent),
+            None => failure.refuted(refutation),
+        })
+    }
+
+    /// Returns the last operations of a long history that show its failure, if they are few and a
+    /// short search finds them.
+    fn last_few(&self, failure: &Failure<'_, S>) -> Option<Recent<S::State>> {
+        const FEW: usize = 12;
+        let budget = Budget {
+            states: self.budget.states.min(ALONE),
+            memory_bytes: self.budget.memory_bytes.min(STATE_BYTES.0),
+            ..self.budget
+        };
+        let search = || recent(self.spec, failure.entries, failure.at, budget);
+        (failure.entries.len() > LONG).then(search)?.filter(|recent| recent.held.len() <= FEW)
     }
 
     /// Returns the operations that show the failure at the return of `at`.

@@ -111,7 +111,9 @@ impl<S: Spec> Shrink<'_, S> {
     /// them at once and, if that is impossible, does the same with each half.
     fn lower(&mut self, indices: &[usize], to: Hold) {
         let before: Vec<Hold> = indices.iter().map(|index| self.holds[*index]).collect();
-        if self.has_given_up() || before.iter().all(|hold| *hold <= to) {
+        // From other states than the initial one, nothing is decided without a search.
+        let is_spent = self.has_given_up() || self.budget.states == 0 && !self.begins.is_empty();
+        if is_spent || before.iter().all(|hold| *hold <= to) {
             return;
         }
         for index in indices {
