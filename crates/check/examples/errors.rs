@@ -1,7 +1,7 @@
 //! Measures what one plain error costs: reads and judges a valid history of each data type, and the
 //! same history with one wrong answer.
 //!
-//! Prints a line of JSON for each pair. `--quick` measures each history only twice, and `--only NAME`
+//! Prints a line of JSON for each pair. `--quick` measures each history twice, and `--only NAME`
 //! selects a data type.
 #![expect(clippy::disallowed_methods, reason = "it measures; no verdict depends on it")]
 #![expect(clippy::print_stdout, reason = "it is a program")]

@@ -14,7 +14,7 @@ fn done<Call>(call: Call, invoked: u32, returned: u32) -> Entry<Call> {
     Entry { call, invoked, returned: Some(returned) }
 }
 
-/// Late refusals of all these values. If the register holds one of them, that is an error which only
+/// Late refusals of all these values. If the register holds one of them, that is an error. Only
 /// a search finds.
 fn naming(values: Range<u64>) -> impl Iterator<Item = Entry<RegisterCall>> {
     values.map(|value| done(RegisterCall::Refused(value), 200, 201))

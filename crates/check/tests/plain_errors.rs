@@ -84,7 +84,7 @@ impl Spec for Counted {
     }
 }
 
-/// The verdict and its explanation together take at most three times the steps of the valid history.
+/// The verdict and its explanation take at most three times the steps of the valid history.
 #[test]
 fn a_read_of_half_the_sum_costs_no_more_than_three_valid_histories() {
     // Forty adds overlap at any time, and they differ.

@@ -2,7 +2,7 @@
 //! operation is that operation's.
 //!
 //! PROBLEM     A verdict can be right while its proof quotes a list that the reader never saw.
-//! IDEA        Read each sentence as a user does. `T3` names an operation, and `c2` one of the rows of
+//! IDEA        Read sentences as a user does. `T3` names an operation, and `c2` one of the rows of
 //!             this client. A value belongs to the operation that was named last, unless one of
 //!             `PHRASES` says otherwise. Then look the operation up in the history.
 //! CAVEATS     A new sentence that ascribes values in another way needs a phrase.

@@ -1,6 +1,6 @@
 //! Refutes reads of a sequence that grows at its end: a log, or a text with appends.
 //!
-//! PROBLEM     The state is the whole sequence, so each order of the appends is another state, and a
+//! PROBLEM     The state is the whole sequence, so each order of appends is another state, and a
 //!             search for an error does not end.
 //! IDEA        A read shows a list of pieces: one that was put, then those that were appended.
 //!             Compare this list with the times of the writes.

@@ -1,7 +1,7 @@
 //! Splits a text into a start that was put and additions that were appended, even if one of these
 //! pieces is the beginning of another.
 //!
-//! IDEA        Count the ways to reach each position of the text. The counts up to a position depend
+//! IDEA        Count the ways to reach each position of a text. The counts up to a position depend
 //!             only on the text before it, so they are kept for the next text that begins alike.
 
 /// The pieces, numbered: first the starts, then the additions.

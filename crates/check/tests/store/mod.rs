@@ -1,6 +1,6 @@
 //! Generates histories of every data type, as the text of a file.
 //!
-//! IDEA        A store runs each request at one instant between its invocation and its completion, so
+//! IDEA        A store runs each operation at one instant between its request and its answer, so
 //!             its histories are valid. A `Flaw` adds one plain error, or many random ones.
 //! RULES       Every value has at least four digits. Keys, offsets and counts have fewer.
 #![allow(dead_code, reason = "two tests and a benchmark use different parts")]
@@ -53,7 +53,7 @@ impl Plan {
         Self { object, operations, clients: 10, timeouts: 0, values, is_simple, flaw, seed: 1 }
     }
 
-    /// The history in EDN. A plain error comes after nine tenths of the operations, from a client of
+    /// The history in EDN. A plain error comes after 90 % of the operations, from a client of
     /// its own, and changes nothing else.
     pub(crate) fn text(self) -> String {
         let mut run = Run {

@@ -1,8 +1,8 @@
 //! Judges a history of any object, and gives the reason.
 //!
-//! PROBLEM     One plain error among many timeouts makes every search long: the one for the verdict,
+//! PROBLEM     One plain error among many timeouts makes all searches long: that for the verdict,
 //!             and those for the fewest operations that show the error.
-//! IDEA        Look for a refutation first (refute.rs). If there is one, the verdict is known. Short
+//! IDEA        Try a refutation first (refute.rs). If there is one, the verdict is known. Short
 //!             searches then only look for an earlier failure and for a better explanation.
 
 use splitbrain_core::{Finding, OperationId, Point, Proof, Refused, Verdict, side_by_side};
@@ -354,11 +354,13 @@ impl<S: Spec> Judge<'_, S> {
     ) -> Option<Stuck<S::State>> {
         /// The maximum number of configurations in the search for the longest order.
         const LONGEST: u64 = 1 << 15;
+        /// The same if the size of the states is limited, too.
+        const BRIEF: u64 = 1 << 12;
+        let states = self.budget.states.min(if bytes.is_some() { BRIEF } else { LONGEST });
         let (chosen, mut entries) = begun(&part.entries, at);
         let mut bytes = bytes.unwrap_or(u64::MAX);
         let memory_bytes = self.budget.memory_bytes.min(bytes);
-        let budget =
-            Budget { states: self.budget.states.min(LONGEST), memory_bytes, ..self.budget };
+        let budget = Budget { states, memory_bytes, ..self.budget };
         let found = explore(self.spec, &entries, budget, Recorded::Yes).stuck;
         let stuck = found.or_else(|| {
             open_from(&mut entries, &chosen, at, part.entries[at].returned);

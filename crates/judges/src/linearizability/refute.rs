@@ -1,7 +1,7 @@
 //! Refutations: answers that are wrong whatever the order of the other operations is.
 //!
 //! PROBLEM     A search proves an error only after it has tried all orders, and each timeout may
-//!             double their number. But a read of a value that nobody wrote is wrong in every order.
+//!             double their number. But a read of a value that nobody wrote is wrong in any order.
 //! IDEA        Go through the requests and responses once, and keep only what is certain: which
 //!             writes have begun, which have ended, and which have been replaced.
 //! RULES       A refutation is a proof: the history up to the refuted response is not linearizable.
