@@ -48,6 +48,9 @@ const TIME: &[Dependency] = &[Dependency::Process, Dependency::Realtime];
 /// already broken. It also tries an order that respects the sessions before one that does not.
 pub(crate) const MANY: usize = 2_000;
 
+/// The reason why the search stops early.
+const VIOLATED: &str = "the expected model is already violated";
+
 /// The models with an order of their own, each after the weaker ones. Repeatable read equals
 /// serializability here, because transactions read only keys and no predicates.
 const PROMISES: &[(Model, Promise)] = &[
@@ -89,16 +92,29 @@ pub(super) fn broken<I: Explain>(
     let mut broken = Broken::default();
     let mut kept: Vec<Model> = Vec::new();
     if history.len() > MANY && options.models.iter().all(|model| impossible.contains(model)) {
-        let why = "the expected model is already violated";
-        broken.given_up.push((Model::MonotonicAtomicView, why.into()));
+        broken.given_up.push((Model::MonotonicAtomicView, VIOLATED.into()));
         return broken;
     }
+    // In a long history, an order takes much longer to find than a contradiction. So the expected
+    // models come first.
+    let is_long = history.len() > MANY;
     let strongest = PROMISES.last().filter(|(model, _)| !impossible.contains(model));
-    if let Some((model, promise)) = strongest
-        && fits(history.len(), options.budget)
-    {
+    let strongest = strongest.filter(|_| fits(history.len(), budget));
+    // The other models together get as much budget as the strongest one.
+    let share = budget.share(PROMISES.len());
+    if is_long && strongest.is_none_or(|(model, _)| !is_expected(options, *model)) {
+        asked.budget = share;
+        if let Some((model, finding)) = asked.refute(options, impossible, &mut kept) {
+            return asked.violated(options, impossible, model, finding);
+        }
+    }
+    if let Some((model, promise)) = strongest {
+        asked.budget = budget;
         match asked.order(*promise) {
             Ok(None) => return broken,
+            Ok(Some(finding)) if is_long && is_expected(options, *model) => {
+                return asked.violated(options, impossible, *model, finding);
+            }
             Ok(Some(_)) => (),
             // The budget ran out, but the steps that this model forces do not contradict each
             // other. The weaker models force fewer steps, so they have no contradiction either.
@@ -108,33 +124,18 @@ pub(super) fn broken<I: Explain>(
             }
         }
     }
-    // The other models together get as much budget as the strongest one.
-    asked.budget = budget.share(PROMISES.len());
+    asked.budget = share;
     // Even in a long history, the first three orders of `PROMISES` can be found. If the third one
     // exists, so do the other two.
-    let causal = Promise::Known(Level::Causal);
-    if history.len() > MANY && asked.order(causal) == Ok(None) {
+    let is_kept = kept.iter().any(|model| model.is_at_least(Model::CausalCerone));
+    if is_long && !is_kept && asked.order(Promise::Known(Level::Causal)) == Ok(None) {
         kept.push(Model::CausalCerone);
     }
-    for (model, promise) in PROMISES {
-        let follows = broken.models.iter().any(|weaker| model.is_at_least(*weaker));
-        let holds = kept.iter().any(|stronger| stronger.is_at_least(*model));
-        if follows || holds || impossible.contains(model) {
-            continue;
-        }
-        let expected = options.models.iter().any(|expected| expected.is_at_least(*model));
-        match asked.order(*promise) {
-            Ok(None) => kept.push(*model),
-            Ok(Some(finding)) => {
-                broken.models.push(*model);
-                if expected && broken.finding.is_none() {
-                    broken.finding = Some(finding);
-                }
-            }
-            Err(why) => broken.given_up.push((*model, why)),
-        }
-    }
-    broken
+    asked.each(PROMISES, options, impossible, kept)
+}
+
+fn is_expected(options: &Options, model: Model) -> bool {
+    options.models.iter().any(|expected| expected.is_at_least(model))
 }
 
 /// A history, and the known facts about it.
@@ -149,6 +150,77 @@ struct Asked<'a, I> {
 }
 
 impl<I: Explain> Asked<'_, I> {
+    /// Searches for the order of each of these models, the weakest first. `kept` has models whose
+    /// order is known to exist.
+    fn each(
+        &self,
+        promises: &[(Model, Promise)],
+        options: &Options,
+        impossible: &[Model],
+        mut kept: Vec<Model>,
+    ) -> Broken {
+        let mut broken = Broken::default();
+        for (model, promise) in promises {
+            let follows = broken.models.iter().any(|weaker| model.is_at_least(*weaker));
+            let holds = kept.iter().any(|stronger| stronger.is_at_least(*model));
+            if follows || holds || impossible.contains(model) {
+                continue;
+            }
+            match self.order(*promise) {
+                Ok(None) => kept.push(*model),
+                Ok(Some(finding)) => {
+                    broken.models.push(*model);
+                    if is_expected(options, *model) && broken.finding.is_none() {
+                        broken.finding = Some(finding);
+                    }
+                }
+                Err(why) => broken.given_up.push((*model, why)),
+            }
+        }
+        broken
+    }
+
+    /// Returns an expected model without a schedule, and the reason. Tries only the strongest ones,
+    /// and adds those with a schedule to `kept`.
+    fn refute(
+        &self,
+        options: &Options,
+        impossible: &[Model],
+        kept: &mut Vec<Model>,
+    ) -> Option<(Model, Finding)> {
+        let mut tried: Vec<Model> = Vec::new();
+        for (model, promise) in PROMISES.iter().rev() {
+            let is_new = !tried.iter().any(|stronger| stronger.is_at_least(*model));
+            let is_schedule = matches!(promise, Promise::Schedule(..));
+            if is_new && is_schedule && is_expected(options, *model) && !impossible.contains(model)
+            {
+                tried.push(*model);
+                match self.order(*promise) {
+                    Ok(Some(finding)) => return Some((*model, finding)),
+                    Ok(None) => kept.push(*model),
+                    Err(_) => (),
+                }
+            }
+        }
+        None
+    }
+
+    /// The result for a long history in which an expected model has no order. Only the first two
+    /// models of `PROMISES` are tried, too: they are fast, and their findings are simpler.
+    fn violated(
+        &self,
+        options: &Options,
+        impossible: &[Model],
+        model: Model,
+        finding: Finding,
+    ) -> Broken {
+        let mut broken = self.each(&PROMISES[..2], options, impossible, Vec::new());
+        broken.models.push(model);
+        broken.finding.get_or_insert(finding);
+        broken.given_up.push((Model::CausalCerone, VIOLATED.into()));
+        broken
+    }
+
     /// Returns a finding if there is no such order, and an error if that is not known.
     fn order(&self, promise: Promise) -> Result<Option<Finding>, String> {
         let budget = self.budget;
