@@ -30,11 +30,6 @@ pub(super) fn check_keys(records: &[Record]) -> Result<(), FileError> {
 /// The reason to think that the reads of registers have a form of their own, if there is one.
 pub(super) fn other_form(question: &Question<'_>) -> Option<String> {
     let keyed = independent(question.records);
-    let has_key = |record: &&Record| record.key.is_some();
-    if !keyed && question.records.iter().any(|record| has_key(&record)) {
-        let line = question.records.iter().find(|record| !has_key(record))?.invoked.line;
-        return Some(format!("the operation in line {line} has no key, and others have one"));
-    }
     let (mut written, mut found): (Vec<Discriminant<Value>>, Vec<(&Value, u64)>) = (vec![], vec![]);
     for record in question.records {
         let ((_, asked, answered), line) = (record.key_and_values(keyed), record.invoked.line);

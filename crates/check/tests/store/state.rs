@@ -114,6 +114,11 @@ impl Requests {
             ("chat", true) if kind == Kind::Any && self.written > 1 => {
                 ("compare", List(vec![self.earlier(rng), self.earlier(rng)]))
             }
+            ("etcd", true) => ("range", map([("get", Value::text("k"))])),
+            ("etcd", false) => {
+                let put = map([("put", Value::text("k")), ("value", new)]);
+                ("commit", map([("then", List(vec![put]))]))
+            }
             ("chat", false) => ("post", new),
             ("bank", false) => ("transfer", List(vec![Int(0), Int(1), Int(1)])),
             ("ledger", false) => ("pay", List(vec![Int(self.written / 2), new])),
@@ -237,6 +242,13 @@ impl State {
             }
             ("acquire" | "release", _) => return None,
             ("echo", _) => (),
+            ("commit", _) => {
+                let value = asked.field("then")?.list()?[0].field("value")?;
+                self.sum += 1;
+                self.cells
+                    .insert(0, List(vec![Value::text("k"), value.clone(), Int(self.sum + 1)]));
+                return Some(of_etcd(self.sum + 1, None));
+            }
             _ => return self.read(object, request),
         }
         Some(asked.clone())
@@ -262,6 +274,7 @@ impl State {
                 let hash = |value: &Value| Some(dht::hash(value.int()?.try_into().ok()?).into());
                 list.iter().find(|value| hash(value) == *key).cloned().unwrap_or(Nil)
             }
+            ("range", _) => of_etcd(self.sum + 1, self.cells.get(&0).cloned()),
             // The account that collects the fees cannot send a transaction.
             ("transact", _) => return None,
             (_, "contracts") => {
@@ -333,6 +346,10 @@ pub(super) fn phantom(object: &str, request: &Request, answer: Option<Value>) ->
             let receipt = map([("id", ghost), ("outcome", Value::text("done")), ("gas", Int(21))]);
             List([&[List(vec![receipt])], &parts[1..]].concat())
         }
+        ("etcd", _) => {
+            let revision = answer.field("revision").and_then(Value::int).unwrap_or(1);
+            of_etcd(revision, Some(List(vec![Value::text("k"), ghost, Int(revision)])))
+        }
         ("bank", _) => List(vec![parts[0].clone(), ghost]),
         ("counter" | "g-counter" | "pn-counter", _) => Int(PHANTOM * 1_000),
         _ if matches!(answer, List(_)) => with(&answer, ghost),
@@ -382,6 +399,13 @@ fn shuffle(list: &mut Value, rng: &mut Rng) {
         1 => items.insert(other, items[one].clone()),
         _ => items.swap(one, other),
     }
+}
+
+/// An answer of etcd with one result, which may have a key.
+fn of_etcd(revision: i64, found: Option<Value>) -> Value {
+    let count = ("count", Int(found.is_some().into()));
+    let result = map([("kvs", List(found.into_iter().collect())), count]);
+    map([("revision", Int(revision)), ("results", List(vec![result]))])
 }
 
 fn piece(value: &Value) -> Value {

@@ -26,7 +26,7 @@ fn operations_have_many_spellings() {
     let files = [
         r#"{"ClientId":1,"Input":{"Op":0,"Key":"k","Value":""},"Call":T,"Output":{"Value":"V"},"Return":40}
            {"ClientId":0,"Input":{"Op":1,"Key":"k","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}"#,
-        r#"[{"client":"ann","op":"SET","key":"k","value":"a","call_ns":10,"return_ns":20,"status":"ok"},
+        r#"[{"client":"ann","op":"SET","key":"k","value":"a","call_ns":"10","return_ns":"20","status":"ok"},
             {"client":"bo","op":"GET","key":"k","value":"V","call_ns":T,"return_ns":40,"error":""}]"#,
         r#"{"name":"run 1","ops":[{"kind":"put","key":1,"input":"a","start":1.10,"end":1.20},
             {"kind":"get","key":1,"output":"V","start":1.T,"end":2}],"passed":true}"#,
@@ -163,9 +163,6 @@ fn reads_of_another_form_prove_nothing() {
     assert_eq!(validity(&file("5", "nil", "{:value 5 :version 1}")), Validity::Unknown);
     assert_eq!(validity(&file("[\"k\" 5]", "\"k\"", "5")), Validity::Unknown);
     assert_eq!(validity(&file("{:k 1 :v 5}", "{:k 2}", "{:k 2 :v nil}")), Validity::Unknown);
-    let keys = r#"{"op":"put","key":"k","value":"a","call":"1","return":"2"}
-                  {"op":"get","value":"","call":"3","return":"4"}"#;
-    assert_eq!(validity(keys), Validity::Unknown);
     assert!(guess(&read(&file("5", "nil", "[1 5]")).1).is_err());
     assert_eq!(validity(&file("{:v 5}", "nil", "{:v 6}")), Validity::Invalid);
 }
