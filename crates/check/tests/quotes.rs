@@ -404,7 +404,10 @@ fn contains(value: &Value, quote: &Quote) -> bool {
         Quote::Value(quoted) => numbers(value).contains(quoted),
         Quote::List(quoted) => value.int().is_none() && is_quoted(&numbers(value), quoted),
     };
-    is_it || value.items().is_some_and(|items| items.iter().any(|item| contains(item, quote)))
+    let has = |part| contains(part, quote);
+    is_it
+        || value.items().is_some_and(|items| items.iter().any(has))
+        || matches!(value, Value::Map(pairs) if pairs.iter().any(|(_, part)| has(part)))
 }
 
 fn is_quoted(list: &[i64], quoted: &[Option<i64>]) -> bool {
