@@ -4,7 +4,7 @@
 //! PROBLEM     A history comes in the format of the tool that recorded it. The file may be
 //!             gigabytes long, and may be cut off because the disk was full.
 //! IDEA        Detect the format from the first bytes, and continue from there, one operation at a
-//!             time. In every format, an operation becomes a [`Record`].
+//!             time. In every format, an operation becomes a [`Record`](crate::Record).
 //! RULES       An error names its line and column. Operations that were read before the error
 //!             remain valid.
 //! CAVEATS     The format does not define the meaning of a function and its value. The object does,
