@@ -101,6 +101,7 @@ pub struct Context<N: Node> {
     pub disk: N::Disk,
     id: NodeId,
     node_count: u16,
+    majority: u16,
     now: Time,
     wall: Time,
     clock_read: bool,
@@ -123,9 +124,10 @@ impl<N: Node> Context<N> {
         self.node_count as usize
     }
 
-    /// The smallest number of nodes that is more than half of the cluster.
+    /// The smallest number of nodes that is more than half of the cluster. Only on the stage, a
+    /// slider can make it another number.
     pub const fn majority(&self) -> usize {
-        self.node_count as usize / 2 + 1
+        self.majority as usize
     }
 
     /// All other nodes, in ascending order. The iterator does not borrow the context, so the loop
@@ -327,6 +329,7 @@ impl<N: Node> Context<N> {
             disk,
             id,
             node_count,
+            majority: node_count / 2 + 1,
             now: Time::ZERO,
             wall: Time::ZERO,
             clock_read: false,
@@ -344,6 +347,7 @@ impl<N: Node> Context<N> {
             disk,
             id: self.id,
             node_count: self.node_count,
+            majority: self.majority,
             now: self.now,
             wall: self.wall,
             clock_read: self.clock_read,
@@ -362,6 +366,11 @@ impl<N: Node> Context<N> {
         self.written = other.written;
         self.syncing = other.syncing;
         self.effects.extend(effects);
+    }
+
+    /// Changes the result of [`majority`](Self::majority).
+    pub const fn set_majority(&mut self, majority: u16) {
+        self.majority = majority;
     }
 
     /// Sets both clocks, and forgets the effects of the last handler.

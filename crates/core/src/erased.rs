@@ -17,7 +17,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::{Api, Context, Data, Disk, Effect, Node, NodeId, RequestId};
+use crate::{Api, Context, Data, Disk, Effect, Node, NodeId, RequestId, Shapes};
 
 /// A node whose type can be erased. The bounds let threads share its messages and timers; plain
 /// values satisfy them.
@@ -211,6 +211,7 @@ trait AnyNode<A: Api>: Any + Send + fmt::Debug {
     fn feed(&self, hasher: &mut dyn Hasher);
     fn handle(&mut self, cx: &mut Context<Erased<A>>, call: Call<A>);
     fn lies(&self, message: &ErasedData) -> Vec<ErasedData>;
+    fn show(&self, disk: &ErasedDisk, shapes: &mut Shapes);
 }
 
 impl<N: Erasable> AnyNode<N::Api> for N {
@@ -240,6 +241,11 @@ impl<N: Erasable> AnyNode<N::Api> for N {
         let message = message.as_any().downcast_ref::<N::Message>();
         let lies = message.map_or_else(Vec::new, |message| Node::lies(self, message));
         lies.into_iter().map(ErasedData::new).collect()
+    }
+
+    fn show(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
+        let typed = disk.0.as_deref().and_then(|disk| (disk as &dyn Any).downcast_ref());
+        Node::show(self, typed.unwrap_or(&N::Disk::default()), shapes);
     }
 }
 
@@ -361,5 +367,9 @@ impl<A: Api> Node for Erased<A> {
 
     fn lies(&self, message: &ErasedData) -> Vec<ErasedData> {
         self.0.lies(message)
+    }
+
+    fn show(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
+        self.0.show(disk, shapes);
     }
 }

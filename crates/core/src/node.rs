@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::{Context, Disk, NodeId, RequestId};
+use crate::{Context, Disk, NodeId, RequestId, Shapes};
 
 /// A plain value that a node can store, compare and send, such as a message, a timer or a request.
 ///
@@ -92,5 +92,22 @@ pub trait Node: Clone + Eq + Hash + Debug + Sized + 'static {
     fn lies(&self, message: &Self::Message) -> Vec<Self::Message> {
         let _ = message;
         Vec::new()
+    }
+
+    /// Names the parts of the state that pictures show: on the stage, in the viewer, and in a
+    /// verdict. It has no effect on the run.
+    ///
+    /// ```
+    /// # use splitbrain_core::Shapes;
+    /// # struct Server { term: u64, log: Vec<(u64, String)>, commit_index: u64 }
+    /// # impl Server {
+    /// fn show(&self, _disk: &(), shapes: &mut Shapes) {
+    ///     shapes.value("term", self.term);
+    ///     shapes.log("log", 1, self.log.clone(), self.commit_index);
+    /// }
+    /// # }
+    /// ```
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        let _ = (disk, shapes);
     }
 }

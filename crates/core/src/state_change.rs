@@ -7,16 +7,18 @@
 //! RULES       A change is a text of the trace to which no event refers: the word `state`, the
 //!             event, the field, the old value and the new one, separated by tabs. So a reader of
 //!             traces that does not know such texts ignores them.
-//! READ NEXT   state_change/difference.rs
+//! READ NEXT   state_change/difference.rs, state_change/parts.rs
 
 mod difference;
+mod parts;
 
 use std::fmt::Debug;
 
-use crate::{EventId, NodeId, Trace, caught};
+use crate::{EventId, Node, NodeId, Shapes, Trace, caught};
 
 use difference::Change;
 pub use difference::difference;
+use parts::PartLog;
 
 /// The beginning of a text that describes a change.
 const MARK: &str = "state\t";
@@ -43,7 +45,7 @@ pub struct StateChange<'a> {
 
 impl Trace {
     /// The recorded changes of the nodes' states, in order. Engines record them for short runs of
-    /// nodes in Rust that have failed.
+    /// nodes in Rust that have failed or are saved.
     pub fn state_changes(&self) -> impl Iterator<Item = StateChange<'_>> {
         self.texts.iter().filter_map(|text| {
             let mut parts = text.strip_prefix(MARK)?.split('\t');
@@ -55,11 +57,13 @@ impl Trace {
     }
 }
 
-/// The `Debug` output of a node and of its disk.
-#[derive(Clone, PartialEq, Eq, Debug)]
+/// The `Debug` output of a node and of its disk, its shapes, and the timers that it has set.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Printed {
     node: String,
     disk: String,
+    shapes: Shapes,
+    timers: Vec<String>,
 }
 
 impl Printed {
@@ -67,9 +71,29 @@ impl Printed {
     pub fn new(node: &dyn Debug, disk: &dyn Debug) -> Option<Self> {
         let mut printed = None;
         _ = caught(|| {
-            printed = Some(Self { node: format!("{node:?}"), disk: format!("{disk:?}") });
+            let (node, disk) = (format!("{node:?}"), format!("{disk:?}"));
+            printed = Some(Self { node, disk, ..Self::default() });
         });
         printed
+    }
+
+    /// Adds the shapes of a node, and its timers. If [`Node::show`] panics, the shapes are those
+    /// before the panic, and a value with its message.
+    #[must_use]
+    pub fn showing<'a, N: Node>(
+        mut self,
+        node: &N,
+        disk: &N::Disk,
+        timers: impl IntoIterator<Item = &'a N::Timer>,
+    ) -> Self {
+        let shown = caught(|| {
+            self.timers.extend(timers.into_iter().map(|timer| format!("{timer:?}")));
+            node.show(disk, &mut self.shapes);
+        });
+        if let Err(why) = shown {
+            self.shapes.value("show panics", why);
+        }
+        self
     }
 
     /// The length of the output.
@@ -101,6 +125,7 @@ pub struct StateLog {
     /// The last state of each node.
     states: Vec<Option<Printed>>,
     texts: Vec<String>,
+    parts: PartLog,
 }
 
 impl StateLog {
@@ -110,27 +135,36 @@ impl StateLog {
         if self.states.len() <= node.index() {
             self.states.resize(node.index() + 1, None);
         }
+        if let Some(event) = event {
+            self.parts.observe(node, event, &state);
+        }
         let last = &mut self.states[node.index()];
         let event = event.filter(|_| self.texts.len() < CHANGES_MAX);
         if let (Some(EventId(event)), Some(before)) = (event, &*last) {
             for (field, old, new) in state.since(before) {
-                let [field, old, new] = [field, old, new].map(|text| one_line(&text));
+                let [field, old, new] = [field, old, new].map(|text| one_line(&text, VALUE_MAX));
                 self.texts.push(format!("{MARK}{event}\t{field}\t{old}\t{new}"));
             }
         }
         *last = Some(state);
     }
 
+    /// Records that the states are not known from this event on.
+    pub fn end(&mut self, event: EventId) {
+        self.parts.end(event);
+    }
+
     /// Adds the changes to the trace of their run.
     pub fn write_to(self, trace: &mut Trace) {
         trace.texts.extend(self.texts);
+        trace.texts.extend(self.parts.texts);
     }
 }
 
 /// The beginning of a text, without tabs and line breaks.
-fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str, most: usize) -> String {
     let mut chars = text.chars().map(|char| if char.is_control() { ' ' } else { char });
-    let line: String = chars.by_ref().take(VALUE_MAX).collect();
+    let line: String = chars.by_ref().take(most).collect();
     if chars.next().is_some() { line + "…" } else { line }
 }
 

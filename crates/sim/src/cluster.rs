@@ -230,6 +230,18 @@ pub trait Cluster {
         None
     }
 
+    /// Adds only the shapes and the timers of a node to `printed`. This is faster than
+    /// [`state`](Self::state), which contains them, too.
+    fn shapes(&self, node: NodeId, printed: Printed) -> Option<Printed> {
+        let _ = (node, printed);
+        None
+    }
+
+    /// Lets the nodes take this number of nodes for a majority.
+    fn set_majority(&mut self, majority: u16) {
+        let _ = majority;
+    }
+
     /// Whether [`answer_now`](Self::answer_now) and [`state`](Self::state) work.
     fn can_answer_now(&self) -> bool {
         false

@@ -434,7 +434,16 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
 
     fn state(&self, node: NodeId) -> Option<Printed> {
         let HostedNode { state, cx, .. } = &self.nodes[node.index()];
-        Printed::new(state.as_ref()?, &cx.disk)
+        self.shapes(node, Printed::new(state.as_ref()?, &cx.disk)?)
+    }
+
+    fn shapes(&self, node: NodeId, printed: Printed) -> Option<Printed> {
+        let HostedNode { state, cx, timers, .. } = &self.nodes[node.index()];
+        Some(printed.showing(state.as_ref()?, &cx.disk, timers.slots.iter().map(|it| &it.0)))
+    }
+
+    fn set_majority(&mut self, majority: u16) {
+        self.nodes.iter_mut().for_each(|node| node.cx.set_majority(majority));
     }
 
     fn can_answer_now(&self) -> bool {

@@ -20,6 +20,26 @@ pub fn difference(before: &str, after: &str, most: usize) -> Vec<(String, String
     changes.all
 }
 
+/// The fields of a struct with this name, from its `Debug` output: each with its path and its
+/// value. A long field that is a struct itself is taken apart, too.
+pub(super) fn fields<'a>(name: &str, text: &'a str) -> Vec<(String, &'a str)> {
+    /// Shorter values stay whole.
+    const LONG: usize = 100;
+    let (mut all, mut open) = (Vec::new(), vec![(name.to_owned(), text, 0)]);
+    while let Some((path, text, depth)) = open.pop() {
+        let is_parted = depth == 0 || depth < DEPTH_MAX && text.len() > LONG;
+        match is_parted.then(|| Group::parse(text)).flatten() {
+            Some(group) if group.bracket == b'{' && !group.name.is_empty() => {
+                let dot = if path.is_empty() { "" } else { "." };
+                let parts = group.items.iter().rev().map(|item| entry(item));
+                open.extend(parts.map(|(key, it)| (format!("{path}{dot}{key}"), it, depth + 1)));
+            }
+            _ => all.push((if path.is_empty() { "state".into() } else { path }, text)),
+        }
+    }
+    all
+}
+
 struct Changes {
     all: Vec<Change>,
     most: usize,

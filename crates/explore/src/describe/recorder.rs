@@ -171,7 +171,7 @@ impl<'a> Recorder<'a> {
             let started = self.trace.event(node.0, None, EventKind::Start);
             if let Some(reaction) = self.cluster.start_text(*seat) {
                 self.effects(node, reaction.effects, Some(started));
-                self.observe(node, None, reaction.state);
+                self.observe(node, Some(started), reaction.state);
             }
         }
         for envelope in first.iter().skip(self.layout.messages()) {

@@ -10,7 +10,7 @@ use splitbrain_core::{
 };
 
 use super::handler::{Crash, Reaction};
-use super::values::{Content, Values};
+use super::values::{Content, Seat, Values};
 
 /// The text of an answer to a client.
 pub(crate) type AnswerText = Result<String, (ErrorCode, String)>;
@@ -92,8 +92,11 @@ impl<N: Node> Values<N> {
     pub(crate) fn text_of(&mut self, reaction: &Reaction<N>, of: usize) -> ReactionText {
         let node = reaction.seat.id;
         let texts = reaction.effects.iter().filter_map(|effect| self.effect_text(node, effect));
-        let state =
-            reaction.seat.up.as_ref().and_then(|node| Printed::new(node, &reaction.seat.disk));
+        let Seat { up, disk, timers, .. } = &reaction.seat;
+        let timers = timers.iter().map(|armed| &armed.timer);
+        let state = up
+            .as_ref()
+            .and_then(|node| Some(Printed::new(node, disk)?.showing(node, disk, timers)));
         ReactionText { effects: texts.collect(), state, crash: reaction.crash, of }
     }
 

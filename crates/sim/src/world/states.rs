@@ -34,7 +34,9 @@ impl World<'_> {
             Input::Start if self.cluster.has_setup() => return states.starts[node.index()] = event,
             Input::Start => event,
             Input::Setup => states.starts[node.index()],
-            _ if states.bytes > BYTES_MAX => return,
+            _ if states.bytes > BYTES_MAX => {
+                return event_id(event).into_iter().for_each(|event| states.log.end(event));
+            }
             _ => event,
         };
         if let Some(state) = self.cluster.state(node) {

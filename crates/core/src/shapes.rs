@@ -1,0 +1,173 @@
+//! Shapes: the parts of a node's state that pictures show, such as its log.
+//!
+//! PROBLEM     `Debug` prints everything that a node knows. A reader wants to see five logs side by
+//!             side, and where they differ.
+//! IDEA        In [`Node::show`](crate::Node::show), a node says which of its fields is a log, a
+//!             tree of blocks, or a clock. Shapes with the same name are drawn together.
+//! RULES       Shapes have no effect on a run. A long shape is cut, so that a trace grows no faster
+//!             than its run.
+
+use std::fmt::Display;
+
+use serde::{Deserialize, Serialize};
+
+use crate::NodeId;
+
+/// The maximum number of entries, blocks, rows or places in one shape.
+const ITEMS_MAX: usize = 64;
+/// The maximum length of a text, in characters.
+const TEXT_MAX: usize = 60;
+
+/// Collects the shapes of one node: see [`Node::show`](crate::Node::show).
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct Shapes {
+    pub(crate) all: Vec<(String, Shape)>,
+}
+
+/// One shape, as a trace contains it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "kind")]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "the methods of `Shapes` describe the fields")]
+pub enum Shape {
+    /// See [`Shapes::value`].
+    #[non_exhaustive]
+    Value { text: String },
+    /// See [`Shapes::log`].
+    #[non_exhaustive]
+    Log { first: u64, entries: Vec<(u64, String)>, committed: u64 },
+    /// See [`Shapes::tree`]. Ids are hexadecimal numbers.
+    #[non_exhaustive]
+    Tree { blocks: Vec<(String, String, String)>, head: String, settled: Option<String> },
+    /// See [`Shapes::ring`]. Places are scaled to 16 bits.
+    #[non_exhaustive]
+    Ring { me: u16, known: Vec<u16>, target: Option<u16> },
+    /// See [`Shapes::table`].
+    #[non_exhaustive]
+    Table { rows: Vec<(String, String)> },
+    /// See [`Shapes::clock`].
+    #[non_exhaustive]
+    Clock { counters: Vec<u64> },
+    /// See [`Shapes::votes`].
+    #[non_exhaustive]
+    Votes { voters: Vec<NodeId>, needed: usize },
+}
+
+impl Shapes {
+    /// A number or a few words. A value with the name `term`, `view`, `epoch`, `ballot` or `round`
+    /// also stands in the node's circle on the stage.
+    pub fn value(&mut self, name: &str, value: impl Display) {
+        self.add(name, Shape::Value { text: short(&value) });
+    }
+
+    /// A log. Each entry is its term and a few words; the first entry has the index `first`. The
+    /// entries up to the index `committed` are committed. Of a long log, the end is shown.
+    pub fn log<T: Display>(
+        &mut self,
+        name: &str,
+        first: u64,
+        entries: impl IntoIterator<Item = (u64, T)>,
+        committed: u64,
+    ) {
+        let (skipped, entries) = last(entries);
+        let entries = entries.iter().map(|(term, what)| (*term, short(what))).collect();
+        self.add(name, Shape::Log { first: first + skipped as u64, entries, committed });
+    }
+
+    /// A tree of blocks. Each block is its id, the id of its parent, and a few words. The node
+    /// builds on the block `head`, and takes the chain up to `settled` for final. Of a large tree,
+    /// the blocks that come last are shown, so list the highest blocks last.
+    pub fn tree<T: Display>(
+        &mut self,
+        name: &str,
+        blocks: impl IntoIterator<Item = (u64, u64, T)>,
+        head: u64,
+        settled: Option<u64>,
+    ) {
+        let hex = |id: u64| format!("{id:x}");
+        let block = |(id, parent, what): &(u64, u64, T)| (hex(*id), hex(*parent), short(what));
+        let blocks = last(blocks).1.iter().map(block).collect();
+        self.add(name, Shape::Tree { blocks, head: hex(head), settled: settled.map(hex) });
+    }
+
+    /// A ring of ids with `bits` bits each. The node has the id `me`, and knows the ids `known`.
+    /// While it looks for an id, this id is the `target`, and `known` are the ids that it has
+    /// asked, in this order.
+    pub fn ring(
+        &mut self,
+        name: &str,
+        bits: u32,
+        me: u64,
+        known: impl IntoIterator<Item = u64>,
+        target: Option<u64>,
+    ) {
+        let place = |id: u64| (id << (64 - bits.clamp(1, 64)) >> 48) as u16;
+        let known = known.into_iter().take(ITEMS_MAX).map(place).collect();
+        self.add(name, Shape::Ring { me: place(me), known, target: target.map(place) });
+    }
+
+    /// A table of keys and their values. Of a long table, the last rows are shown.
+    pub fn table<K: Display, V: Display>(
+        &mut self,
+        name: &str,
+        rows: impl IntoIterator<Item = (K, V)>,
+    ) {
+        let rows = last(rows).1.iter().map(|(key, value)| (short(key), short(value))).collect();
+        self.add(name, Shape::Table { rows });
+    }
+
+    /// A logical clock: one counter for a Lamport clock, one for each node for a vector clock.
+    pub fn clock(&mut self, name: &str, counters: impl IntoIterator<Item = u64>) {
+        self.add(name, Shape::Clock { counters: counters.into_iter().take(ITEMS_MAX).collect() });
+    }
+
+    /// A tally: the nodes that have voted, promised or acknowledged, and how many are needed.
+    pub fn votes(&mut self, name: &str, voters: impl IntoIterator<Item = NodeId>, needed: usize) {
+        let voters = voters.into_iter().take(ITEMS_MAX).collect();
+        self.add(name, Shape::Votes { voters, needed });
+    }
+
+    /// Adds a shape, in place of an earlier one with this name.
+    fn add(&mut self, name: &str, shape: Shape) {
+        let name = short(&name);
+        self.all.retain(|(known, _)| *known != name);
+        if self.all.len() < ITEMS_MAX {
+            self.all.push((name, shape));
+        }
+    }
+}
+
+/// The last items, and the number of those before them.
+fn last<T>(items: impl IntoIterator<Item = T>) -> (usize, Vec<T>) {
+    let mut all: Vec<T> = items.into_iter().collect();
+    let skipped = all.len().saturating_sub(ITEMS_MAX);
+    (skipped, all.split_off(skipped))
+}
+
+/// The beginning of a text, in one line.
+fn short(text: &dyn Display) -> String {
+    crate::state_change::one_line(&text.to_string(), TEXT_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_log_keeps_its_end_and_its_indexes() {
+        let mut shapes = Shapes::default();
+        shapes.log("log", 1, (1..=100).map(|index| (7, index)), 90);
+        let Shape::Log { first, entries, committed } = &shapes.all[0].1 else { panic!() };
+        assert_eq!((*first, entries.len(), *committed), (37, 64, 90));
+        assert_eq!(entries[0], (7, "37".into()));
+    }
+
+    #[test]
+    fn a_ring_has_the_same_size_for_any_number_of_bits() {
+        for (bits, half) in [(1, 1), (8, 128), (64, 1 << 63)] {
+            let mut shapes = Shapes::default();
+            shapes.ring("ids", bits, half, [0], None);
+            assert_eq!(shapes.all[0].1, Shape::Ring { me: 1 << 15, known: vec![0], target: None });
+        }
+    }
+}
