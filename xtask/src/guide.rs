@@ -9,14 +9,14 @@
 //! RULES       Generated pages are up to date. Links lead somewhere. Every page is in SUMMARY.md
 //!             under its title. Every term of the glossary is introduced once, with
 //!             `[**term**](glossary.md#term)`. Console examples show the real output. Commands name
-//!             existing nodes. Figures are equal to what the viewer draws.
+//!             existing nodes. Stills are equal to what the stage draws.
 //! CAVEATS     Only people can say whether a page is easy to understand.
 
 mod links;
 mod pages;
 mod program;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use anyhow::{Context, Result};
@@ -28,9 +28,6 @@ use links::Chapters;
 
 /// The folder of the guide's pages.
 const FOLDER: &str = "guide/src/";
-
-/// The figure of the README, and the command that creates it.
-const README: (&str, &str) = ("../../docs/split-brain.svg", "splitbrain demo");
 
 /// A complaint: the page, the line (0 for the whole page), and the problem.
 struct Wrong {
@@ -56,17 +53,17 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     }
     if let Some(program) = &program {
         let pages = texts.iter().filter(|(page, _)| is_run(page));
-        let mut figures = program::figures(&pages.map(|(a, b)| (a.clone(), b.clone())).collect());
-        figures.extend(only.is_none().then(|| (README.0.to_owned(), README.1.to_owned())));
+        let mut figures: BTreeSet<_> = pages.flat_map(|(_, text)| program::figures(text)).collect();
         if !web::is_installed(tree, "node") {
             println!("node is not installed, so the figures were not checked");
             figures.clear();
         }
-        for (figure, command) in figures {
-            println!("{FOLDER}{figure}: {command}");
-            settle(tree, &figure, &program.draw(tree, &command)?, check, &mut wrong)?;
+        for name in figures {
+            let drawn = program.draw(tree, &format!("{FOLDER}figures/{name}.txt"))?;
+            settle(tree, &format!("figures/{name}.svg"), &drawn, check, &mut wrong)?;
         }
     }
+    wrong.extend(unused_figures(tree, &texts));
     for (page, text) in &mut texts {
         let filled = listing::refill(tree, text).with_context(|| format!("{FOLDER}{page}"))?;
         if filled != *text {
@@ -88,6 +85,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     }
     println!("guide: {} pages, {} complaints", texts.len(), wrong.len());
     Ok(wrong.is_empty())
+}
+
+/// Scripts and stills that no page shows.
+fn unused_figures(tree: &Tree, texts: &BTreeMap<String, String>) -> Vec<Wrong> {
+    let used: BTreeSet<&str> = texts.values().flat_map(|text| program::figures(text)).collect();
+    let files = tree.ending("").filter_map(|file| file.strip_prefix(FOLDER));
+    let name = |file: &&str| Some(file.strip_prefix("figures/")?.rsplit_once('.')?.0.to_owned());
+    let unused = files.filter(|file| name(file).is_some_and(|name| !used.contains(&*name)));
+    unused.map(|it| Wrong { page: it.into(), line: 0, what: "no page shows it".into() }).collect()
 }
 
 /// The pages as they are now, by name.

@@ -176,6 +176,9 @@ pub(crate) enum Command {
                       The program has the commands sim, replay, explore, play, campaign and merge."
     )]
     Build(crate::build::Build),
+    /// Make a film for the stage of 'splitbrain view'
+    #[command(hide = true)]
+    Stage(crate::stage::Stage),
     /// Run a built-in node as a program that speaks Maelstrom's protocol on stdin and stdout
     #[command(
         after_help = "Example: splitbrain test -w broadcast --bin splitbrain -- node broadcast"

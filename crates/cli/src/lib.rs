@@ -33,6 +33,7 @@ mod missing;
 mod node_library;
 mod nodes;
 mod replay;
+mod stage;
 
 // The other commands.
 #[cfg(feature = "whole")]
@@ -163,6 +164,7 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
             Ok(splitbrain_runner::Command::parse(&words.0)?.run(&nodes::program(""), None)?)
         }
         Some(Command::Build(options)) => build::build(&options),
+        Some(Command::Stage(options)) => stage::stage(&options, library),
         Some(Command::Node { name, disk }) => nodes::speak(&name, disk.as_deref(), library),
     }
 }

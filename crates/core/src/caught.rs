@@ -10,6 +10,23 @@ use std::sync::Once;
 std::thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     static MESSAGE: RefCell<String> = const { RefCell::new(String::new()) };
+    static CALLS: Cell<u32> = const { Cell::new(0) };
+    static FORESEEN: RefCell<Vec<(u32, String)>> = const { RefCell::new(Vec::new()) };
+}
+
+/// In WebAssembly, a panic ends the program. The page then asks [`last_panic`] which call of
+/// [`caught`] it was, and repeats the run. This function begins such a run: these calls, counted
+/// from now, fail with their messages, and do not run their handlers.
+#[doc(hidden)]
+pub fn foresee_panics(panics: Vec<(u32, String)>) {
+    CALLS.set(0);
+    FORESEEN.set(panics);
+}
+
+/// The call and the message of the panic that has ended the program, if it was in a handler.
+#[doc(hidden)]
+pub fn last_panic() -> Option<(u32, String)> {
+    CATCHING.get().then(|| (CALLS.get(), MESSAGE.take()))
 }
 
 /// The file of a line of code, for messages. Only the file name remains of an absolute path,
@@ -56,6 +73,12 @@ fn caught_dyn(handler: &mut dyn FnMut()) -> Result<(), String> {
             }
         }));
     });
+    if cfg!(panic = "abort") {
+        CALLS.set(CALLS.get() + 1);
+        let is_now = |(call, _): &&(u32, String)| *call == CALLS.get();
+        FORESEEN
+            .with_borrow(|all| all.iter().find(is_now).map_or(Ok(()), |it| Err(it.1.clone())))?;
+    }
     CATCHING.set(true);
     let outcome = catch_unwind(AssertUnwindSafe(handler));
     CATCHING.set(false);

@@ -26,6 +26,8 @@ pub mod fixed_point;
 mod history;
 mod id;
 mod lie;
+#[doc(hidden)]
+pub mod moves;
 mod node;
 mod random;
 mod rpc;
@@ -39,7 +41,7 @@ mod trace;
 mod verdict;
 pub mod workload;
 
-pub use caught::{caught, file_of};
+pub use caught::{caught, file_of, foresee_panics, last_panic};
 pub use context::{After, Choices, Context, Effect, Peers};
 pub use digest::Fingerprint;
 pub use disk::{Change, Damage, Disk, Wal};

@@ -21,6 +21,7 @@ pub mod kafka;
 pub mod ledger;
 pub mod lin_kv;
 pub mod pn_counter;
+mod spelling;
 mod topology;
 mod transaction;
 pub mod txn_list_append;
@@ -32,6 +33,7 @@ use std::collections::BTreeMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
+pub use spelling::read_request;
 pub use topology::{Topology, TopologyError};
 
 use crate::{Api, Key, NodeId, Rng};

@@ -228,6 +228,19 @@ pub fn rerun(recipe: &Recipe, run: &Path) -> Result<bool> {
     job.rerun_in(recipe, run, &AtomicBool::new(false)).map(|()| true)
 }
 
+/// Runs the learner's program for an exercise with these arguments.
+///
+/// # Errors
+/// When the current folder has no such exercise, or the program fails.
+#[doc(hidden)]
+pub fn run_exercise(name: &str, words: &[String]) -> Result<()> {
+    let folder = exercises().iter().find(|folder| folder.name == name);
+    let (Some(lab), Some(folder)) = (Lab::find()?, folder) else { bail!("no exercise {name:?}") };
+    let exercise = folder.exercise.clone();
+    let job = Job { lab: &lab, folder, exercise, prove: false, style: style(), foreign: None };
+    job.run_with(words, &AtomicBool::new(false))
+}
+
 /// The type of the learner's node in this exercise; `None` if there is no such exercise here.
 pub fn node_type(exercise: &str) -> Result<Option<String>> {
     let folder = exercises().iter().find(|folder| folder.name == exercise);

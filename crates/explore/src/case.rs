@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use splitbrain_core::moves::{Move, Moves};
 use splitbrain_core::{History, Node, Request, Response, Start, Trace};
 
 use crate::bounds::Bounds;
@@ -10,6 +11,7 @@ use crate::explored::Explored;
 use crate::model::{Model, Shareable};
 use crate::plan::{Control, Plan};
 use crate::play::Played;
+use crate::play::stage::{Opening, Staged, widened};
 use crate::replay::Replay;
 use crate::scenario::{Scenario, ScenarioError};
 use crate::search::System;
@@ -72,6 +74,12 @@ pub trait Case: Send + Sync {
     /// # Errors
     /// Names the line of an impossible step, and lists steps that would be possible there.
     fn play(&self, scenario: &Scenario) -> Result<Played, ScenarioError>;
+
+    /// Plays the first steps of a run on the stage, and then a reader's moves.
+    #[doc(hidden)]
+    fn stage(&self, _opening: Opening<'_>, _moves: &Moves) -> Result<Staged, ScenarioError> {
+        Err(ScenarioError { line: 1, why: format!("{} is not made for the stage", self.name()) })
+    }
 }
 
 /// Reads a history file.
@@ -132,6 +140,24 @@ where
     fn system(&self, bounds: &Bounds) -> Result<System, ExploreError> {
         let model = Model { bounds: bounds.clone(), ..(self.build)() };
         System::new(model, self.start)
+    }
+
+    /// The model with the nodes, the requests and the faults of a scenario.
+    fn model_of(&self, scenario: &Scenario) -> Result<Model<N>, ScenarioError> {
+        let mut clients = Vec::new();
+        for requests in scenario.requests() {
+            let mut script = Vec::new();
+            for (line, node, request) in requests {
+                let request = (self.ask)(request).map_err(|why| ScenarioError { line, why })?;
+                script.push((node, request));
+            }
+            clients.push(script);
+        }
+        Ok(Model { nodes: scenario.nodes, clients, bounds: scenario.bounds(), ..(self.build)() })
+    }
+
+    fn player(&self, model: Model<N>) -> Result<System, ScenarioError> {
+        System::new(model, self.start).map_err(|it| ScenarioError { line: 1, why: it.to_string() })
     }
 }
 
@@ -200,18 +226,22 @@ where
     }
 
     fn play(&self, scenario: &Scenario) -> Result<Played, ScenarioError> {
-        let mut clients = Vec::new();
-        for requests in scenario.requests() {
-            let mut script = Vec::new();
-            for (line, node, request) in requests {
-                let request = (self.ask)(request).map_err(|why| ScenarioError { line, why })?;
-                script.push((node, request));
+        self.player(self.model_of(scenario)?)?.play(scenario)
+    }
+
+    fn stage(&self, opening: Opening<'_>, moves: &Moves) -> Result<Staged, ScenarioError> {
+        let mut model = match opening {
+            Opening::Scenario(scenario) => self.model_of(scenario)?,
+            Opening::Steps(bounds, _) => Model { bounds: bounds.clone(), ..(self.build)() },
+        };
+        let first_client = model.clients.len();
+        for (_, made) in moves {
+            if let Move::Ask(_, node, request) = made {
+                let request = (self.ask)(request).map_err(|why| ScenarioError { line: 1, why })?;
+                model.clients.push(vec![(*node, request)]);
             }
-            clients.push(script);
         }
-        let (nodes, bounds) = (scenario.nodes, scenario.bounds());
-        let model = Model { nodes, clients, bounds, ..(self.build)() };
-        let error = |error: ExploreError| ScenarioError { line: 1, why: error.to_string() };
-        System::new(model, self.start).map_err(error)?.play(scenario)
+        model.bounds = widened(model.bounds, moves);
+        self.player(model)?.stage(opening, moves, first_client)
     }
 }

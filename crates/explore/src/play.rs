@@ -5,6 +5,8 @@
 //! RULES       A run ends when an assertion of a node fails. A finding of the judge does not end
 //!             the run, and clients may send further requests.
 
+pub(crate) mod stage;
+
 use std::ops::Range;
 
 use splitbrain_core::{Finding, Injection, NodeId, Trace};
@@ -93,18 +95,7 @@ impl System {
     /// Plays a scenario. This system must have been made for it.
     pub(crate) fn play(mut self, scenario: &Scenario) -> Result<Played, ScenarioError> {
         self.layout.has_idle_steps = true;
-        let first = self.first.first().cloned().unwrap_or_default();
-        let mut player = Player {
-            system: &self,
-            scenario,
-            expander: self.expander(),
-            under_way: first.get(self.layout.messages()..).unwrap_or_default().to_vec(),
-            state: first.clone(),
-            steps: Vec::new(),
-            violation: self.start_error,
-            is_over: self.start_error.is_some(),
-        };
-        player.expire_at_once(0)?;
+        let mut player = Player::new(&self, &scenario.at_once, 0)?;
         let mut parts = Vec::new();
         for line in &scenario.lines {
             let begin = player.steps.len();
@@ -125,19 +116,7 @@ impl System {
                 }
             }
         }
-        let Player { steps, violation, .. } = player;
-        let mut shared = self.shared();
-        let recorder = Recorder::record(&mut *shared.cluster, &self.layout, &first, &steps, None);
-        let findings = match violation {
-            Some(violation) => vec![recorder.finding(violation)],
-            None => recorder.judge(),
-        };
-        let RecordedRun { steps, trace, faults, history, begins } = recorder.finish();
-        let told = parts.into_iter().map(|part| match part {
-            Part::Text(text) => text,
-            Part::Steps(steps) => ScenarioPart::Done(begins[steps.start]..begins[steps.end]),
-        });
-        Ok(Played { findings, steps, trace, faults, history, told: told.collect() })
+        Ok(player.finish(parts))
     }
 }
 
@@ -149,7 +128,11 @@ enum Part {
 
 struct Player<'a> {
     system: &'a System,
-    scenario: &'a Scenario,
+    /// The timers that expire as soon as they are armed.
+    at_once: &'a [String],
+    first: &'a [u32],
+    /// The number of steps after which no further one is taken.
+    limit: usize,
     expander: Expander<'a>,
     state: Vec<u32>,
     /// The messages under way, in the order in which they were sent.
@@ -164,7 +147,47 @@ struct Player<'a> {
 /// A possible step, and the state after it.
 type Successor = (Step, Vec<u32>);
 
-impl Player<'_> {
+impl<'a> Player<'a> {
+    /// Begins a run in the first state with this number.
+    fn new(system: &'a System, at_once: &'a [String], first: usize) -> Result<Self, ScenarioError> {
+        let first = system.first.get(first).map_or(&[][..], Vec::as_slice);
+        let mut player = Self {
+            system,
+            at_once,
+            first,
+            limit: usize::MAX,
+            expander: system.expander(),
+            under_way: first.get(system.layout.messages()..).unwrap_or_default().to_vec(),
+            state: first.into(),
+            steps: Vec::new(),
+            violation: system.start_error,
+            is_over: system.start_error.is_some(),
+        };
+        player.expire_at_once(0)?;
+        Ok(player)
+    }
+
+    /// Records and judges the run.
+    fn finish(self, parts: Vec<Part>) -> Played {
+        let Self { system, first, steps, violation, .. } = self;
+        let mut shared = system.shared();
+        let recorder = Recorder::record(&mut *shared.cluster, &system.layout, first, &steps, None);
+        let findings = match violation {
+            Some(violation) => vec![recorder.finding(violation)],
+            None => recorder.judge(),
+        };
+        let RecordedRun { steps, trace, faults, history, begins } = recorder.finish();
+        let told = parts.into_iter().map(|part| match part {
+            Part::Text(text) => text,
+            Part::Steps(steps) => ScenarioPart::Done(begins[steps.start]..begins[steps.end]),
+        });
+        Played { findings, steps, trace, faults, history, told: told.collect() }
+    }
+
+    const fn has_stopped(&self) -> bool {
+        self.is_over || self.steps.len() >= self.limit
+    }
+
     /// Takes the explorer's steps that a step of the scenario describes.
     fn play(&mut self, described: &ScenarioStep) -> Result<(), ScenarioError> {
         if let Action::Settle(nodes) = &described.action {
@@ -176,6 +199,9 @@ impl Player<'_> {
             _ => (false, 1),
         };
         for round in 0..rounds {
+            if self.has_stopped() {
+                break;
+            }
             let successors = self.successors(described.line)?;
             let matching: Vec<&Successor> = successors
                 .iter()
@@ -198,9 +224,6 @@ impl Player<'_> {
                 return Ok(());
             };
             self.take(described.line, successor)?;
-            if self.is_over {
-                break;
-            }
         }
         Ok(())
     }
@@ -214,7 +237,7 @@ impl Player<'_> {
                 let Link { from, to } = self.expander.cache.link(*number);
                 is_between(from) && is_between(to)
             });
-            let Some(next) = next.filter(|_| !self.is_over) else { return Ok(()) };
+            let Some(next) = next.filter(|_| !self.has_stopped()) else { return Ok(()) };
             let arrives =
                 |(step, _): &Successor| step.kind == StepKind::Deliver && step.input == next;
             let Some(successor) = self.successors(line)?.into_iter().find(arrives) else {
@@ -242,10 +265,10 @@ impl Player<'_> {
     }
 
     fn expire_at_once(&mut self, line: usize) -> Result<(), ScenarioError> {
-        while !self.is_over && !self.scenario.at_once.is_empty() {
+        while !self.is_over && !self.at_once.is_empty() {
             let successors = self.successors(line)?;
             let expires_at_once = |(step, _): &Successor| {
-                step.kind == StepKind::Expire && self.scenario.at_once.contains(&self.timer(step))
+                step.kind == StepKind::Expire && self.at_once.contains(&self.timer(step))
             };
             let Some(successor) = successors.into_iter().find(expires_at_once) else {
                 return Ok(());

@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use splitbrain_explore::ExploreError;
+use splitbrain_explore::{ExploreError, ScenarioError};
 use splitbrain_lab::SessionError;
 use splitbrain_sim::RecipeError;
 
@@ -32,6 +32,7 @@ macro_rules! caused_by {
 }
 
 caused_by!(String, &str, io::Error, serde_json::Error, ExploreError, RecipeError, SessionError);
+caused_by!(ScenarioError);
 
 /// Puts a text, such as the name of a file, before the cause of an error.
 pub(crate) trait Context<T> {

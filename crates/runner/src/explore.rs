@@ -23,7 +23,7 @@ use report::{Report, looked};
 
 pub use options::USAGE;
 pub use schedule::node_of;
-pub(crate) use schedule::{SCHEDULE, replay};
+pub(crate) use schedule::{SCHEDULE, Schedule, replay};
 
 /// What the user has asked for.
 #[derive(Debug)]

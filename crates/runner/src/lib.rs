@@ -33,6 +33,8 @@ pub mod explore;
 pub mod play;
 pub mod replay;
 pub mod sim;
+#[doc(hidden)]
+pub mod stage;
 
 pub use clusters::{Clusters, consistency_model, cores};
 pub use command::{COULD_NOT_RUN, Command, main};

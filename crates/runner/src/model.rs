@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 
 use serde::Deserialize;
-use splitbrain_core::workload::{Draw, Topology, Workload};
+use splitbrain_core::workload::{Draw, Topology, Workload, read_request};
 use splitbrain_core::{Described, History, Key, Node, NodeId, Request, Verdict, ms};
 use splitbrain_explore::{Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers};
 use splitbrain_judges::Judge;
@@ -101,7 +101,7 @@ pub(crate) fn case<N: Shareable + Node<Api: Judge>>(
         ..Model::new(nodes)
     };
     let read = |text: &str| splitbrain_judges::read(text.as_bytes()).map_err(|why| why.to_string());
-    let ask: fn(&str) -> Result<Request<N>, String> = request::<N::Api>;
+    let ask: fn(&str) -> Result<Request<N>, String> = read_request::<N::Api>;
     Ok(splitbrain_explore::case(String::from(name).leak(), N::Api::NAME, model, read, ask))
 }
 
@@ -143,7 +143,7 @@ impl SmallCluster {
         let mut scripts = vec![Vec::new(); clients.len()];
         for (script, asks) in scripts.iter_mut().zip(clients) {
             for Ask(node, text) in asks {
-                script.push((*node, request::<W>(text)?));
+                script.push((*node, read_request::<W>(text)?));
             }
         }
         Ok(scripts)
@@ -184,57 +184,5 @@ impl TryFrom<String> for Ask {
         let bad = || format!("{text:?} is not a node and a request, such as \"n1: write x=1\"");
         let (node, request) = text.split_once(": ").ok_or_else(bad)?;
         Ok(Self(node.parse().map_err(|_| bad())?, request.into()))
-    }
-}
-
-/// Reads a request as people write it and as diagrams show it: `write x=1`, `cas x: 1 2`, `add 3`.
-/// Every request can also be written as JSON.
-fn request<W: Workload>(text: &str) -> Result<W::Request, String> {
-    let wrong = |why: &dyn ToString| {
-        format!("{text:?} is not a request of {}: {}", W::NAME, why.to_string())
-    };
-    if text.starts_with('{') {
-        return serde_json::from_str(text).map_err(|why| wrong(&why));
-    }
-    let (verb, numbers) = words(text);
-    let known = W::SCENARIO_REQUESTS.iter().find(|(name, _)| *name == verb);
-    known.and_then(|(_, make)| make(&numbers?)).ok_or_else(|| {
-        let verbs: Vec<&str> = W::SCENARIO_REQUESTS.iter().map(|(name, _)| *name).collect();
-        wrong(&if verbs.is_empty() {
-            "use JSON".into()
-        } else {
-            format!("use {}", verbs.join(", "))
-        })
-    })
-}
-
-/// The first word of a request, and the numbers after it. A key stands for its number.
-fn words(text: &str) -> (&str, Option<Vec<u64>>) {
-    let mut words = text.split([' ', '=', ':', '→']).filter(|word| !word.is_empty());
-    let number = |word: &str| match word {
-        "x" => Some(0),
-        "y" => Some(1),
-        "z" => Some(2),
-        other => other.trim_start_matches('k').parse().ok(),
-    };
-    (words.next().unwrap_or_default(), words.map(number).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use splitbrain_core::workload::echo::Echo;
-    use splitbrain_core::workload::lin_kv::{LinKv, Request};
-
-    use super::*;
-
-    #[test]
-    fn a_request_is_words_or_json() {
-        let cas = Ok(Request::Cas { key: 1, from: 2, to: 3 });
-        assert_eq!(request::<LinKv>("cas y: 2→3"), cas);
-        assert_eq!(request::<LinKv>(r#"{"type": "cas", "key": 1, "from": 2, "to": 3}"#), cas);
-        let wrong = "\"wrte x=1\" is not a request of lin-kv: use read, write, cas";
-        assert_eq!(request::<LinKv>("wrte x=1"), Err(wrong.into()));
-        assert!(request::<LinKv>("write x").is_err());
-        assert!(request::<Echo>("echo 1").unwrap_err().ends_with("use JSON"));
     }
 }

@@ -11,6 +11,7 @@ use crate::error::{Context, Result};
 use crate::options::{Given, Opt, Usage};
 use crate::program::Program;
 use crate::saved::read_text;
+use crate::stage;
 
 /// The command and its options.
 pub const USAGE: Usage = Usage {
@@ -23,6 +24,8 @@ pub const USAGE: Usage = Usage {
         // `splitbrain demo` shows the pages on its own terminal, and sends the scenario by a pipe.
         Opt::flag("colour", ""),
         Opt::value("name", "NAME", ""),
+        // The stage sends an order in place of a scenario, and gets its film in this file.
+        Opt::value("film", "FILE", ""),
     ]],
 };
 
@@ -31,6 +34,7 @@ pub const USAGE: Usage = Usage {
 pub struct Play {
     file: PathBuf,
     name: Option<String>,
+    film: Option<String>,
     keep: bool,
     json: bool,
     colour: bool,
@@ -54,6 +58,7 @@ impl Play {
         Ok(Self {
             file: given.operand()?.ok_or("name the file with the scenario")?.into(),
             name: given.text("name"),
+            film: given.text("film"),
             keep: given.has("keep"),
             json: given.has("json"),
             colour: given.has("colour"),
@@ -61,6 +66,10 @@ impl Play {
     }
 
     pub(crate) fn run(&self, program: &Program) -> Result<u8> {
+        if let Some(file) = &self.film {
+            std::fs::write(file, stage::film(program, &read_text(&self.file)?)?).context(file)?;
+            return Ok(0);
+        }
         let name = self.name.clone().unwrap_or_else(|| self.file.display().to_string());
         let scenario = Scenario::parse(&read_text(&self.file)?).context(&name)?;
         let style = match (self.json, self.colour) {
@@ -96,15 +105,21 @@ impl Told {
             pages: telling(scenario, &played, style),
             finding: played.findings.first().map(|finding| finding.id.to_string()),
             is_as_told: played.is_as_told(scenario),
-            run: runs.map(|runs| keep(runs, name, scenario, &played)).transpose()?,
+            run: runs.map(|runs| keep(runs, name, case, scenario, &played)).transpose()?,
         })
     }
 }
 
-fn keep(runs: &Path, name: &str, scenario: &Scenario, played: &Played) -> Result<PathBuf> {
+fn keep(
+    runs: &Path,
+    name: &str,
+    case: &dyn Case,
+    scenario: &Scenario,
+    played: &Played,
+) -> Result<PathBuf> {
     let verdict = json!({
         "verdict": if played.findings.is_empty() { "valid" } else { "invalid" },
-        "program": scenario.node,
+        "program": case.name(),
         "scenario": scenario.title,
         "findings": played.findings,
     });

@@ -5,7 +5,7 @@ use std::any::{Any, type_name};
 use std::fmt::Debug;
 use std::panic::Location;
 
-use splitbrain_core::workload::{Topology, Workload};
+use splitbrain_core::workload::{Topology, Workload, read_request};
 use splitbrain_core::{
     Choices, Context, Disk, DiskLoss, Effect, Fingerprint, Lie, MessageText, Node, NodeId, Printed,
     Remarks, RequestId, Said, Start, caught, deceive_with, file_of,
@@ -115,6 +115,11 @@ impl<N: Node<Api: Workload>> Subject for Hosted<N> {
 
     fn cluster(&self, recipe: &Recipe) -> Result<Box<dyn Cluster>, RecipeError> {
         Ok(Box::new(Nodes::<N>::new(recipe, self.judging, self.models, self.start)?))
+    }
+
+    fn read_request(&self, text: &str) -> Result<serde_json::Value, RecipeError> {
+        let request = read_request::<N::Api>(text).map_err(RecipeError::Config)?;
+        Ok(serde_json::to_value(request).expect("a request is JSON"))
     }
 
     fn start_function(&self) -> Option<&dyn Any> {

@@ -11,12 +11,14 @@
 //!             world/faults.rs → crashes.rs
 //!             world/turning_point.rs: the event that made an answer wrong
 //!             world/states.rs: the changes of the nodes' states in a failed run
+//!             world/stage.rs: a run in which a reader makes moves
 //!             world/recorded.rs: facts about a run that its trace does not contain
 
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use splitbrain_core::moves::Moves;
 use splitbrain_core::{Finding, NodeId, Time, Trace, Verdict};
 
 use crate::cluster::{Act, Cluster, Input};
@@ -38,6 +40,7 @@ mod nodes;
 mod progress;
 mod recorded;
 mod seek;
+mod stage;
 mod standstill;
 mod states;
 mod timers;
@@ -56,6 +59,7 @@ use messages::Envelope;
 use nodes::Host;
 pub use recorded::{ClockError, Recorded};
 pub(crate) use seek::{Found, TargetFinding, lost_and_duplicated, seek};
+pub use stage::{Staging, staged};
 use standstill::Standstill;
 use states::States;
 pub use states::add_state_changes;
@@ -113,6 +117,14 @@ pub trait Subject: Send + Sync {
     /// Whether each run with the finding `id` takes so long that the failure should not be shrunk.
     fn is_slow_to_fail(&self, _id: &str) -> bool {
         false
+    }
+
+    /// A request as JSON, from its short form in scenarios, such as `write x=1`.
+    ///
+    /// # Errors
+    /// When the workload has no such request.
+    fn read_request(&self, text: &str) -> Result<serde_json::Value, RecipeError> {
+        serde_json::from_str(text).map_err(|why| RecipeError::Config(why.to_string()))
     }
 
     /// The [`Start`](splitbrain_core::Start) function of a typed node. With it, another engine can
@@ -247,6 +259,8 @@ pub(crate) struct World<'a> {
     asked: Option<Box<Asked>>,
     /// The changes of the nodes' states, if they are recorded.
     states: Option<Box<States>>,
+    /// The moves of a run on the stage.
+    moves: &'a Moves,
 }
 
 impl<'a> World<'a> {
@@ -288,6 +302,7 @@ impl<'a> World<'a> {
             target_finding: None,
             asked: None,
             states: None,
+            moves: &[],
         }
     }
 
@@ -382,6 +397,8 @@ impl<'a> World<'a> {
             Due::Resume { node, boot } => self.on_resume(NodeId(node), boot),
             Due::Restart { node, boot } => self.on_restart(NodeId(node), boot, cause),
             Due::Leave { node } => self.crash_forever(NodeId(node)),
+            Due::Move { number } => self.on_move(number),
+            Due::Stop => self.stopped = true,
         }
     }
 

@@ -15,7 +15,7 @@ use splitbrain_lab::trace_file::{About, without_bodies};
 
 use crate::server::{Answer, DATA, Request};
 use crate::site::{Site, trace, written};
-use crate::{branches, rust_test};
+use crate::{branches, rust_test, stage};
 
 /// The answer to a request for data.
 pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
@@ -27,6 +27,10 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
     let answered = match parts[..] {
         ["runs"] => return Answer::json(&list(site)),
         ["programs"] => branches::programs(site).map(|programs| Answer::json(&programs)),
+        ["stage"] => stage::list().map(|pieces| Answer::json(&pieces)),
+        ["stage", ref id @ ..] => {
+            stage::piece(site, &id.join("/")).map(|it| Answer::json(&json!(it)))
+        }
         ["findings", id] => splitbrain_judges::explain(id)
             .map(|page| Answer::json(&json!({ "id": id, "page": page })))
             .with_context(|| format!("no finding {id:?}")),
@@ -40,10 +44,14 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
     answered.unwrap_or_else(|why| Answer::error("404 Not Found", &why.root_cause().to_string()))
 }
 
-/// Makes a run, or keeps one. Nothing else can be changed from a page.
+/// Makes a run or a film, or keeps a run. Nothing else can be changed from a page.
 fn change(site: &Site, parts: &[&str], content: &Value) -> Answer {
     let run = |name: &str| site.path(name).with_context(|| format!("no run {name:?}"));
     let made = match *parts {
+        ["stage"] => match stage::film(site, content) {
+            Ok(film) => return Answer::scripted("application/octet-stream", film),
+            Err(why) => Err(why),
+        },
         ["runs"] => branches::start(site, content),
         ["runs", name, "branches"] => {
             run(name).and_then(|path| branches::branch(site, name, &path, content))

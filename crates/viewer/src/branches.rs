@@ -228,15 +228,21 @@ fn run(site: &Site, recipe: &Recipe, folder: &Path) -> Result<()> {
     fs::write(&file, recipe.to_json())?;
     let mut command = Command::new(&site.program);
     command.arg("replay").arg(&file).arg("--out").arg(folder);
+    wait_for(&mut command)?;
+    Kept::read(folder).map(|_| ())
+}
+
+/// Runs such a process to its end.
+pub(crate) fn wait_for(command: &mut Command) -> Result<()> {
     let patience = Patience { silence: None, whole: Some(TIME_MAX) };
-    let ended = process::run(&mut command, &AtomicBool::new(false), patience, UNHEARD)?;
+    let ended = process::run(command, &AtomicBool::new(false), patience, UNHEARD)?;
     ensure!(ended.excess.is_none(), "the run does not end");
     if ended.status.and_then(|status| status.code()).is_none_or(|code| code > 1) {
         let said = ended.errors.trim();
         let why = said.rsplit_once("error: ").map_or(said, |(_, why)| why);
         bail!("it could not be run: {why}");
     }
-    Kept::read(folder).map(|_| ())
+    Ok(())
 }
 
 /// Removes the oldest of these runs, if there are too many.

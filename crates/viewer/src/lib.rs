@@ -13,9 +13,12 @@ mod api;
 mod branches;
 mod guide;
 mod lab;
+#[doc(hidden)]
+pub mod pieces;
 mod rust_test;
 mod server;
 mod site;
+mod stage;
 mod view;
 mod web;
 

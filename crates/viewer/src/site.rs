@@ -184,7 +184,7 @@ pub(crate) fn trace(path: &Path) -> Result<PathBuf> {
 
 /// A text of 32 random digits. It is empty if the system has no random numbers; then no page can
 /// change anything.
-fn new_key() -> String {
+pub(crate) fn new_key() -> String {
     let mut random = [0; 16];
     let read = File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut random));
     let digits = || random.iter().map(|byte| format!("{byte:02x}")).collect();

@@ -79,6 +79,9 @@ interface Fault {
   lasts_ns: number;
   /** The links that deliver nothing, from lane to lane. */
   cut: [number, number][];
+  /** The node that it affects, and the fault as a recipe has it. */
+  lane: number | null;
+  fault: any;
 }
 
 interface Clock {
@@ -405,3 +408,47 @@ interface Ink {
 }
 /** What a part of the page is made of: the state, and the colours of the theme in use. */
 type Part = (state: State, colours: () => Palette, name?: string) => HTMLElement;
+
+// The states of the nodes, and the board that shows them.
+
+type Sheet = import('./sheet.js').Sheet;
+
+/** A shape of a node: see crates/core/src/shapes.rs. */
+type NodeShape =
+  | { kind: 'value'; text: string }
+  | { kind: 'log'; first: number; entries: [number, string][]; committed: number }
+  | { kind: 'tree'; blocks: [string, string, string][]; head: string; settled: string | null }
+  | { kind: 'ring'; me: number; known: number[]; target: number | null }
+  | { kind: 'table'; rows: [string, string][] }
+  | { kind: 'clock'; counters: number[] }
+  | { kind: 'votes'; voters: number[]; needed: number };
+
+/** For each name, the part of each node. */
+interface States {
+  nodes: number;
+  shape: Map<string, import('./states.js').Part<NodeShape>[]>;
+  field: Map<string, import('./states.js').Part<string>[]>;
+  timer: Map<string, import('./states.js').Part<string>[]>;
+  /** From this event on, nothing is known. */
+  end: number;
+}
+
+/** The shapes of all nodes that have one name. */
+interface Column {
+  name: string;
+  kind: string;
+  parts: import('./states.js').Part<NodeShape>[];
+}
+
+/** What is shown: the states after `event`. What has changed after the event `since` is marked. */
+interface Moment {
+  event: number;
+  since: number;
+  isDown: (node: number) => boolean;
+}
+
+/** A part of a picture with a fixed height. */
+interface Block {
+  height: number;
+  draw: (sheet: Sheet, x: number, y: number, moment: Moment) => void;
+}

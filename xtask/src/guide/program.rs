@@ -44,18 +44,25 @@ impl Program {
         command
     }
 
-    /// Runs a command, and returns the picture of its run, as the viewer draws it.
-    pub(super) fn draw(&self, tree: &Tree, command: &str) -> Result<Vec<u8>> {
-        let folder = self.within("figure")?;
+    /// Plays the script of a figure, and returns its still, as the stage draws it.
+    pub(super) fn draw(&self, tree: &Tree, script: &str) -> Result<Vec<u8>> {
+        let folder = self.within(&format!("figure-{}", std::process::id()))?;
         let mut program = self.command(&folder);
-        program.args(command.split_whitespace().skip(1)).stdin(Stdio::null());
-        program.output().with_context(|| format!("start `{command}`"))?;
-        let mut node = tree.program("node", &["crates/viewer/tests/web/figure.js"]);
-        node.arg(folder.join(".splitbrain/runs/latest/trace.sbt"));
-        let drawn = node.output().context("start node")?;
-        let why = String::from_utf8_lossy(&drawn.stderr);
-        ensure!(drawn.status.success(), "the run of `{command}` cannot be drawn: {why}");
-        Ok(drawn.stdout)
+        program.arg("stage").arg(tree.root.join(script)).arg("film").stdin(Stdio::null());
+        let mut node = tree.program("node", &["crates/viewer/tests/web/still.js"]);
+        node.arg(folder.join("film"));
+        let mut drawn = Vec::new();
+        for mut command in [program, node] {
+            let output = command.output().with_context(|| format!("play {script}"))?;
+            ensure!(
+                output.status.success(),
+                "{script}: {}",
+                String::from_utf8_lossy(&output.stderr)
+            );
+            drawn = output.stdout;
+        }
+        fs::remove_dir_all(&folder)?;
+        Ok(drawn)
     }
 
     /// Console examples that do not show the real output. The examples of a page run in the same
@@ -120,21 +127,10 @@ impl Program {
     }
 }
 
-/// The figures of all pages, each with the command that creates it. The command is in a comment on
-/// the line above the picture: `<!-- splitbrain sim NODE -->`.
-pub(super) fn figures(texts: &BTreeMap<String, String>) -> BTreeMap<String, String> {
-    let mut figures = BTreeMap::new();
-    for text in texts.values() {
-        let lines: Vec<&str> = text.lines().collect();
-        for pair in lines.windows(2) {
-            let command = pair[0].strip_prefix("<!-- ").and_then(|rest| rest.strip_suffix(" -->"));
-            let picture = pair[1].strip_prefix("![").and_then(|rest| rest.split_once("]("));
-            if let (Some(command), Some((_, target))) = (command, picture) {
-                figures.insert(target.trim_end_matches(')').to_owned(), command.to_owned());
-            }
-        }
-    }
-    figures
+/// The names of the figures of a page: `abd` for `![...](figures/abd.svg)`.
+pub(super) fn figures(text: &str) -> impl Iterator<Item = &str> {
+    let pictures = text.lines().filter(|line| line.starts_with("!["));
+    pictures.filter_map(|line| line.rsplit_once("](figures/")?.1.strip_suffix(".svg)"))
 }
 
 /// The nodes in the commands of a text: line, `sim` or `explore`, node.
@@ -162,14 +158,6 @@ fn line_of(text: &str, command: &str) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_figure_says_how_it_is_made() {
-        let text = "<!-- splitbrain sim abd/no-sync -->\n![Two reads](figures/a.svg)\n";
-        let texts = BTreeMap::from([("a.md".to_owned(), text.to_owned())]);
-        let expected = ("figures/a.svg".to_owned(), "splitbrain sim abd/no-sync".to_owned());
-        assert_eq!(figures(&texts), BTreeMap::from([expected]));
-    }
 
     #[test]
     fn finds_the_nodes_that_commands_name() {

@@ -39,7 +39,10 @@ const ARROWS: [(&str, &[&str]); 27] = [
             "sources",
         ],
     ),
-    ("viewer", &["builder", "core", "formats", "judges", "lab", "runner", "sim", "sources"]),
+    (
+        "viewer",
+        &["builder", "core", "explore", "formats", "judges", "lab", "runner", "sim", "sources"],
+    ),
     ("first", &["algorithms", "core", "lab", "sim"]),
     ("interrupt", &[]),
     ("confine", &[]),

@@ -224,6 +224,14 @@ impl Job<'_> {
         run_again(&mut command, stop)
     }
 
+    /// Runs the learner's program with these arguments.
+    pub(super) fn run_with(&self, words: &[String], stop: &AtomicBool) -> Result<()> {
+        let Ok(program) = self.build(&Desk::of(&self.lab.root)?, stop, &|_| ())? else {
+            bail!("your program does not compile now")
+        };
+        run_again(Command::new(program).current_dir(&self.lab.root).args(words), stop)
+    }
+
     /// Replays a recipe. The learner's program itself prints the run.
     pub(super) fn replay(
         &self,

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Validity;
-use splitbrain_explore::{Bounds, Case, Counterexample, Replay};
+use splitbrain_explore::{Bounds, Case, Counterexample, Opening, Replay};
 use splitbrain_judges::show::visible::wrapped;
 use splitbrain_lab::{Evidence, Session, transcript, write_out};
 use splitbrain_sim::Recipe;
@@ -23,7 +23,7 @@ const VERSION: u32 = 1;
 
 /// The steps of a counterexample, as a file.
 #[derive(Serialize, Deserialize)]
-struct Schedule {
+pub(crate) struct Schedule {
     format: String,
     version: u32,
     program: String,
@@ -33,6 +33,30 @@ struct Schedule {
     /// requests of clients.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     around: Option<Recipe>,
+}
+
+impl Schedule {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        let schedule: Self = serde_json::from_str(text)?;
+        if schedule.format != FORMAT || schedule.version != VERSION {
+            bail!("not {FORMAT} version {VERSION}");
+        }
+        Ok(schedule)
+    }
+
+    /// Does a job with the model in which these steps were found.
+    pub(crate) fn with_case<T>(
+        &self,
+        program: &Program,
+        job: impl FnOnce(&dyn Case) -> Result<T>,
+    ) -> Result<T> {
+        let run = self.around.clone().map(|recipe| Run::of(recipe, program)).transpose()?;
+        job(run.as_ref().map_or(program.case(), |run| Ok(&*run.case))?)
+    }
+
+    pub(crate) fn opening(&self) -> Opening<'_> {
+        Opening::Steps(&self.bounds, &self.steps)
+    }
 }
 
 /// The name of the node whose steps are in this file.
@@ -46,8 +70,10 @@ pub fn node_of(file: &Path) -> Result<String> {
 /// Replays the steps of a kept run, event by event.
 pub(crate) fn replay(file: &Path, events: usize, program: &Program) -> Result<u8> {
     let schedule = read(file)?;
-    let run = schedule.around.map(|recipe| Run::of(recipe, program)).transpose()?;
-    let case = run.as_ref().map_or(program.case(), |run| Ok(&*run.case))?;
+    schedule.with_case(program, |case| tell(&schedule, case, events))
+}
+
+fn tell(schedule: &Schedule, case: &dyn Case, events: usize) -> Result<u8> {
     match case.replay(&schedule.bounds, &schedule.steps)? {
         Replay::Fails(found) => {
             let session = Session::here(false);
@@ -72,11 +98,7 @@ pub(crate) fn replay(file: &Path, events: usize, program: &Program) -> Result<u8
 }
 
 fn read(file: &Path) -> Result<Schedule> {
-    let schedule: Schedule = serde_json::from_str(&read_text(file)?).context(file.display())?;
-    if schedule.format != FORMAT || schedule.version != VERSION {
-        bail!("{}: not {FORMAT} version {VERSION}", file.display());
-    }
-    Ok(schedule)
+    Schedule::parse(&read_text(file)?).context(file.display())
 }
 
 /// Writes the steps of a counterexample into the folder of its run.

@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use splitbrain_core::OperationId;
+use splitbrain_core::{OperationId, SharedSort};
 
 use crate::cluster::Slot;
 use crate::recorder::Cause;
@@ -32,6 +32,10 @@ pub(super) enum Due {
     Restart { node: u16, boot: u32 },
     /// A node crashes and never restarts.
     Leave { node: u16 },
+    /// A reader makes a move on the stage.
+    Move { number: u32 },
+    /// A run on the stage is stopped.
+    Stop,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -79,6 +83,17 @@ impl EventHeap {
     #[inline]
     pub(super) fn pop(&mut self) -> Option<Entry> {
         self.entries.pop().map(|Reverse(entry)| entry)
+    }
+
+    /// Removes one of the events that `is_wanted` accepts: the one after `skip` others, in the order
+    /// of their causes.
+    pub(super) fn take(&mut self, is_wanted: impl Fn(Due) -> bool, skip: usize) -> Option<Entry> {
+        let mut wanted: Vec<Entry> = self.entries.iter().map(|it| it.0).collect();
+        wanted.retain(|entry| is_wanted(entry.due));
+        wanted.shared_sort_by_key(|entry| entry.cause);
+        let taken = *wanted.get(skip)?;
+        self.entries.retain(|it| it.0 != taken);
+        Some(taken)
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -3,9 +3,9 @@
 use splitbrain_core::{DropReason, EventKind, NodeId};
 
 use super::World;
-use super::event_heap::Due;
+use super::event_heap::{Due, Entry};
 use crate::Transit;
-use crate::cluster::Slot;
+use crate::cluster::{Input, Slot};
 use crate::recorder::Cause;
 
 /// A message on its way.
@@ -40,6 +40,25 @@ impl World<'_> {
         for envelope in std::mem::take(&mut self.held) {
             self.transmit(envelope);
         }
+    }
+
+    /// Loses the message that follows `older` others on its way from one node to another. Messages
+    /// that wait for a busy node are the oldest.
+    pub(super) fn lose(&mut self, from: NodeId, to: NodeId, older: usize) {
+        let backlog = &mut self.hosts[to.index()].backlog;
+        let is_of_sender =
+            |at: &usize| matches!(backlog[*at].0, Input::Message { from: it, .. } if it == from);
+        let waiting: Vec<usize> = (0..backlog.len()).filter(is_of_sender).collect();
+        let is_on_link =
+            |due| matches!(due, Due::Deliver { from: a, to: b, .. } if (a, b) == (from.0, to.0));
+        let (message, cause) = match waiting.get(older).and_then(|at| backlog.remove(*at)) {
+            Some((Input::Message { message, .. }, cause)) => (message, cause),
+            _ => match self.events.take(is_on_link, older - waiting.len()) {
+                Some(Entry { due: Due::Deliver { message, .. }, cause, .. }) => (message, cause),
+                _ => return,
+            },
+        };
+        self.drop_message(Envelope { from, to, message, bytes: 0, cause }, DropReason::Loss);
     }
 
     /// Duplicates a message. The copy arrives at `at`.

@@ -5,7 +5,7 @@
 //! CAVEATS     Only short runs are repeated, and only those of typed nodes. If the states are
 //!             large, the changes end early, except for those of restarts.
 
-use splitbrain_core::{NodeId, StateLog, Trace};
+use splitbrain_core::{NodeId, Printed, StateLog, Trace};
 
 use super::{Detail, Subject, World};
 use crate::Recipe;
@@ -23,6 +23,19 @@ pub(super) struct States {
     bytes: usize,
     /// The last start of each node. A start counts when the node has handled its setup request.
     starts: Vec<Cause>,
+    /// Whether the nodes are printed, or only their shapes recorded.
+    has_fields: bool,
+}
+
+impl States {
+    pub(super) fn new(nodes: u16, has_fields: bool) -> Box<Self> {
+        let starts = vec![NO_EVENT; usize::from(nodes)];
+        Box::new(Self { log: StateLog::default(), bytes: 0, starts, has_fields })
+    }
+
+    pub(super) fn write_to(self, trace: &mut Trace) {
+        self.log.write_to(trace);
+    }
 }
 
 impl World<'_> {
@@ -39,7 +52,11 @@ impl World<'_> {
             }
             _ => event,
         };
-        if let Some(state) = self.cluster.state(node) {
+        let state = match states.has_fields {
+            true => self.cluster.state(node),
+            false => self.cluster.shapes(node, Printed::default()),
+        };
+        if let Some(state) = state {
             states.bytes += state.bytes();
             states.log.observe(node, event_id(event), state);
         }
@@ -67,11 +84,10 @@ pub fn add_state_changes(subject: &dyn Subject, recipe: &Recipe, trace: &mut Tra
     }
     cluster.trust_handlers();
     let mut world = World::new(recipe, cluster, Detail::Events);
-    let starts = vec![NO_EVENT; usize::from(recipe.config.nodes)];
-    world.states = Some(Box::new(States { log: StateLog::default(), bytes: 0, starts }));
+    world.states = Some(States::new(recipe.config.nodes, true));
     world.run_to_end();
     // A node that is not deterministic has had another run.
     if let Some(states) = world.states.filter(|_| world.recorder.digest() == trace.digest) {
-        states.log.write_to(trace);
+        states.write_to(trace);
     }
 }

@@ -4,6 +4,7 @@
 //!             old one, the heap keeps the old entry for now. Only when the old entry is due, an
 //!             entry for the new time replaces it. So setting a timer again usually costs nothing.
 
+use splitbrain_core::moves::names_timer;
 use splitbrain_core::{EventKind, Key, NodeId, Time};
 
 use super::World;
@@ -109,6 +110,17 @@ impl World<'_> {
             state.token += 1;
             let due = Due::Timer { node: node.0, timer, token: state.token };
             self.events.push(deadline, NO_EVENT, due);
+        }
+    }
+
+    /// Lets the timer with this name expire now, if it is set.
+    pub(super) fn expire_now(&mut self, node: NodeId, name: &str) {
+        for (timer, state) in (0..).zip(&mut self.hosts[node.index()].timers.timers) {
+            if state.deadline != NEVER && names_timer(name, &self.cluster.timer(node, timer)) {
+                (state.deadline, state.token) = (self.now, state.token + 1);
+                let token = state.token;
+                return self.on_timer(node, timer, token);
+            }
         }
     }
 

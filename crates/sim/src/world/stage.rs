@@ -1,0 +1,173 @@
+//! A run on the stage: a recipe, and the moves that somebody makes in it.
+//!
+//! IDEA        Most moves become faults and operations of the recipe. The run is computed again
+//!             from its start after each move. Each random value has its own key, so everything
+//!             before the move stays as it was.
+//! RULES       A run that is stopped is judged for safety alone: its requests may still be
+//!             answered.
+
+use std::time::Duration;
+
+use splitbrain_core::moves::{Move, Moves};
+use splitbrain_core::{
+    ClockFault, Cut, CutMode, DiskLoss, Fault, Injection, Moment, NodeId, Target, Time,
+};
+
+use super::event_heap::Due;
+use super::states::States;
+use super::{Detail, Run, Subject, World, check};
+use crate::recorder::NO_EVENT;
+use crate::{Planned, Recipe, RecipeError};
+
+/// How a run on the stage differs from other runs.
+#[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
+pub struct Staging<'a> {
+    /// The moves, with different times.
+    pub moves: &'a Moves,
+    /// The time at which the run is stopped, if it does not go on to its end.
+    pub until: Option<Time>,
+    /// The number of nodes that counts as a majority.
+    pub majority: Option<u16>,
+    /// Whether all fields of the nodes are recorded, besides their shapes.
+    pub has_fields: bool,
+}
+
+/// Runs a recipe with moves. Returns the changed recipe, too.
+///
+/// # Errors
+/// When the program cannot run the recipe, or does not understand a request.
+#[doc(hidden)]
+pub fn staged(
+    subject: &dyn Subject,
+    mut recipe: Recipe,
+    staging: Staging<'_>,
+) -> Result<(Recipe, Run), RecipeError> {
+    for (at, made) in staging.moves {
+        plan(subject, &mut recipe, *at, made)?;
+    }
+    check(subject, &recipe)?;
+    let mut cluster = subject.cluster(&recipe)?;
+    cluster.trust_handlers();
+    if let Some(majority) = staging.majority {
+        cluster.set_majority(majority);
+    }
+    let mut world = World::new(&recipe, cluster, Detail::Full);
+    world.states = Some(States::new(recipe.config.nodes, staging.has_fields));
+    world.moves = staging.moves;
+    for (number, (at, _)) in (0..).zip(staging.moves) {
+        world.events.push(at.as_nanos(), NO_EVENT, Due::Move { number });
+    }
+    if let Some(until) = staging.until {
+        world.events.push(until.as_nanos(), NO_EVENT, Due::Stop);
+    }
+    world.run_to_end();
+    let states = world.states.take();
+    let (mut run, _) = world.finish();
+    if let (Some(states), Some(trace)) = (states, &mut run.trace) {
+        states.write_to(trace);
+    }
+    Ok((recipe, run))
+}
+
+/// Adds a move to the recipe, if it is a fault or an operation.
+fn plan(
+    subject: &dyn Subject,
+    recipe: &mut Recipe,
+    at: Time,
+    made: &Move,
+) -> Result<(), RecipeError> {
+    let one_way = |from: &[NodeId], to: &[NodeId]| Fault::Partition {
+        cut: Cut::OneWay { from: from.into(), to: to.into() },
+        mode: CutMode::Drop,
+    };
+    let hits = |target: &Target, node: &NodeId| *target == Target::Node(*node);
+    match made {
+        Move::Ask(client, node, text) => {
+            ask(recipe, at, *client, *node, subject.read_request(text)?);
+        }
+        Move::Crash(node) => {
+            let (target, disk) = (Target::Node(*node), DiskLoss::LoseAll);
+            begin(recipe, at, Fault::Crash { target, moment: Moment::Now, disk });
+        }
+        Move::Start(node) => {
+            end(recipe, at, |it| matches!(it, Fault::Crash { target, .. } if hits(target, node)));
+        }
+        Move::Pause(node) => begin(recipe, at, Fault::Pause { target: Target::Node(*node) }),
+        Move::Resume(node) => {
+            end(recipe, at, |it| matches!(it, Fault::Pause { target } if hits(target, node)));
+        }
+        Move::Cut(one, other) if one.len() + other.len() == usize::from(recipe.config.nodes) => {
+            let cut = Cut::Groups(vec![one.clone(), other.clone()]);
+            begin(recipe, at, Fault::Partition { cut, mode: CutMode::Drop });
+        }
+        Move::Cut(one, other) => {
+            begin(recipe, at, one_way(one, other));
+            begin(recipe, at, one_way(other, one));
+        }
+        Move::CutOneWay(from, to) => begin(recipe, at, one_way(from, to)),
+        Move::Heal => end(recipe, at, |it| matches!(it, Fault::Partition { .. })),
+        Move::Skew(node, by) => {
+            let fault = ClockFault::Jump(i64::from(*by) * 1_000_000);
+            begin(recipe, at, Fault::Clock { target: Target::Node(*node), fault });
+        }
+        Move::Lie(node, lie) => {
+            end(recipe, at, |it| matches!(it, Fault::Lie { target, .. } if hits(target, node)));
+            if let Some(lie) = *lie {
+                begin(recipe, at, Fault::Lie { target: Target::Node(*node), lie });
+            }
+        }
+        Move::Finish => finish(recipe, at),
+        Move::Lose(..) | Move::Expire(..) => {}
+    }
+    Ok(())
+}
+
+/// Begins a fault that lasts until all faults end.
+fn begin(recipe: &mut Recipe, at: Time, fault: Fault) {
+    let lasts = recipe.config.duration.saturating_sub(at.since(Time::ZERO));
+    recipe.faults.push(Injection { at, lasts, fault });
+}
+
+/// Ends these faults, if they have begun.
+fn end(recipe: &mut Recipe, at: Time, is_meant: impl Fn(&Fault) -> bool) {
+    for fault in &mut recipe.faults {
+        if fault.at < at && at < fault.ends() && is_meant(&fault.fault) {
+            fault.lasts = at.since(fault.at);
+        }
+    }
+}
+
+fn ask(recipe: &mut Recipe, at: Time, client: Option<u16>, node: NodeId, it: serde_json::Value) {
+    let planned = || recipe.operations.iter().chain(&recipe.health_check);
+    let client = client.unwrap_or_else(|| planned().map(|it| it.client + 1).max().unwrap_or(0));
+    let index = planned().map(|it| it.index.saturating_add(1)).max().unwrap_or(0);
+    recipe.operations.push(Planned { at, client, node, index, last: false, request: Some(it) });
+}
+
+/// Ends all faults, and lets a new client read each node when the cluster has settled.
+fn finish(recipe: &mut Recipe, at: Time) {
+    let duration: Duration = at.since(Time::ZERO);
+    if duration >= recipe.config.duration {
+        return;
+    }
+    recipe.config.duration = duration;
+    recipe.operations.retain(|planned| !planned.last && planned.at < at);
+    for node in NodeId::all(recipe.config.nodes) {
+        ask(recipe, at + recipe.config.settle, None, node, serde_json::Value::Null);
+        let planned = recipe.operations.last_mut().expect("it was just added");
+        (planned.last, planned.request) = (true, None);
+    }
+}
+
+impl World<'_> {
+    /// Makes a move that the recipe does not contain.
+    #[cold]
+    pub(super) fn on_move(&mut self, number: u32) {
+        match &self.moves[number as usize].1 {
+            Move::Lose(from, to, older) => self.lose(*from, *to, *older),
+            Move::Expire(node, timer) => self.expire_now(*node, timer),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! Pieces: what the stage can play. A piece is a figure of the guide, a demo, a node, or a run.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use serde::Serialize;
+use serde_json::{Value, json};
+use splitbrain_explore::Scenario;
+use splitbrain_runner::stage::Script;
+
+/// The file of a saved run that has the scenario from which the run was played.
+pub const SCENARIO: &str = "scenario.txt";
+/// The folder of the figures' scripts.
+const FIGURES: &str = "guide/src/figures/";
+
+/// Something that the stage can play.
+#[derive(Clone, Debug, Serialize)]
+pub struct Piece {
+    /// Its title.
+    pub title: String,
+    /// Its node, without a planted bug.
+    pub node: String,
+    /// The copies of the node that the reader can choose, each with its summary.
+    pub bugs: Vec<(String, String)>,
+    /// The copy with which the piece begins.
+    pub plant: Option<String>,
+    /// The texts with which the run begins: see [`splitbrain_runner::stage`].
+    pub source: Value,
+    /// Whether the node is the learner's.
+    pub is_exercise: bool,
+}
+
+/// The ids of all figures and demos, such as `figure/raft-election`.
+pub fn ids() -> Vec<String> {
+    let id = |(path, _): (&str, &str)| {
+        let path = path.strip_suffix(".txt")?;
+        let figure = path.strip_prefix(FIGURES).map(|name| format!("figure/{name}"));
+        figure.or_else(|| Some(format!("demo/{}", path.strip_prefix("scenarios/")?)))
+    };
+    splitbrain_sources::files().filter_map(id).collect()
+}
+
+impl Piece {
+    /// The figure or the demo with this id.
+    ///
+    /// # Errors
+    /// When there is none, or its text is wrong.
+    pub fn built_in(id: &str) -> Result<Self> {
+        let text = |path: String| splitbrain_sources::text(&path).context(format!("no {id:?}"));
+        match id.split_once('/') {
+            Some(("figure", name)) => Self::of_script(text(format!("{FIGURES}{name}.txt"))?),
+            Some(("demo", name)) => {
+                let mut piece = Self::of_scenario(text(format!("scenarios/{name}.txt"))?)?;
+                let all = splitbrain_builder::all()?.into_iter();
+                let shown = all.filter(|it| {
+                    it.patch.as_ref().and_then(|patch| patch.header("scenario").ok()) == Some(name)
+                });
+                shown.into_iter().try_for_each(|bug| piece.offer(&bug.name))?;
+                Ok(piece)
+            }
+            _ => anyhow::bail!("no {id:?}"),
+        }
+    }
+
+    /// The figure with this script.
+    ///
+    /// # Errors
+    /// When the script is wrong, or names something that does not exist.
+    pub fn of_script(text: &str) -> Result<Self> {
+        let script = Script::parse(text)?;
+        let mut piece = match &script.demo {
+            Some(demo) => Self::built_in(&format!("demo/{demo}"))?,
+            None => Self::new(script.node.as_deref().unwrap_or_default(), json!({}))?,
+        };
+        // A copy is named after its folder, which may be that of another node.
+        let whole = |bug: &String| match bug.contains('/') {
+            true => bug.clone(),
+            false => format!("{}/{bug}", piece.node),
+        };
+        let (bugs, plant): (Vec<String>, _) =
+            (script.bugs.iter().map(whole).collect(), script.plant.as_ref().map(whole));
+        bugs.iter().chain(&plant).try_for_each(|bug| piece.offer(bug))?;
+        piece.source["script"] = json!(text);
+        Ok(Self { title: script.title, plant: plant.or(piece.plant), ..piece })
+    }
+
+    /// A built-in node or an exercise, in a cluster in which nothing has happened yet.
+    pub(crate) fn of_node(name: &str, nodes: u16) -> Result<Self> {
+        let script = format!("{name}\n\nnode: {name}\nnodes: {nodes}\n");
+        Self::new(name, json!({ "script": script }))?.with_all_bugs()
+    }
+
+    /// The saved run in this folder, whose node is `program`.
+    pub(crate) fn of_run(folder: &Path, program: &str) -> Result<Self> {
+        let files =
+            [("scenario", SCENARIO), ("schedule", "schedule.json"), ("recipe", "recipe.json")];
+        let read = |(kind, file)| Some((kind, fs::read_to_string(folder.join(file)).ok()?));
+        let (kind, text) =
+            files.into_iter().find_map(read).context("this run cannot be repeated")?;
+        let title = Scenario::parse(&text).map_or_else(|_| program.into(), |it| it.title);
+        Self { title, ..Self::new(program, json!({ kind: text }))? }.with_all_bugs()
+    }
+
+    /// The order for the engine, with this copy of the node and these moves.
+    ///
+    /// # Errors
+    /// When the piece does not offer the copy.
+    pub fn order(&self, bug: Option<&str>, play: &Value) -> Result<Value> {
+        let is_offered = |bug: &str| self.bugs.iter().any(|(known, _)| known == bug);
+        ensure!(bug.is_none_or(is_offered), "this bug cannot be planted here");
+        Ok(json!({ "node": bug.unwrap_or(&self.node), "source": self.source, "play": play }))
+    }
+
+    /// A piece with this node, which may have a planted bug, or be an exercise.
+    fn new(name: &str, source: Value) -> Result<Self> {
+        let node = splitbrain_builder::find(name)?.map_or_else(|| name.into(), |it| it.original);
+        let plant = (node != name).then(|| name.to_owned());
+        let mut piece =
+            Self { title: name.into(), node, bugs: Vec::new(), plant, source, is_exercise: false };
+        piece.plant.clone().map_or(Ok(()), |bug| piece.offer(&bug))?;
+        Ok(piece)
+    }
+
+    fn of_scenario(text: &str) -> Result<Self> {
+        let scenario = Scenario::parse(text)?;
+        Ok(Self {
+            title: scenario.title,
+            ..Self::new(&scenario.node, json!({ "scenario": text }))?
+        })
+    }
+
+    fn offer(&mut self, bug: &str) -> Result<()> {
+        let copy = splitbrain_builder::find(bug)?.with_context(|| format!("no node {bug:?}"))?;
+        if copy.original == self.node && !self.bugs.iter().any(|(known, _)| known == bug) {
+            self.bugs.push((copy.name, copy.summary));
+        }
+        Ok(())
+    }
+
+    fn with_all_bugs(self) -> Result<Self> {
+        let all = splitbrain_builder::all()?.into_iter();
+        let copies = all.filter(|copy| copy.patch.is_some() && copy.original == self.node);
+        Ok(Self { bugs: copies.map(|copy| (copy.name, copy.summary)).collect(), ..self })
+    }
+}

@@ -1,0 +1,75 @@
+//! The data of the stage: its pieces, and their films. The program of the node makes each film.
+//!
+//! RULES       A request names a piece, a bug that this piece offers, and moves. It names no file,
+//!             and no program other than a built-in node or an exercise of the lab folder.
+//! READ NEXT   pieces.rs, ../../runner/src/stage.rs
+
+use std::fs;
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::branches;
+use crate::pieces::{self, Piece};
+use crate::site::{Site, new_key};
+
+/// What the page asks for.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Wanted {
+    piece: String,
+    bug: Option<String>,
+    play: Value,
+}
+
+/// The ids and titles of all figures and demos.
+pub(crate) fn list() -> Result<Value> {
+    let entry = |id: &String| Ok(json!([id, Piece::built_in(id)?.title]));
+    pieces::ids().iter().map(entry).collect()
+}
+
+/// The piece with this id.
+pub(crate) fn piece(site: &Site, id: &str) -> Result<Piece> {
+    let piece = match id.split_once('/') {
+        Some(("node", name)) => {
+            let is_lying = |node: splitbrain_builder::Node| node.settings().contains("\"liars\"");
+            Piece::of_node(
+                name,
+                if splitbrain_builder::find(name)?.is_some_and(is_lying) { 4 } else { 3 },
+            )?
+        }
+        Some(("run", name)) => {
+            let path = site.path(name).with_context(|| format!("no run {name:?}"))?;
+            Piece::of_run(&path, &site.about(&path)?.program.context("this run has no node")?)?
+        }
+        _ => return Piece::built_in(id),
+    };
+    let is_exercise = (site.lab.exercises)().iter().any(|(name, _)| *name == piece.node);
+    let is_known = is_exercise || splitbrain_builder::find(&piece.node)?.is_some();
+    ensure!(is_known, "{:?} is neither a built-in node nor an exercise", piece.node);
+    // An exercise may have the name of a built-in node, but has none of its bugs.
+    let is_own = is_exercise && piece.plant.is_none() && piece.source.get("scenario").is_none();
+    Ok(if is_own { Piece { bugs: Vec::new(), is_exercise: true, ..piece } } else { piece })
+}
+
+/// The film of a piece.
+pub(crate) fn film(site: &Site, content: &Value) -> Result<Vec<u8>> {
+    let Wanted { piece: id, bug, play } = Wanted::deserialize(content)?;
+    let piece = piece(site, &id)?;
+    let order = piece.order(bug.as_deref(), &play)?;
+    let _alone = site.simulating.lock().ok().context("the page has failed")?;
+    let folder = std::env::temp_dir().join(format!("splitbrain-stage-{}", new_key()));
+    fs::create_dir(&folder).context("no temporary folder can be made")?;
+    let (order_file, film_file) = (folder.join("order.json"), folder.join("film"));
+    let mut command = Command::new(&site.program);
+    command.arg("stage").arg(&order_file).arg(&film_file);
+    command.args(piece.is_exercise.then_some("--exercise"));
+    let film = fs::write(&order_file, order.to_string())
+        .map_err(Into::into)
+        .and_then(|()| branches::wait_for(&mut command))
+        .and_then(|()| Ok(fs::read(&film_file)?));
+    let _ = fs::remove_dir_all(&folder);
+    film
+}

@@ -1,0 +1,138 @@
+/**
+ * The whole picture of the stage: the cluster with its legend, the board, and the clients. Beside
+ * each other on a wide page, below each other on a narrow one.
+ */
+import { board } from '../board.js';
+import { moved } from '../bands.js';
+import { wrapped } from '../poster.js';
+import { Sheet } from '../sheet.js';
+import { fitted, textWidth } from '../text.js';
+import { exchange, laneName, visible } from '../words.js';
+import { EPOCHS, HEIGHT, LIE, arc, cluster, drawMark, places } from './cluster.js';
+import { eventAt, firstWord, flying, status } from './film.js';
+
+const TONES = ['blue', 'green', 'plum', 'cyan', 'amber'], RINGS = ['edge', 'amber', 'cyan', 'plum'];
+/** From this width on, the board stands beside the cluster. */
+const WIDE = 660, CLUSTER = 320, LINE = 20, OPERATIONS = 4;
+
+/** What earlier films of a piece have had. So a move changes no colour and no place. */
+export class Memory {
+  /** @type {Map<string, Mark>} */
+  marks = new Map();
+  /** @type {Map<string, string>} */
+  rings = new Map();
+  /** @type {Set<string>} */
+  shapes = new Set();
+
+  /** @param {Film} film */
+  add({ flights, states, isStepped, header: { script: { hide }, hidden = [] } }) {
+    const { marks, rings, shapes } = this;
+    for (const { label, isHidden, isLie } of flights) {
+      if (isLie) marks.set('a lie', LIE);
+      if (isHidden || marks.has(label)) continue;
+      // An answer is hollow, and has the colour of its question.
+      const asked = marks.get(label.replace(/(Reply|Ok|Ack|Response)$/, ''));
+      const nth = [...marks.values()].filter(({ form }) => form === 0 || form === 2).length;
+      marks.set(label, asked ? { ...asked, form: asked.form + 1 }
+        : { tone: TONES[nth % TONES.length], form: nth < TONES.length ? 0 : 2 });
+    }
+    for (const name of isStepped ? [] : [...states.timer.keys()].map(firstWord)) {
+      if (rings.has(name) || [...hide, ...hidden].includes(name) || rings.size === RINGS.length) continue;
+      rings.set(name, RINGS[rings.size]);
+    }
+    for (const name of states.shape.keys()) shapes.add(name);
+    return this;
+  }
+}
+
+/** @type {(film: Film, width: number, memory?: Memory) => Scenery} */
+export function scenery(film, width, memory = new Memory().add(film)) {
+  const { run, states, header: { script: { show } } } = film, { marks, rings } = memory;
+  const isWide = width >= WIDE, own = isWide ? CLUSTER : width, left = isWide ? own + 20 : 2;
+  const nodes = places(states.nodes, own), room = width - left - 2;
+  const names = (show.length ? show : [...memory.shapes]).filter(it => states.nodes > 7 || !EPOCHS.includes(it));
+  const shapes = board(run, states, names, room), key = legend(memory, own);
+  const top = isWide ? 4 : HEIGHT + key.height + 8, bottom = top + shapes.height + (OPERATIONS + 1) * LINE;
+  const height = Math.max(bottom, HEIGHT + key.height) + 4;
+  return {
+    width, height, nodes,
+    draw(time, chosen = -1) {
+      const sheet = new Sheet(), event = eventAt(film, time);
+      const flights = cluster(sheet, film, nodes, { time, chosen, marks, rings });
+      key.draw(sheet, new Set(flying(film, time).map(({ label }) => label)));
+      const since = Math.max(eventAt(film, time - film.beat), eventAt(film, 0));
+      shapes.draw(sheet, left, top, { event, since, isDown: node => status(film, node, event).isDown });
+      clients(sheet, film, { x: left, y: top + shapes.height, width: room }, nodes, time);
+      return { shapes: sheet.shapes(), width, height, flights };
+    },
+  };
+}
+
+/** The types of messages and of timers. Those on their way are darker. */
+function legend(/** @type {Memory} */ { marks, rings }, /** @type {number} */ width) {
+  let x = 0, y = HEIGHT + 10;
+  const entries = [...[...marks].slice(0, 12), ...rings].map(([name, look]) => {
+    const text = fitted(visible(name) + (typeof look === 'string' ? ' timer' : ''), width - 30);
+    if (x + textWidth(text) + 22 > width) [x, y] = [0, y + LINE];
+    x += textWidth(text) + 32;
+    return { name, look, text, x: x - textWidth(text) - 22, y };
+  });
+  return {
+    height: y + 10 - HEIGHT,
+    /** @type {(sheet: Sheet, now: Set<string>) => void} */
+    draw: (sheet, now) => entries.forEach(({ name, look, text, x, y }) => {
+      if (typeof look === 'string') arc(sheet, x, y, 6, 0.75, look); else drawMark(sheet, x, y, look);
+      sheet.text('text', x + 12, y, text, { fill: typeof look !== 'string' && now.has(name) ? 'ink' : 'muted' });
+    }),
+  };
+}
+
+/**
+ * The latest operations, and those that the finding names. A node with an open one has a dot.
+ * @type {(sheet: Sheet, film: Film, box: { x: number, y: number, width: number }, nodes: Target[],
+ * time: number) => void}
+ */
+function clients(sheet, { run, finding }, { x, y, width }, nodes, time) {
+  const { operations: all, events } = run.trace, wrong = finding && finding.at <= time ? finding.operations : [];
+  const begun = Array.from({ length: all.count }, (_, id) => id).filter(id => all.invoked[id] <= time);
+  /** @type {(id: number) => boolean} */
+  const isOpen = id => !(all.completed[id] <= time);
+  /** @type {(id: number) => number} */
+  const news = id => wrong.includes(id) ? Infinity : isOpen(id) ? all.invoked[id] : all.completed[id];
+  const shown = [...begun].sort((a, b) => news(a) - news(b) || a - b).slice(-OPERATIONS).sort((a, b) => a - b);
+  const title = !begun.length ? 'no requests yet' : `requests${begun.length > shown.length ? `, ${shown.length} of ${begun.length}` : ''}`;
+  sheet.text('text', x, y + 10, title, { fill: 'muted' });
+  for (const place of new Set(begun.filter(isOpen).map(id => nodes[all.node[id]]))) {
+    if (place) sheet.disc('text', place.x + place.r * 0.72, place.y + place.r * 0.72, 5, { fill: 'amber', stroke: 'page' });
+  }
+  shown.forEach((id, row) => {
+    const who = `${laneName(run, events.lane[run.invoked[id]])} at n${all.node[id] + 1}`, middle = y + 10 + (row + 1) * LINE;
+    const what = isOpen(id) ? `${visible(all.request.get(id), 60)} …` : exchange(run, id);
+    if (isOpen(id)) sheet.disc('text', x + 5, middle, 5, { fill: 'amber', stroke: 'page' });
+    sheet.text('text', x + 14, middle, fitted(who, 74), { fill: 'muted' });
+    const isWrong = wrong.includes(id);
+    sheet.text('text', x + 92, middle, fitted(what, width - 92, 12, isWrong), { fill: isWrong ? 'bad' : 'ink', bold: isWrong });
+  });
+}
+
+/** The moment that the still of a figure shows. @type {(film: Film) => { time: number, text: string }} */
+export function stillMoment({ paragraphs, header }) {
+  const paragraph = paragraphs[(header.script.still ?? paragraphs.length) - 1];
+  return { time: paragraph?.to ?? header.end, text: paragraph?.text ?? '' };
+}
+
+/** One moment with its narration and its verdict, for paper. @type {(film: Film, width: number) => Picture} */
+export function still(film, width) {
+  const { time, text } = stillMoment(film), { finding } = film, sheet = new Sheet(), edge = 12;
+  let y = edge + 8;
+  /** @type {(words: string, fill: string) => void} */
+  const write = (words, fill) => wrapped(visible(words, 600), width - 2 * edge, 14).forEach(line => {
+    sheet.text('text', edge, y, line, { size: 14, fill });
+    y += LINE;
+  });
+  write(text, 'ink');
+  const drawn = scenery(film, width - 2 * edge).draw(time), top = y;
+  y += drawn.height + 12;
+  if (finding && finding.at <= time) write(`✗ ${finding.id}: ${finding.sentence}`, 'bad');
+  return { shapes: [...drawn.shapes.map(shape => moved(shape, edge, top)), ...sheet.shapes()], width, height: y };
+}

@@ -1,0 +1,115 @@
+/** The data that the modules of the stage share. Times are nanoseconds. */
+
+/** Something that the stage can play: see crates/viewer/src/pieces.rs. */
+interface Piece {
+  id: string;
+  title: string;
+  node: string;
+  bugs: [name: string, summary: string][];
+  plant: string | null;
+  source: unknown;
+}
+
+/** What the reader has done. A link carries it. */
+interface Play {
+  moves: [at: number, text: string][];
+  until: number;
+  loss?: number;
+  latency?: number;
+  quorum?: number;
+  fields?: boolean;
+}
+
+/** Finds pieces, and makes their films. */
+interface Engine {
+  /** Whether a film costs nothing but a download. */
+  isInPage: boolean;
+  list: () => Promise<[id: string, title: string][]>;
+  piece: (id: string) => Promise<Piece>;
+  film: (piece: Piece, bug: string | null, play: Play) => Promise<ArrayBuffer>;
+}
+
+/** The header of a film: see crates/runner/src/stage.rs. */
+interface Header {
+  end: number;
+  /** Whether the run was only stopped at its end. */
+  goes_on?: boolean;
+  /** The time at which the script ends. */
+  told?: number;
+  moved?: number | null;
+  /** The time at which all faults end. */
+  calm_from?: number;
+  /** A run of the explorer has none. */
+  latency?: number;
+  has_clocks?: boolean;
+  paragraphs?: [at: number, text: string][];
+  quiet?: [from: number, to: number][];
+  hidden?: string[];
+  /** The finding that the script announces. */
+  finds?: string | null;
+  requests: [words: string, text: string][];
+  script: {
+    title: string; nodes: number; loss: number; latency: number; quorum: number | null;
+    show: string[]; hide: string[]; still: number | null;
+  };
+}
+
+/** A message between two nodes. It is drawn from `sent` to `gone`. */
+interface Flight {
+  from: number;
+  to: number;
+  label: string;
+  message: number;
+  sent: number;
+  /** The time of its arrival or loss, or Infinity. */
+  ends: number;
+  gone: number;
+  isLost: boolean;
+  isLie: boolean;
+  isHidden: boolean;
+}
+
+interface Paragraph {
+  from: number;
+  to: number;
+  text: string;
+  /** Lines of a program. */
+  code: string[];
+}
+
+interface Film {
+  header: Header;
+  run: Run;
+  states: States;
+  /** Whether it is a run of the explorer, whose times only count steps. */
+  isStepped: boolean;
+  /** The usual time of a message. */
+  beat: number;
+  flights: Flight[];
+  paragraphs: Paragraph[];
+  /** For each node and timer, the events that set it. */
+  armed: Map<string, number[]>;
+  /** The first finding, and the time at which it is certain. */
+  finding: (Finding & { at: number }) | null;
+}
+
+/** How a type of message is drawn. */
+interface Mark {
+  tone: string;
+  form: number;
+}
+
+/** A place in the picture that can be chosen. */
+interface Target {
+  x: number;
+  y: number;
+  r: number;
+}
+
+/** The picture of a film at any moment. Its size and its places are fixed. */
+interface Scenery {
+  width: number;
+  height: number;
+  nodes: Target[];
+  draw: (time: number, chosen?: number) => Picture & { flights: (Target & { flight: Flight })[] };
+}
