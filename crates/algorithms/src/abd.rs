@@ -40,8 +40,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time to wait for a majority before the remaining replicas are asked again.
 const RETRY: Duration = ms(200);
@@ -189,6 +190,18 @@ impl Node for Abd {
                 cx.send(silent, operation.message(phase));
             }
             cx.set_timer(Timer::Retry(phase), RETRY);
+        }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let copy = |(key, Version { stamp, value }): (&u64, &Version)| {
+            (key_name(*key), format!("{value} ({}, {})", stamp.counter, stamp.writer))
+        };
+        shapes.table("copies", self.copies.iter().map(copy));
+        if let Some(Operation { step, answered, .. }) = self.open.values().next_back() {
+            let phase = if matches!(step, Step::Query(_)) { "query" } else { "update" };
+            let answered: Vec<String> = answered.iter().map(NodeId::to_string).collect();
+            shapes.value("answers", format_args!("{phase}: {}", answered.join(" ")));
         }
     }
 }

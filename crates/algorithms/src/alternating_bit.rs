@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
 /// The rule that the receiver gets each value once, in the order of the sender.
 const IN_ORDER: &str = "each value once and in order: value {subject} is {value}";
@@ -110,6 +110,11 @@ impl Node for AlternatingBit {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Repeat: Timer) {
         self.repeat(cx);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("bit", u8::from(self.bit));
+        shapes.value("count", self.count);
     }
 }
 

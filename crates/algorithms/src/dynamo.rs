@@ -38,7 +38,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::time::dotted::Siblings;
 use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The number of homes of a cart: the paper's N. R and W are a majority of them.
 const HOMES: usize = 3;
@@ -161,6 +161,15 @@ impl Node for Dynamo {
         match timer {
             Timer::Patience(id) => self.on_patience(cx, id),
             Timer::Round => self.round(cx),
+        }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let siblings: Vec<String> = self.cart.read().0.iter().map(|it| format!("{it:?}")).collect();
+        shapes.value("cart", siblings.join(" "));
+        if !self.hints.is_empty() {
+            let homes: Vec<String> = self.hints.iter().map(NodeId::to_string).collect();
+            shapes.value("hints", homes.join(" "));
         }
     }
 }

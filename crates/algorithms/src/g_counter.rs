@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::g_counter::{self, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two merges. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
@@ -95,5 +95,10 @@ impl Node for GCounter {
             cx.send(peer, Message::Merge { slots: self.slots.clone() });
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("slots", &self.slots);
+        shapes.value("sum", self.slots.values().copied().fold(0, u64::saturating_add));
     }
 }

@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::g_set::{self, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two merges. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
@@ -94,5 +94,9 @@ impl Node for GSet {
             cx.send(peer, Message::Merge { elements: self.elements.clone() });
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("set", format_args!("{:?}", self.elements));
     }
 }

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Time, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, Wal, ms};
 
 /// The length of a lease.
 pub const LEASE: Duration = ms(20);
@@ -111,6 +111,15 @@ impl Node for Lease {
                 }
             }
             Message::Busy | Message::Stored { ok: false } => self.give_up(cx),
+        }
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        if let (token, Some(value)) = self.stored {
+            shapes.value("stored", format_args!("{value}, token {token}"));
+        }
+        if *disk.get() > 0 {
+            shapes.value("lent", format_args!("token {}", disk.get()));
         }
     }
 }

@@ -37,8 +37,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::time::dotted::pairs;
 use splitbrain_algorithms::views::replica::{Answer, carry_out};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Time, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, Wal, ms};
 
 /// The length of a lease.
 const LEASE: Duration = ms(150);
@@ -235,6 +236,20 @@ impl Node for LockedStore {
             self.go_on(cx);
         }
         cx.set_timer(Timer::Retry, RETRY);
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        let Kept { token, values } = disk.get();
+        if *token > 0 {
+            shapes.value("largest token", token);
+        }
+        if let Some(lent) = self.lent {
+            shapes.value("lent to", lent.to);
+        }
+        if let Work::Loading { token, .. } | Work::Saving { token, .. } = self.work {
+            shapes.value("holds token", token);
+        }
+        shapes.table("store", values.iter().map(|(key, value)| (key_name(*key), value)));
     }
 }
 

@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{NodeId, RequestId};
+use splitbrain_core::{NodeId, RequestId, Shapes};
 
 /// The process as a node.
 pub type CausalBroadcast = Perfect<Causal>;
@@ -80,6 +80,11 @@ impl Process for Causal {
         while let Some((from, post)) = self.next() {
             self.deliver(turn, from, &post);
         }
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        shapes.value("delivered", format_args!("{:?}", self.delivered));
+        shapes.value("held back", self.early.len());
     }
 }
 

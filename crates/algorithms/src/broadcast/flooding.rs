@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two retransmissions: a few round trips.
 const RETRY: Duration = ms(300);
@@ -110,6 +110,12 @@ impl Node for Flooding {
             }
         }
         cx.set_timer(Timer::Retry, RETRY);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("known", format_args!("{:?}", self.known));
+        let owed = self.owed.iter().filter(|(_, owed)| !owed.is_empty());
+        shapes.table("owed", owed.map(|(neighbor, owed)| (neighbor, format!("{owed:?}"))));
     }
 }
 

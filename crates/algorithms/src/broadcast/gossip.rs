@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{Context, Fingerprint, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two comparisons. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
@@ -110,6 +110,10 @@ impl Node for Gossip {
             cx.send(peer, Message::Compare { checksum: self.checksum() });
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("known", format_args!("{:?}", self.known));
     }
 }
 

@@ -27,7 +27,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{Context, Fingerprint, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two comparisons. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
@@ -136,6 +136,11 @@ impl Node for Merkle {
             self.compare(cx, peer, Part::ALL);
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let known: BTreeSet<u64> = self.tree.messages.iter().map(|(_, value)| *value).collect();
+        shapes.value("known", format_args!("{known:?}"));
     }
 }
 

@@ -29,7 +29,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two rounds of names. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(180)..=ms(220);
@@ -122,6 +122,12 @@ impl Node for Plumtree {
             }
         }
         cx.set_timer(Timer::Names, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("known", format_args!("{:?}", self.known));
+        let eager: Vec<String> = self.eager.iter().map(NodeId::to_string).collect();
+        shapes.value("eager", eager.join(" "));
     }
 }
 

@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_algorithms::time::lamport::{LamportClock, Stamp};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
-use splitbrain_core::{NodeId, RequestId};
+use splitbrain_core::{NodeId, RequestId, Shapes};
 
 /// The process as a node.
 pub type TotalOrderBroadcast = Perfect<TotalOrder>;
@@ -138,6 +138,11 @@ impl Process for TotalOrder {
             Message::Propose { name, place } => self.on_propose(turn, name, place),
             Message::Final { name, place } => self.on_final(turn, name, place),
         }
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        shapes.value("delivered", self.delivered);
+        shapes.value("held back", self.pending.len());
     }
 }
 

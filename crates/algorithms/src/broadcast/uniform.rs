@@ -31,7 +31,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two retransmissions to nodes that do not claim to have a value.
 const RETRY: Duration = ms(300);
@@ -103,7 +103,7 @@ impl Node for UniformBroadcast {
         for post in cx.disk.log() {
             node.keep(cx.id(), *post);
         }
-        node.show(cx); // a cluster of one is a majority
+        node.deliver(cx); // a cluster of one is a majority
         cx.set_timer(Timer::Retry, RETRY);
         node
     }
@@ -134,7 +134,7 @@ impl Node for UniformBroadcast {
             }
             Message::Have { counts } => {
                 self.have.entry(from).or_default().join(&counts.into_iter().collect());
-                self.show(cx);
+                self.deliver(cx);
             }
         }
     }
@@ -152,6 +152,11 @@ impl Node for UniformBroadcast {
             }
         }
         cx.set_timer(Timer::Retry, RETRY);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("stored", self.kept.len());
+        shapes.value("delivered", format_args!("{:?}", self.messages));
     }
 }
 
@@ -172,7 +177,7 @@ impl UniformBroadcast {
             }
         }
         cx.sync(); // rule 1
-        self.show(cx);
+        self.deliver(cx);
         self.kept.len() > before
     }
 
@@ -182,7 +187,7 @@ impl UniformBroadcast {
     }
 
     /// Shows all values that a majority has by now.
-    fn show(&mut self, cx: &mut Context<Self>) {
+    fn deliver(&mut self, cx: &mut Context<Self>) {
         while let Some((sender, number, message)) = self.next(cx) {
             let majority = self.holders(cx, sender, number) >= cx.majority();
             cx.always(majority, "a node shows only values that a majority has");

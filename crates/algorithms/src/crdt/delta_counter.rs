@@ -27,7 +27,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two messages. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
@@ -146,6 +146,12 @@ impl Node for DeltaCounter {
             }
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let text = |tally: &Tally| format!("+{} -{}", tally.ups, tally.downs);
+        shapes.table("slots", self.tallies.iter().map(|(node, tally)| (node, text(tally))));
+        shapes.value("deltas", self.deltas.len());
     }
 }
 

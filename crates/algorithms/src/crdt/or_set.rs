@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::g_set::{self, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 use super::Join;
 use super::dotted::OrSet;
@@ -94,6 +94,10 @@ impl Node for OrSetNode {
             cx.send(peer, Message::Merge { state: self.set.clone() });
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("set", format_args!("{:?}", self.set.keys()));
     }
 }
 

@@ -28,7 +28,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::unique_ids::{Id, Request, Response, UniqueIds};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two heartbeats of the leader.
 const HEARTBEAT: Duration = ms(100);
@@ -153,6 +153,10 @@ impl Node for Bully {
             Timer::Silence => self.elect(cx), // rule 1
             Timer::Unanswered => self.lead(cx),
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("leader", self.leader.map_or_else(|| "?".into(), |node| node.to_string()));
     }
 }
 

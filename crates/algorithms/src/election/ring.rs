@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::unique_ids::{Id, Request, Response, UniqueIds};
-use splitbrain_core::{NodeId, RequestId};
+use splitbrain_core::{NodeId, RequestId, Shapes};
 
 /// The process as a node.
 pub type Ring = Perfect<Candidate>;
@@ -104,6 +104,10 @@ impl Process for Candidate {
                 turn.reply(id, Response::GenerateOk { id: Id::from(number) });
             }
         }
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        shapes.value("leader", self.leader.map_or_else(|| "?".into(), |node| node.to_string()));
     }
 }
 

@@ -38,7 +38,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two probes. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(180)..=ms(220);
@@ -217,6 +217,12 @@ impl Node for Swim {
                 cx.set_timer(Timer::Exchange, EXCHANGE);
             }
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let text =
+            |claim: &Claim| format!("{:?} {}", claim.state, claim.incarnation).to_lowercase();
+        shapes.table("members", self.members.iter().map(|(node, claim)| (node, text(claim))));
     }
 }
 

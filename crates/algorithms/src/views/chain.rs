@@ -38,7 +38,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Time, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 
 use super::replica::{Answer, Disk, Entry, Place, Table};
 use super::service::{LEASE, Service, View};
@@ -174,6 +174,11 @@ impl Node for Chain {
             }
             Timer::Retry(id) => self.ask_again(cx, id),
         }
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("view", disk.get().view.number);
+        self.table.show(shapes);
     }
 }
 

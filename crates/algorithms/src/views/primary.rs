@@ -36,7 +36,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Time, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 
 use super::replica::{Answer, Disk, Entry, Place, Table};
 use super::service::{Service, View};
@@ -201,6 +201,11 @@ impl Node for Primary {
             }
             Timer::Retry(id) => self.ask(cx, id),
         }
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("view", disk.get().view.number);
+        self.table.show(shapes);
     }
 }
 

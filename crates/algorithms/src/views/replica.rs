@@ -11,8 +11,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{Request, Response};
-use splitbrain_core::{ErrorCode, NodeId, RequestId, Wal};
+use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes, Wal};
 
 use super::service::View;
 
@@ -93,6 +94,11 @@ impl Table {
     pub fn read(&self, key: u64) -> Answer {
         let value = self.values.get(&key).copied().ok_or(ErrorCode::KEY_DOES_NOT_EXIST)?;
         Ok(Response::ReadOk { value })
+    }
+
+    /// Names the keys and their values, for [`Node::show`](splitbrain_core::Node::show).
+    pub fn show(&self, shapes: &mut Shapes) {
+        shapes.table("store", self.values.iter().map(|(key, value)| (key_name(*key), value)));
     }
 }
 
