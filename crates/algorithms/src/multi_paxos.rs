@@ -42,7 +42,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::paxos::Number;
 use splitbrain_algorithms::raft::Index;
 use splitbrain_algorithms::replicated::{Agreement, Cx, Entry, Replicated};
-use splitbrain_core::{NodeId, Wal, ms};
+use splitbrain_core::{NodeId, Shapes, Wal, ms};
 
 /// The time between two heartbeats. Each repeats the entries that are not chosen yet.
 const HEARTBEAT: Duration = ms(60);
@@ -228,6 +228,16 @@ impl Agreement for MultiPaxos {
     fn decided(&self, index: Index) -> Option<&Entry> {
         let (_, entry) = self.accepted.get(&index).filter(|_| index <= self.chosen)?;
         Some(entry)
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        let last = self.accepted.keys().next_back().map_or(0, |index| index.0);
+        let entries = (1..=last).map(|index| match self.accepted.get(&Index(index)) {
+            Some((number, entry)) => (u64::from(number.round), entry.words()),
+            None => (0, String::new()),
+        });
+        shapes.value("round", self.promised.map_or(0, |number| number.round));
+        shapes.log("log", 1, entries, self.chosen.0);
     }
 }
 

@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::kafka::{Kafka, LogName, Record, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time to wait for answers before the remaining owners are asked again.
 const RETRY: Duration = ms(200);
@@ -213,6 +213,11 @@ impl Node for PartitionedLog {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(call): Timer) {
         self.ask(cx, call);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("logs", self.logs.iter().map(|(name, log)| (name, format!("{log:?}"))));
+        shapes.table("committed offsets", &self.committed);
     }
 }
 

@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time a proposer waits for a majority before it tries a larger number.
 const RETRY: Duration = ms(200);
@@ -196,6 +196,20 @@ impl Node for Paxos {
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
         if !self.chosen && self.proposal.is_some() {
             self.prepare(cx);
+        }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let name = |number: Number| format!("{}.{}", number.round, number.proposer);
+        let words = |accepted: Option<Accepted>| match accepted {
+            Some((number, proposal)) => format!("x={} in {}", proposal.value, name(number)),
+            None => "nothing".to_owned(),
+        };
+        let promised = if self.number.round == 0 { "nothing".into() } else { name(self.number) };
+        shapes.value("promised", promised);
+        shapes.value("accepted", words(self.accepted));
+        if let Some((_, proposal)) = self.accepted.filter(|_| self.chosen) {
+            shapes.value("chosen", format!("x={}", proposal.value));
         }
     }
 }

@@ -31,8 +31,9 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::txn_rw_register::{Op, Request, Response, TxnRwRegister};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two merges. A range, so that the nodes do not all act at once.
 const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
@@ -129,6 +130,10 @@ impl Node for ReadCommitted {
             cx.send(peer, Message::Merge { values: self.values.clone() });
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("copy", self.values.iter().map(|(key, it)| (key_name(*key), it.value)));
     }
 }
 

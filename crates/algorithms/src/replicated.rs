@@ -27,8 +27,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::raft::{Applied, Ask, Clerk, Index, KvCommand, Machine, Once};
 use splitbrain_algorithms::raft::{Owner, Told};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, Data, Disk, ErrorCode, Fingerprint, Node, NodeId, RequestId};
+use splitbrain_core::{
+    Context, Data, Disk, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes,
+};
 use splitbrain_core::{ms, us};
 
 /// The time a clerk waits before it asks again.
@@ -66,6 +69,11 @@ pub trait Agreement: Clone + Eq + Hash + Debug + Sized + 'static {
 
     /// The entry at `index`, if neither it nor any entry before it can change any more.
     fn decided(&self, index: Index) -> Option<&Entry>;
+
+    /// Names the state that pictures draw, as [`Node::show`] does.
+    fn show(&self, shapes: &mut Shapes) {
+        let _ = shapes;
+    }
 }
 
 /// The context of an agreement.
@@ -79,6 +87,17 @@ pub enum Entry {
     Noop,
     /// A client's request, and the clerk that waits for the answer.
     Asked(Owner, Ask),
+}
+
+impl Entry {
+    /// The entry in a few characters, for pictures of a log.
+    pub fn words(&self) -> String {
+        match self {
+            Self::Noop => "no-op".to_owned(),
+            Self::Asked(_, Ask::Read { key, .. }) => format!("{}?", key_name(*key)),
+            Self::Asked(_, Ask::Command(command)) => command.words(),
+        }
+    }
 }
 
 /// A replica of the store, and the clerk of its clients.
@@ -207,6 +226,10 @@ impl<A: Agreement> Node for Replicated<A> {
             Timer::AskAgain => self.ask_again(cx),
         }
         self.apply(cx);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.agreement.show(shapes);
     }
 }
 

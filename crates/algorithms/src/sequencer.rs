@@ -27,8 +27,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that runs the transactions.
 const SEQUENCER: NodeId = NodeId(0);
@@ -135,6 +136,11 @@ impl Node for Sequencer {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(call): Timer) {
         self.ask(cx, call);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let rows = self.lists.iter().map(|(key, list)| (key_name(*key), format!("{list:?}")));
+        shapes.table("lists", rows);
     }
 }
 

@@ -28,7 +28,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The rule that all nodes come to the same decision.
 const ONE_DECISION: &str = "one decision: {value:abort|commit}";
@@ -163,6 +163,26 @@ impl Node for TwoPhaseCommit {
                     self.decide(cx, false);
                 }
             }
+        }
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        let state = match self.state {
+            State::Idle => "idle".to_owned(),
+            State::Prepared(value) => format!("prepared x={value}"),
+            State::Committed(value) => format!("committed x={value}"),
+            State::Aborted => "aborted".to_owned(),
+        };
+        shapes.value("state", state);
+        if let Some(record) = disk.log().last() {
+            let names: Vec<String> = self.yes.iter().map(NodeId::to_string).collect();
+            let decision = match record {
+                Entry::Begun => "none yet",
+                Entry::Decided { commit: true, .. } => "commit",
+                Entry::Decided { commit: false, .. } => "abort",
+            };
+            shapes.value("yes votes", names.join(" "));
+            shapes.value("decision", decision);
         }
     }
 }

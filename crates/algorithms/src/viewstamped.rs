@@ -46,7 +46,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::raft::Index;
 use splitbrain_algorithms::replicated::{Agreement, Cx, Entry, Replicated};
-use splitbrain_core::{Damage, NodeId, Wal, ms};
+use splitbrain_core::{Damage, NodeId, Shapes, Wal, ms};
 
 /// The time between two heartbeats. Each repeats the requests that are not committed yet.
 const HEARTBEAT: Duration = ms(60);
@@ -310,6 +310,13 @@ impl Agreement for Viewstamped {
 
     fn decided(&self, index: Index) -> Option<&Entry> {
         self.log[..place(self.commit).min(self.log.len())].get(place(index) - 1)
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        // An entry has no view of its own: the whole log is that of the last normal view.
+        let entries = self.log.iter().map(|entry| (self.normal, entry.words()));
+        shapes.value("view", self.view);
+        shapes.log("log", 1, entries, self.commit.0);
     }
 }
 

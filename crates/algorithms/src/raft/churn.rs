@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, Node, NodeId, RequestId};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes};
 
 use super::RaftKv;
 use super::node::{Disk, Message, Timer};
@@ -46,6 +46,11 @@ impl Node for RaftChurn {
             self.operate(cx);
         }
         self.0.handle_timer(cx, timer);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.0.show_server(shapes);
+        self.0.show_members(shapes);
     }
 }
 

@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{Request, Response};
 use splitbrain_core::{ErrorCode, NodeId};
 
@@ -53,6 +54,18 @@ impl KvCommand {
                 (it.session, it.sequence) == (other.session, other.sequence)
             }
             _ => false,
+        }
+    }
+
+    /// The command in a few characters, for pictures of a log.
+    pub fn words(&self) -> String {
+        match self {
+            Self::Register(_) => "open".to_owned(),
+            Self::Execute(Execute { request, .. }) => match *request {
+                Request::Read { key } => format!("{}?", key_name(key)),
+                Request::Write { key, value } => format!("{}={value}", key_name(key)),
+                Request::Cas { key, from, to } => format!("{}:{from}→{to}", key_name(key)),
+            },
         }
     }
 }

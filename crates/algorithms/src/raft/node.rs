@@ -17,7 +17,7 @@ use std::time::Duration;
 use litemap::LiteMap;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Time, Wal, ms, us};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, Wal, ms, us};
 
 use super::invariants::{self, Fact, Said};
 use super::{
@@ -139,6 +139,10 @@ impl Node for RaftKv {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         self.handle_timer(cx, timer);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.show_server(shapes);
     }
 }
 
@@ -473,6 +477,36 @@ impl RaftKv {
     /// The server, for tests and diagrams.
     pub const fn server(&self) -> &Raft<KvCommand> {
         &self.raft
+    }
+
+    /// The term, the log, and the votes of a candidate.
+    pub(super) fn show_server(&self, shapes: &mut Shapes) {
+        let words = |entry: &Entry<KvCommand>| match &entry.payload {
+            Payload::Noop => "no-op".to_owned(),
+            Payload::Command(command) => command.words(),
+            Payload::Configuration(members) if members.is_joint() => "joint".to_owned(),
+            Payload::Configuration(_) => "conf".to_owned(),
+        };
+        let first = self.raft.log().base().index.next();
+        let entries = self.raft.log().tail(first).map(|(_, entry)| (entry.term.0, words(entry)));
+        shapes.value("term", self.raft.current_term().0);
+        shapes.log("log", first.0, entries, self.raft.commit_index().0);
+        if let Role::PreCandidate { votes } | Role::Candidate { votes } = self.raft.role() {
+            let needed = self.raft.configuration().voters.len() / 2 + 1;
+            shapes.votes("votes", votes.iter().copied(), needed);
+        }
+    }
+
+    /// The members, as far as this server knows.
+    pub(super) fn show_members(&self, shapes: &mut Shapes) {
+        let Configuration { voters, outgoing, learners } = self.raft.configuration();
+        for (name, nodes) in [("voters", voters), ("old voters", outgoing), ("learners", learners)]
+        {
+            if !nodes.is_empty() {
+                let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
+                shapes.value(name, names.join(" "));
+            }
+        }
     }
 }
 

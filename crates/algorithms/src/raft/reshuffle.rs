@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Time, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 
 use super::RaftKv;
 use super::node::{Disk, Message, Timer};
@@ -53,6 +53,11 @@ impl Node for RaftReshuffle {
             self.take_snapshot(cx);
         }
         self.0.handle_timer(cx, timer);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.0.show_server(shapes);
+        self.0.show_members(shapes);
     }
 }
 

@@ -42,7 +42,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::transactions::{Shard, Txn, parts, whole};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
-use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Wal, ms, us};
+use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes};
+use splitbrain_core::{Wal, ms, us};
 
 /// The rule that all nodes come to the same decision.
 const ONE_DECISION: &str = "one decision: {value:abort|commit}";
@@ -216,6 +217,10 @@ impl Node for PresumedAbort {
                 }
             }
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.shard.show(shapes);
     }
 }
 

@@ -35,7 +35,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::transactions::Txn;
 use splitbrain_core::workload::bank::{Bank, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The rule that all nodes come to the same decision.
 const ONE_DECISION: &str = "one decision: {value:abort|commit}";
@@ -221,6 +221,11 @@ impl Node for PresumedCommit {
                 }
             }
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("balances", &self.balances);
+        shapes.value("in doubt", self.prepared.len());
     }
 }
 

@@ -33,7 +33,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::transactions::Txn;
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time to wait before an order is repeated.
 const RETRY: Duration = ms(100);
@@ -218,6 +218,12 @@ impl Node for Saga {
             Timer::Order(saga) => self.order(cx, saga), // rule 4
             Timer::Sum(read) => self.ask(cx, read),
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("seats", self.seats.len());
+        shapes.value("counter", self.counted.values().sum::<i64>());
+        shapes.value("open sagas", self.open.len());
     }
 }
 

@@ -15,8 +15,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::NodeId;
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::txn_list_append::Op;
+use splitbrain_core::{NodeId, Shapes};
 
 /// The unique name of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -84,6 +85,13 @@ impl Shard {
                 self.lists.entry(key).or_default().push(element);
             }
         }
+    }
+
+    /// Names the lists, and the number of prepared transactions, for pictures.
+    pub fn show(&self, shapes: &mut Shapes) {
+        let rows = self.lists.iter().map(|(key, list)| (key_name(*key), format!("{list:?}")));
+        shapes.table("lists", rows);
+        shapes.value("in doubt", self.prepared.len());
     }
 }
 

@@ -35,7 +35,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::transactions::{Shard, Txn, parts, whole};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
-use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The rule that all nodes come to the same decision.
 const ONE_DECISION: &str = "one decision: {value:abort|commit}";
@@ -247,6 +247,10 @@ impl Node for ThreePhaseCommit {
             Timer::Answers(txn) => self.conclude(cx, txn),
             Timer::Silence(txn) => self.take_over(cx, txn),
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.shard.show(shapes);
     }
 }
 
