@@ -34,7 +34,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::{Api, Context, Data, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Api, Context, Data, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two retransmissions of unconfirmed messages.
 const RETRY: Duration = ms(200);
@@ -72,6 +72,11 @@ pub trait Process: Clone + Eq + Hash + Debug + Sized + 'static {
     /// Handles a tick: some time has passed. `choice` is drawn at random.
     fn on_tick(&mut self, turn: &mut Turn<'_, Self>, choice: u32) {
         let _ = (turn, choice);
+    }
+
+    /// Names the parts of the state that pictures show, as [`Node::show`] does.
+    fn show(&self, shapes: &mut Shapes) {
+        let _ = shapes;
     }
 }
 
@@ -196,6 +201,10 @@ impl<P: Process> Node for Perfect<P> {
                 cx.set_timer(Timer::Tick, TICK);
             }
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.process.show(shapes);
     }
 }
 

@@ -34,8 +34,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two heartbeats of the primary.
 const HEARTBEAT: Duration = ms(50);
@@ -151,6 +152,10 @@ impl Node for PrimaryBackup {
             }
             Timer::Silence => self.take_over(cx),
         }
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("data", self.table.iter().map(|(key, value)| (key_name(*key), value)));
     }
 }
 

@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes};
 
 const HOLDER: NodeId = NodeId(0);
 
@@ -69,6 +69,10 @@ impl Node for SingleCopy {
             }
             Message::Back { id, value, wrote } => Self::answer(cx, id, value, wrote), // rule 2
         }
+    }
+
+    fn show(&self, (): &(), shapes: &mut Shapes) {
+        shapes.table("copy", self.value.map(|value| ("x", value)));
     }
 }
 

@@ -17,7 +17,7 @@
 //! READ NEXT   broadcast/flooding.rs, where nodes send messages to each other
 
 use splitbrain_core::workload::unique_ids::{self, Id, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
 /// A node that builds ids from its name, its boot number and a counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -49,4 +49,9 @@ impl Node for UniqueIds {
     }
 
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("boot", self.boot);
+        shapes.value("counter", self.given);
+    }
 }

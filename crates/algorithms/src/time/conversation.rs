@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::chat::{Chat, Relation, Request, Response};
-use splitbrain_core::{ErrorCode, NodeId, RequestId};
+use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes};
 
 use super::lamport::{LamportClock, Stamp};
 
@@ -81,6 +81,11 @@ impl Process for Conversation {
     fn on_message(&mut self, _: &mut Turn<'_, Self>, from: NodeId, post: Post) {
         self.clock.receive(post.time);
         self.posts.insert(Stamp { time: post.time, node: from }, post.message); // rule 1
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        shapes.clock("Lamport", [self.clock.now()]);
+        shapes.table("time of post", self.posts.iter().map(|(stamp, post)| (post, stamp.time)));
     }
 }
 

@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::unique_ids::{Id, Request, Response, UniqueIds};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 use super::hybrid::{HybridClock, HybridStamp};
 
@@ -100,6 +100,12 @@ impl Node for HybridIds {
             self.raise(cx, stamp);
         }
         self.compare(cx, from, given);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let HybridStamp { wall_ms, count } = self.clock.now();
+        shapes.value("clock", format_args!("{wall_ms}.{count}"));
+        shapes.value("ceiling", self.ceiling.wall_ms);
     }
 }
 

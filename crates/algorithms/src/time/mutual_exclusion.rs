@@ -38,7 +38,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain_core::{ErrorCode, NodeId, RequestId};
+use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes};
 
 use super::lamport::{LamportClock, Stamp};
 
@@ -145,6 +145,11 @@ impl Process for MutualExclusion {
             }
         }
         self.enter(turn);
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        shapes.clock("Lamport", [self.clock.now()]);
+        shapes.table("queue", self.queue.iter().map(|request| (request.node, request.time)));
     }
 }
 

@@ -31,7 +31,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
-use splitbrain_core::{NodeId, RequestId};
+use splitbrain_core::{NodeId, RequestId, Shapes};
 
 /// The process as a node.
 pub type ChandyLamport = Perfect<Snapshot>;
@@ -140,6 +140,11 @@ impl Process for Snapshot {
             self.balance = self.balance.saturating_sub(amount);
             turn.send(peers[(choice % count) as usize], Message::Transfer { amount });
         }
+    }
+
+    fn show(&self, shapes: &mut Shapes) {
+        shapes.value("balance", self.balance);
+        shapes.table("recorded", self.recording.iter().map(|(name, part)| (name.by, part.total)));
     }
 }
 
