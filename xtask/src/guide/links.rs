@@ -129,9 +129,16 @@ impl Chapters {
     }
 }
 
-/// The terms of the glossary.
+/// The part of `docs/glossary.md` that the guide shows: all before the words of splitbrain itself,
+/// which have a heading of the second level.
+pub(super) fn for_readers(glossary: &str) -> &str {
+    glossary.split_once("\n## ").map_or(glossary, |(first, _)| first)
+}
+
+/// The terms of the guide's glossary.
 pub(super) fn terms(glossary: &str) -> Vec<String> {
-    glossary.lines().filter_map(|line| line.strip_prefix("### ")).map(str::to_owned).collect()
+    let lines = for_readers(glossary).lines();
+    lines.filter_map(|line| line.strip_prefix("### ")).map(str::to_owned).collect()
 }
 
 /// The anchor that a heading gets.
@@ -216,6 +223,11 @@ mod tests {
             ("b.md", "# B\n"),
         ]);
         assert_eq!(whats(bad.summary()), ["b.md is listed 0 times", "`a.md` calls itself `A`"]);
+    }
+
+    #[test]
+    fn the_words_of_splitbrain_are_no_terms_of_the_guide() {
+        assert_eq!(terms("# G\n\n### quorum\nA.\n\n## Words\n\n### luck\nB.\n"), ["quorum"]);
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
 
-use super::links::{Chapters, anchor};
+use super::links::{Chapters, anchor, for_readers};
 use crate::concordance;
 use crate::tree::Tree;
 
@@ -176,7 +176,7 @@ fn bugs(tree: &Tree) -> Result<String> {
 fn glossary(tree: &Tree, texts: &BTreeMap<String, String>) -> Result<String> {
     let text = tree.text("docs/glossary.md")?;
     let chapters = Chapters::read(texts);
-    let mut sections = text.split("\n### ");
+    let mut sections = for_readers(&text).split("\n### ");
     let mut out = made_from("`docs/glossary.md`") + sections.next().unwrap_or("");
     for section in sections {
         let (term, meaning) = section.split_once('\n').context("a term has a meaning")?;

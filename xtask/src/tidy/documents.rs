@@ -66,7 +66,9 @@ pub(super) fn links(tree: &Tree) -> Result<Vec<Complaint>> {
     let text = tree.text(glossary)?;
     let terms = terms(&text);
     let mut complaints = Vec::new();
-    for pair in terms.windows(2) {
+    // Each of the two parts of the glossary has its own alphabetical order.
+    let second = text.lines().position(|line| line.starts_with("## ")).unwrap_or(0);
+    for pair in terms.windows(2).filter(|pair| !(pair[0].0..pair[1].0).contains(&second)) {
         if pair[0].1.to_lowercase() >= pair[1].1.to_lowercase() {
             let what = format!("`{}` must not stand after `{}`", pair[1].1, pair[0].1);
             complaints.push(Complaint::new(glossary, pair[1].0, what));
