@@ -35,7 +35,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::dht::{self, Dht, Request, Response};
-use splitbrain_core::{Context, Node, NodeId, RequestId, ms};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, ms};
 
 /// The number of nodes that keep a value, and of contacts in a bucket: `k` in the paper.
 pub const COPIES: usize = 4;
@@ -97,6 +97,8 @@ pub struct Kademlia {
     values: BTreeMap<Key, (u32, bool)>,
     searches: BTreeMap<Key, Search>,
     rounds: u32,
+    /// For pictures: the last key that a client looked for, and the nodes that were asked for it.
+    trail: Option<(Key, Vec<NodeId>)>,
 }
 
 /// A search for the nodes that are closest to a key.
@@ -178,6 +180,7 @@ impl Node for Kademlia {
             values: BTreeMap::new(),
             searches: BTreeMap::new(),
             rounds: 0,
+            trail: None,
         };
         cx.set_timer(Timer::Round, ROUND / 2..=ROUND);
         // [kademlia §2.3] A node joins by a look-up of its own id.
@@ -194,6 +197,7 @@ impl Node for Kademlia {
                 self.go_on(cx, dht::hash(value));
             }
             Request::Find { key } => {
+                self.trail = Some((key, Vec::new()));
                 if let Some((value, _)) = self.values.get(&key) {
                     return cx.reply(id, Response::FindOk { value: Some(*value) });
                 }
@@ -241,6 +245,22 @@ impl Node for Kademlia {
             Message::Found { key: *key, value: None, closest: eclipse },
         ]
     }
+
+    fn show(&self, (): &(), shapes: &mut Shapes) {
+        let me = self.me.id.into();
+        if let Some((key, trail)) = &self.trail {
+            let asked = || trail.iter().map(|node| Contact::of(*node));
+            shapes.ring("ids", Key::BITS, me, asked().map(|it| it.id.into()), Some((*key).into()));
+            // Of a distance, the first ten bits.
+            let distance = |it: Contact| format!("{:010b}", (it.id ^ key) >> (Key::BITS - 10));
+            shapes.table("distance", asked().map(|it| (it.node, distance(it))));
+        } else {
+            shapes.ring("ids", Key::BITS, me, self.contacts().map(|it| it.id.into()), None);
+        }
+        if !self.values.is_empty() {
+            shapes.table("values", self.values.iter().map(|(key, it)| (dht::name(*key), it.0)));
+        }
+    }
 }
 
 impl Kademlia {
@@ -284,6 +304,11 @@ impl Kademlia {
             *state = State::Asked(1);
             has_asked = true;
             cx.send(*node, Message::Find { key });
+            if let Some((wanted, trail)) = &mut self.trail
+                && (*wanted == key && !search.finding.is_empty() && !trail.contains(node))
+            {
+                trail.push(*node);
+            }
         }
         if has_asked {
             cx.set_timer(Timer::Search(key), PATIENCE);

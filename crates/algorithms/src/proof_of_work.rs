@@ -34,7 +34,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::ledger::{self, Ledger, Payment, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The average time between two blocks of the whole network.
 const INTERVAL: Duration = ms(100);
@@ -173,6 +173,23 @@ impl Node for ProofOfWork {
         self.learn(cx, block.clone());
         cx.broadcast(Message::Blocks { blocks: vec![block] });
         mine(cx);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let mut blocks: Vec<_> = self.blocks.iter().collect();
+        blocks.sort_by_key(|(_, (length, _))| *length);
+        let blocks = blocks.into_iter().map(|(id, (_, it))| (*id, it.parent, words(it)));
+        let confirmed = self.chain.iter().rev().nth(CONFIRMATIONS - 1);
+        shapes.tree("chain", blocks, self.tip(), confirmed.copied());
+    }
+}
+
+/// A block in a picture: its miner, and what it pays.
+fn words(block: &Block) -> String {
+    match block.payments[..] {
+        [] => block.miner.to_string(),
+        [Payment { coin, to }] => format!("{} {coin}→{to}", block.miner),
+        ref many => format!("{} {} pay", block.miner, many.len()),
     }
 }
 
