@@ -14,7 +14,7 @@ use splitbrain_algorithms::raft::{
 use splitbrain_core::workload::contracts::{
     Contracts, Receipt, Request, Response, Transaction, name,
 };
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Time, Wal, ms, us};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, Wal, ms, us};
 
 use super::State;
 
@@ -160,6 +160,31 @@ impl Node for Replica {
             Timer::AskAgain => self.ask_again(cx),
         }
         self.settle(cx);
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let (log, accounts) = (self.raft.log(), &self.state.accounts);
+        let first = log.base().index.next();
+        let entries = log.tail(first).map(|(_, entry)| (entry.term.0, words(entry)));
+        shapes.log("log", first.0, entries, self.raft.commit_index().0);
+        let coins = |account| (name(account), accounts.coins(account));
+        shapes.table("people", (1..=Contracts::PEOPLE).map(coins));
+        let others = [Contracts::ESCROW, Contracts::OLD_ESCROW, Contracts::THIEF, Contracts::FEES];
+        shapes.table("coins", others.map(coins));
+        shapes.value("hash", format!("#{:04x}", self.state.digest() & 0xFFFF));
+    }
+}
+
+/// An entry of the log in a picture.
+const fn words(entry: &Entry<Command>) -> &'static str {
+    let Payload::Command(Command(transaction)) = &entry.payload else { return "no-op" };
+    match transaction.to {
+        Contracts::ESCROW | Contracts::OLD_ESCROW if transaction.value == 0 => "rel",
+        Contracts::ESCROW | Contracts::OLD_ESCROW => "dep",
+        Contracts::TOKEN => "give",
+        Contracts::THIEF => "steal",
+        Contracts::ENDLESS => "loop",
+        _ => "pay",
     }
 }
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::signature::{Key, Signed};
+use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
-use splitbrain_core::{Context, Node, NodeId, RequestId, Wal, ms, us};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms, us};
 
 use super::{
     Answer, Ask, Checkpoint, Client, Clients, Digest, Group, Message, NewView, Prepared, Service,
@@ -112,6 +113,18 @@ impl Slot {
         let is_enough = equal >= group.quorum(); // rule 3
         is_enough.then(|| self.prepared(group)).flatten().map(|(_, it)| (digest, it.ask))
     }
+
+    /// The accepted proposal in a picture.
+    fn words(&self) -> String {
+        let Some((_, ask)) = &self.proposal else { return "?".into() };
+        match ask.as_ref().map(|ask| &ask.unverified().request) {
+            None => "empty".into(),
+            Some(Request::Read { key }) => format!("{}?", key_name(*key)),
+            Some(Request::Write { key, value } | Request::Cas { key, to: value, .. }) => {
+                format!("{}={value}", key_name(*key))
+            }
+        }
+    }
 }
 
 /// The timers of a node.
@@ -203,6 +216,30 @@ impl Node for Pbft {
 
     fn lies(&self, message: &Message) -> Vec<Message> {
         self.false_messages(message)
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let Kept { view, low, slots, service, .. } = &self.kept;
+        shapes.value("view", view);
+        let places = low + 1..=slots.keys().last().copied().unwrap_or(0);
+        let entry = |place| {
+            let slot = slots.get(&place);
+            let proposed = slot.and_then(|it| it.proposal.as_ref());
+            let view = proposed.map_or(*view, |(vote, _)| vote.unverified().view);
+            (view, slot.map_or_else(|| "?".into(), Slot::words))
+        };
+        shapes.log("log", low + 1, places.map(entry), service.executed);
+        // The votes that agree with the last proposal that this replica has accepted.
+        let last = slots.values().rev().find_map(|it| Some((it, it.proposal.as_ref()?.0)));
+        let (mut prepares, mut commits) = (Vec::new(), Vec::new());
+        if let Some((slot, proposal)) = last {
+            let digest = proposal.unverified().digest;
+            let votes = slot.votes.iter().filter(|(_, it)| it.unverified().digest == digest);
+            prepares.extend(votes.map(|(node, _)| *node));
+            commits.extend(slot.commits.iter().filter(|it| *it.1 == digest).map(|it| *it.0));
+        }
+        shapes.votes("prepare", prepares, self.group.quorum());
+        shapes.votes("commit", commits, self.group.quorum());
     }
 }
 

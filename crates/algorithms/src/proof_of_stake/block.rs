@@ -98,6 +98,24 @@ impl Tree {
         self.blocks.get(&id).map(|(_, block)| block)
     }
 
+    /// All blocks for a picture, the highest ones last: the id, the parent, and a few words. A
+    /// checkpoint has its number, as in `C2`.
+    pub(super) fn pictured(&self) -> impl Iterator<Item = (u64, u64, String)> {
+        let mut blocks: Vec<_> = self.blocks.iter().collect();
+        blocks.sort_by_key(|(_, (height, _))| *height);
+        blocks.into_iter().map(|(id, (height, block))| {
+            let block = block.unverified();
+            let checkpoint = (height % SPACING == 0).then(|| format!("C{}", height / SPACING));
+            let paid = match block.payments[..] {
+                [] => None,
+                [Payment { coin, to }] => Some(format!("{coin}→{to}")),
+                ref many => Some(format!("{} pay", many.len())),
+            };
+            let words: Vec<String> = checkpoint.into_iter().chain(paid).collect();
+            (id.0, block.parent.0, words.join(" "))
+        })
+    }
+
     /// The number of blocks up to this one.
     pub fn height(&self, id: BlockId) -> u64 {
         self.blocks.get(&id).map_or(0, |(height, _)| *height)

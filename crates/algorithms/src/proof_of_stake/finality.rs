@@ -87,6 +87,11 @@ impl Finality {
         &self.evidence
     }
 
+    /// The stake that has voted for this link.
+    pub(super) fn support(&self, link: Link, stakes: &Stakes) -> u64 {
+        self.votes.get(&link).map_or(0, |votes| stakes.sum(votes.keys()))
+    }
+
     /// The link for which to vote: to the last checkpoint of the chain up to `tip` (rule 2).
     pub fn link_to(&self, tip: BlockId, tree: &Tree) -> Link {
         Link { source: self.justified, target: tree.last_checkpoint(tip) }

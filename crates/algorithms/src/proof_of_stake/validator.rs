@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::signature::{Key, Signed};
 use splitbrain_core::workload::ledger::{self, Ledger, Payment, Request, Response};
-use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 use super::{Block, BlockId, Finality, Link, SPACING, Stakes, Tree, Vote};
 
@@ -165,6 +165,24 @@ impl Node for ProofOfStake {
 
     fn lies(&self, message: &Message) -> Vec<Message> {
         self.false_messages(message)
+    }
+
+    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let (finality, (guilty, total)) = (&self.finality, self.evidence());
+        shapes.tree(
+            "chain",
+            self.tree.pictured(),
+            self.tip().0,
+            Some(finality.finalized().block.0),
+        );
+        let tally = self.voted.map_or("none".into(), |link| {
+            let stake = finality.support(link, &self.stakes);
+            format!("C{}→C{}: {stake}/{total}", link.source.height, link.target.height)
+        });
+        shapes.value("vote", tally);
+        shapes.value("justified", format!("C{}", finality.justified().height));
+        shapes.value("final", format!("C{}", finality.finalized().height));
+        shapes.value("slashable", format!("{guilty}/{total}"));
     }
 }
 
