@@ -1,5 +1,5 @@
 //! The project's own chores, one file each: `cargo xtask ci`, `campaign`, `tidy`, `concordance`,
-//! `nodes`, `wrong`, `guide`, `bench`, `web`, `fuzz`, `course`, `budget`, `package`, `semver`.
+//! `nodes`, `wrong`, `guide`, `bench`, `web`, `site`, `fuzz`, `course`, `budget`, `package`, `semver`.
 //!
 //! A chore prints its plan, then its actions and how long each step took. Exit status: 0 all is
 //! well, 1 the chore found something wrong, 3 it could not run.
@@ -26,6 +26,7 @@ mod plan;
 mod ports;
 mod readme;
 mod semver;
+mod site;
 mod tidy;
 mod tree;
 mod web;
@@ -56,7 +57,7 @@ const NODES: &[(&str, &str)] = &[
     ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
 ];
 
-const CHORES: [Chore; 15] = [
+const CHORES: [Chore; 16] = [
     Chore {
         name: "ci",
         about: "everything that must hold before a commit reaches main",
@@ -75,6 +76,15 @@ const CHORES: [Chore; 15] = [
         about: "the tests that take too long for every commit: all solutions, all wrong programs",
         options: &[],
         run: campaign::run,
+    },
+    Chore {
+        name: "site",
+        about: "the guide with its live figures, as static files for any web host",
+        options: &[
+            ("--out=FOLDER", "the folder of the site; target/site by default"),
+            ("--check", "also play every figure in a browser"),
+        ],
+        run: site::run,
     },
     Chore {
         name: "tidy",

@@ -73,7 +73,9 @@ impl Tree {
     pub(crate) fn splitbrain(&self) -> Result<PathBuf> {
         // With an example, cargo also counts the features that only tests need.
         let mut build = self.cargo(&["build", "--quiet", "--workspace", "--bin", "splitbrain"]);
-        let status = build.args(["--example", "splitbrain-trials"]).status()?;
+        let status = build
+            .args(["--example", "splitbrain-trials", "--example", "splitbrain-site"])
+            .status()?;
         ensure!(status.success(), "the program does not build");
         Ok(self.file_of("splitbrain"))
     }

@@ -5,6 +5,7 @@
 
 use std::env;
 use std::fs;
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
@@ -12,6 +13,7 @@ use anyhow::{Context, Result, ensure};
 use crate::tree::Tree;
 
 const TESTS: &str = "crates/viewer/tests/web";
+const SITE_TEST: &str = "crates/viewer/tests/web/site.js";
 const PACKAGES: &str = "target/web";
 
 /// Checks the scripts. Returns whether nothing is wrong.
@@ -29,6 +31,14 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
     let mut node = tree.program("node", &arguments);
     node.env("SPLITBRAIN_PROGRAM", program);
     Ok(passes(tree.program("node", &[&types, "-p", TESTS]))? && passes(node)?)
+}
+
+/// Plays the figures of the site in this folder in a browser. Returns whether nothing is wrong.
+pub(crate) fn test_site(tree: &Tree, site: &Path) -> Result<bool> {
+    install(tree)?;
+    let mut node = tree.program("node", &["--test", SITE_TEST]);
+    node.env("SPLITBRAIN_PROGRAM", tree.file_of("splitbrain")).env("SPLITBRAIN_SITE", site);
+    passes(node)
 }
 
 /// Whether a program can be started.

@@ -76,6 +76,18 @@ impl Node {
             self.paths.node
         )
     }
+
+    /// An expression in Rust for the node without its type. It needs the variables `name` and
+    /// `settings`.
+    pub fn erased(&self) -> String {
+        let judge =
+            self.paths.judge.as_ref().map_or_else(|| "None".into(), |it| format!("Some({it})"));
+        format!(
+            "splitbrain_runner::stage::erased::ErasedNode {{ name, settings, judge: {judge}, \
+             start: splitbrain_core::Erased::start_as::<{}> }}",
+            self.paths.node
+        )
+    }
 }
 
 impl Program {

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, anyhow};
 
 use crate::catalog::Node;
+use crate::plant::{Planted, plant};
 
 /// The files of some modules, by their paths beside `main.rs`.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
@@ -55,6 +56,29 @@ impl Sources {
         }
         self.files.insert(file.into(), text);
         Ok(())
+    }
+
+    /// These sources with every patch that fits behind a switch, and the number of each such copy:
+    /// see [`plant`].
+    ///
+    /// # Errors
+    /// When a patch does not apply.
+    pub fn switched(&self, family: &[&Node]) -> Result<(Self, BTreeMap<String, usize>)> {
+        let mut by_file: BTreeMap<&str, Vec<Planted>> = BTreeMap::new();
+        for (number, node) in (1..).zip(family) {
+            let Some(patch) = &node.patch else { continue };
+            let text = Self::of(node)?.files.remove(&patch.file).context("it has applied")?;
+            let planted = [Planted { name: node.name.clone(), number, text }];
+            if plant(&self.files[&patch.file], &planted).is_ok() {
+                by_file.entry(&patch.file).or_default().extend(planted);
+            }
+        }
+        let (mut sources, mut switches) = (self.clone(), BTreeMap::new());
+        for (file, bugs) in by_file {
+            sources.replace(file, plant(&self.files[file], &bugs).map_err(|it| anyhow!(it))?)?;
+            switches.extend(bugs.into_iter().map(|bug| (bug.name, bug.number)));
+        }
+        Ok((sources, switches))
     }
 
     /// Whether a module is from a folder in `nodes/`, where cargo does not see it.

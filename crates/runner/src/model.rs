@@ -4,8 +4,10 @@ use std::sync::OnceLock;
 
 use serde::Deserialize;
 use splitbrain_core::workload::{Draw, Topology, Workload, read_request};
-use splitbrain_core::{Described, History, Key, Node, NodeId, Request, Verdict, ms};
-use splitbrain_explore::{Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers};
+use splitbrain_core::{Described, History, Key, Node, NodeId, Request, Start, Verdict, ms};
+use splitbrain_explore::{
+    Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers, case_started_by,
+};
 use splitbrain_judges::Judge;
 use splitbrain_lab::judging;
 
@@ -77,6 +79,7 @@ pub(crate) fn case<N: Shareable + Node<Api: Judge>>(
     cluster: &SmallCluster,
     (promises, is_final): (&[&str], bool),
     code: &Code<N>,
+    start: Start<N>,
 ) -> Result<Box<dyn Case>> {
     let own: fn(&History<N::Api>) -> Verdict = match promises {
         _ if is_final => N::Api::judge_final,
@@ -102,7 +105,7 @@ pub(crate) fn case<N: Shareable + Node<Api: Judge>>(
     };
     let read = |text: &str| splitbrain_judges::read(text.as_bytes()).map_err(|why| why.to_string());
     let ask: fn(&str) -> Result<Request<N>, String> = read_request::<N::Api>;
-    Ok(splitbrain_explore::case(String::from(name).leak(), N::Api::NAME, model, read, ask))
+    Ok(case_started_by(String::from(name).leak(), N::Api::NAME, start, model, read, ask))
 }
 
 impl SmallCluster {

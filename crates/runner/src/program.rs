@@ -90,7 +90,7 @@ impl Program {
         let promises = (&*settings.promises, settings.is_final);
         Ok(Self {
             subject: Some(Box::new(settings.subject::<N>(name))),
-            case: Some(case(name, &settings.explore, promises, code)?),
+            case: Some(case(name, &settings.explore, promises, code, N::start)?),
             is_complete: settings.explore.complete,
             ..Self::new(typed)
         })

@@ -8,6 +8,7 @@
 //!             the length of its header, the header as JSON, and a trace file.
 //! READ NEXT   stage/script.rs, ../../sim/src/world/stage.rs, ../../explore/src/play/stage.rs
 
+pub mod erased;
 mod script;
 
 use std::time::Duration;
@@ -15,7 +16,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use splitbrain_core::moves::{Move, Moves};
-use splitbrain_core::{Fault, Injection, LinkFault, Ratio, Time, ms};
+use splitbrain_core::{Fault, FaultKind, Injection, LinkFault, Ratio, Time, ms};
 use splitbrain_explore::{Case, NODES_MAX, Opening, Played, Scenario};
 use splitbrain_lab::trace_file::{self, About};
 use splitbrain_lab::{Evidence, evidence};
@@ -95,6 +96,7 @@ pub fn film(program: &Program, order: &str) -> Result<Vec<u8>> {
         scripted(program.subject()?, &script, &play)?
     };
     header["node"] = json!(node);
+    header["can_lie"] = json!(program.subject()?.usual().faults.contains(&FaultKind::Lie));
     header["requests"] = requests(program.subject()?, &script)?;
     if script.finds.is_some() {
         header["finds"] = json!(script.finds);

@@ -1,11 +1,10 @@
 //! Which programs are compiled, and which trials each of them runs.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use splitbrain_builder::{Kind, Node, Optimisation, Planted, Program, Sources, plant};
+use splitbrain_builder::{Kind, Node, Optimisation, Program, Sources};
 use splitbrain_explore::Scenario;
 use splitbrain_runner::Settings;
 use splitbrain_trials::{Built, Job, Outcome, Trial};
@@ -80,7 +79,7 @@ struct Planner<'a> {
 impl Planner<'_> {
     /// One program with all patches that fit behind a switch, and one for each other patch.
     fn units(&self, family: &[&Node], chosen: &[&Node]) -> Result<Vec<Unit>> {
-        let (switched, switches) = self.switched(family)?;
+        let (switched, switches) = self.sources.switched(family)?;
         let original = built(self.original, 0);
         let is_shrunk =
             |node: &&&Node| node.is_found_by("sim") && node.header("unnoticed").is_none();
@@ -116,28 +115,6 @@ impl Planner<'_> {
         let program = program(self.original, switched)?;
         units.push(Unit { program, jobs: shared, linted: linted.transpose()? });
         Ok(units)
-    }
-
-    /// The sources with every patch that fits behind a switch, and the number of each such copy.
-    fn switched(&self, family: &[&Node]) -> Result<(Sources, BTreeMap<String, usize>)> {
-        let mut by_file: BTreeMap<&str, Vec<Planted>> = BTreeMap::new();
-        for (number, node) in (1..).zip(family) {
-            let Some(patch) = &node.patch else { continue };
-            let text = Sources::of(node)?.files.remove(&patch.file).context("it has applied")?;
-            let planted = [Planted { name: node.name.clone(), number, text }];
-            if plant(&self.sources.files[&patch.file], &planted).is_ok() {
-                by_file.entry(&patch.file).or_default().extend(planted);
-            }
-        }
-        let (mut sources, mut switches) = (self.sources.clone(), BTreeMap::new());
-        for (file, bugs) in by_file {
-            sources.replace(
-                file,
-                plant(&self.sources.files[file], &bugs).map_err(|it| anyhow!(it))?,
-            )?;
-            switches.extend(bugs.into_iter().map(|bug| (bug.name, bug.number)));
-        }
-        Ok((sources, switches))
     }
 
     fn trials(&self, node: &Node, has_original: bool, is_first_bug: bool) -> Result<Vec<Trial>> {

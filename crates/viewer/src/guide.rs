@@ -7,42 +7,10 @@ use splitbrain_judges::show::theme;
 use splitbrain_runner::nearest;
 
 /// The chapters, in reading order.
-const CHAPTERS: &[&str] = &[
-    "preface",
-    "how-to-use",
-    "map",
-    "distributed",
-    "network",
-    "availability",
-    "broadcast",
-    "retries",
-    "time",
-    "counters",
-    "failure",
-    "consistency",
-    "quorums",
-    "consensus",
-    "raft",
-    "servers",
-    "transactions",
-    "byzantine",
-    "proof-of-work",
-    "kademlia",
-    "pbft",
-    "contracts",
-    "proof-of-stake",
-    "laboratory",
-    "bugs",
-    "findings",
-    "findings-objects",
-    "findings-sessions",
-    "findings-replicas",
-    "findings-logs",
-    "findings-transactions",
-    "findings-nodes",
-    "concordance",
-    "glossary",
-];
+static CHAPTERS: LazyLock<Vec<&str>> = LazyLock::new(|| {
+    let links = markdown("SUMMARY").lines().filter_map(|line| line.rsplit_once("]("));
+    links.filter_map(|(_, target)| target.strip_suffix(".md)")).collect()
+});
 
 /// The text of a file in the folder of the guide.
 fn file(path: &str) -> Option<&'static str> {
@@ -81,21 +49,28 @@ pub(crate) fn nearest_chapter(typed: &str) -> Option<&'static str> {
 
 /// A page with the guide's table of contents beside the text. `title` and `body` are already HTML.
 pub(crate) fn document(title: &str, body: &str) -> String {
+    with_head(title, &format!("<style>\n{}</style>", style()), body)
+}
+
+/// The style of such a page.
+pub(crate) fn style() -> String {
+    format!("{}{}", theme::css(), include_str!("style.css"))
+}
+
+fn with_head(title: &str, head: &str, body: &str) -> String {
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width\">\n\
          <meta name=\"color-scheme\" content=\"light dark\">\n\
          <link rel=\"icon\" href=\"/icon.svg\">\n<title>{title}</title>\n\
-         <style>\n{}{}</style>\n<body class=\"sb\">\n<main>\n{body}</main>\n\
+         {head}\n<body class=\"sb\">\n<main>\n{body}</main>\n\
          <nav id=\"contents\" aria-label=\"Contents\">\n<p><a href=\"/\">splitbrain</a></p>\n{}</nav>\n",
-        theme::css(),
-        include_str!("style.css"),
         contents(),
     )
 }
 
-/// The page of a chapter.
-pub(crate) fn chapter(name: &str) -> Option<String> {
+/// The page of a chapter. Its figures need the key of the site.
+pub(crate) fn chapter(name: &str, key: &str) -> Option<String> {
     let at = CHAPTERS.iter().position(|known| *known == name)?;
     let text = markdown(name);
     let link = |at: Option<usize>, before: &str, after: &str| {
@@ -113,7 +88,13 @@ pub(crate) fn chapter(name: &str) -> Option<String> {
         link(Some(at + 1), "", " →"),
     );
     let here = format!("<a href=\"/guide/{name}\"");
-    let page = document(&title(text), &body);
+    let styles = ["/web/theme.css", "/guide/style.css", "/web/stage/stage.css"];
+    let head = format!(
+        "<meta name=\"key\" content=\"{key}\">\n{}\
+         <script type=\"module\" src=\"/web/stage/figures.js\"></script>",
+        styles.map(|it| format!("<link rel=\"stylesheet\" href=\"{it}\">\n")).concat()
+    );
+    let page = with_head(&title(text), &head, &body);
     Some(page.replacen(&here, &format!("{here} aria-current=\"page\""), 1))
 }
 

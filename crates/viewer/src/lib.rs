@@ -24,3 +24,4 @@ mod web;
 
 pub use lab::Lab;
 pub use view::{OpenPage, View, beside, show, view};
+pub use web::files_of_a_site;

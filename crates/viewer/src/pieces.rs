@@ -1,4 +1,4 @@
-//! Pieces: what the stage can play. A piece is a figure of the guide, a demo, a node, or a run.
+//! Pieces: what the stage can play. A piece is a figure of the guide, a demo, or a saved run.
 
 use std::fs;
 use std::path::Path;
@@ -83,12 +83,6 @@ impl Piece {
         bugs.iter().chain(&plant).try_for_each(|bug| piece.offer(bug))?;
         piece.source["script"] = json!(text);
         Ok(Self { title: script.title, plant: plant.or(piece.plant), ..piece })
-    }
-
-    /// A built-in node or an exercise, in a cluster in which nothing has happened yet.
-    pub(crate) fn of_node(name: &str, nodes: u16) -> Result<Self> {
-        let script = format!("{name}\n\nnode: {name}\nnodes: {nodes}\n");
-        Self::new(name, json!({ "script": script }))?.with_all_bugs()
     }
 
     /// The saved run in this folder, whose node is `program`.

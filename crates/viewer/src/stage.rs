@@ -33,13 +33,6 @@ pub(crate) fn list() -> Result<Value> {
 /// The piece with this id.
 pub(crate) fn piece(site: &Site, id: &str) -> Result<Piece> {
     let piece = match id.split_once('/') {
-        Some(("node", name)) => {
-            let is_lying = |node: splitbrain_builder::Node| node.settings().contains("\"liars\"");
-            Piece::of_node(
-                name,
-                if splitbrain_builder::find(name)?.is_some_and(is_lying) { 4 } else { 3 },
-            )?
-        }
         Some(("run", name)) => {
             let path = site.path(name).with_context(|| format!("no run {name:?}"))?;
             Piece::of_run(&path, &site.about(&path)?.program.context("this run has no node")?)?

@@ -15,6 +15,7 @@ use splitbrain_lab::{runs, write_out};
 
 use crate::guide::{self, document};
 use crate::lab::Lab;
+use crate::pieces::SCENARIO;
 use crate::server::{self, Answer, PATIENCE, Request, Rules};
 use crate::site::Site;
 use crate::{api, web};
@@ -34,6 +35,7 @@ pub struct View {
 pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
 
 const PORT: u16 = 4100;
+const HTML: &str = "text/html; charset=utf-8";
 
 /// Serves the pages until Ctrl-C.
 pub fn view(options: &View, lab: Lab) -> Result<u8> {
@@ -124,7 +126,9 @@ fn chosen(wanted: Option<&str>) -> Result<(Site, String)> {
     if let Some(all) = folder.parent().filter(|all| !is_here(all)) {
         site = Site::new(PathBuf::from(all));
     }
-    Ok((site, format!("runs/{name}")))
+    // A demo keeps its narration on the stage.
+    let page = if folder.join(SCENARIO).is_file() { "stage.html#piece=run/" } else { "runs/" };
+    Ok((site, format!("{page}{name}")))
 }
 
 /// The answer to a request.
@@ -137,12 +141,14 @@ fn answer(request: &Request, site: &Site) -> Answer {
     let found = match path {
         "/" => web::page("runs.html", site),
         "/text" => Some(Answer::page(&front(site))),
-        "/icon.svg" => Some(Answer::svg(ICON)),
+        "/icon.svg" => Some(Answer::svg(web::ICON)),
+        "/stage.html" => web::page("stage/stage.html", site),
+        "/guide/style.css" => Some(Answer::scripted("text/css; charset=utf-8", guide::style())),
         _ => None,
     };
     found
         .or_else(|| Some(Answer::svg(guide::figure(part("/guide/figures/")?)?)))
-        .or_else(|| Some(Answer::page(&guide::chapter(part("/guide/")?)?)))
+        .or_else(|| Some(Answer::scripted(HTML, guide::chapter(part("/guide/")?, &site.key)?)))
         .or_else(|| web::file(part("/web/")?, site.scripts.as_deref()))
         .or_else(|| run(part("/runs/")?, site))
         .unwrap_or_else(|| Answer::missing(&document("Not found", "<h1>Page not found</h1>")))
@@ -190,11 +196,6 @@ fn run(name: &str, site: &Site) -> Option<Answer> {
         })
     }))
 }
-
-/// The icon: two halves of a circle that are cut off from each other.
-const ICON: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 32 32\">\
-<path d=\"M14 3a13 13 0 0 0 0 26z\" fill=\"#113eb2\"/>\
-<path d=\"M18 3a13 13 0 0 1 0 26z\" fill=\"#c73b00\"/></svg>";
 
 #[cfg(test)]
 mod tests;

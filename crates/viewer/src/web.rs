@@ -1,6 +1,6 @@
 //! The scripts and styles of the pages, built into the program.
 //!
-//! RULES       Only names in `FILES` are served, from the program or, while somebody works on the
+//! RULES       Only files that the program contains are served, from the program or, while somebody works on the
 //!             pages, from a folder.
 
 use std::borrow::Cow;
@@ -9,49 +9,30 @@ use std::path::Path;
 use crate::server::Answer;
 use crate::site::Site;
 
-/// The files of `web/`. `runs.html` is the list of runs, `run.html` the page of a run.
-const FILES: &[&str] = &[
-    "api.js",
-    "axis.js",
-    "bands.js",
-    "canvas.js",
-    "causality.js",
-    "changes.js",
-    "compare.js",
-    "dom.js",
-    "grid.js",
-    "inspector.js",
-    "keys.js",
-    "lanes.js",
-    "layout.js",
-    "links.js",
-    "messages.js",
-    "overview.js",
-    "places.js",
-    "poster.js",
-    "run.html",
-    "run.js",
-    "runs.html",
-    "runs.js",
-    "save.js",
-    "scene.js",
-    "search.js",
-    "sheet.js",
-    "state.js",
-    "stepper.js",
-    "story.js",
-    "style.css",
-    "svg.js",
-    "text.js",
-    "theme.css",
-    "theme.js",
-    "timeline.js",
-    "tones.js",
-    "trace.js",
-    "verdict.js",
-    "whatif.js",
-    "words.js",
-];
+/// The folder of the files.
+const WEB: &str = "crates/viewer/web/";
+
+/// The icon: two halves of a circle that are cut off from each other.
+pub(crate) const ICON: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 32 32\">\
+<path d=\"M14 3a13 13 0 0 0 0 26z\" fill=\"#113eb2\"/>\
+<path d=\"M18 3a13 13 0 0 1 0 26z\" fill=\"#c73b00\"/></svg>";
+
+/// The names of the scripts, styles and pages.
+fn names() -> impl Iterator<Item = &'static str> {
+    let names = splitbrain_sources::files().filter_map(|(path, _)| path.strip_prefix(WEB));
+    names.filter(|name| [".css", ".html", ".js"].iter().any(|end| name.ends_with(end)))
+}
+
+/// The files that a site needs for the stage, each with its path there.
+#[doc(hidden)]
+pub fn files_of_a_site() -> impl Iterator<Item = (String, Cow<'static, str>)> {
+    let scripts = names().filter(|name| !name.ends_with(".html"));
+    let scripts = scripts.filter_map(|name| Some((format!("web/{name}"), text(name, None)?)));
+    // A page without a key knows that it has no server.
+    let page = text("stage/stage.html", None).unwrap_or_default();
+    let page = page.replace("<meta name=\"key\" content=\"KEY\">", "");
+    scripts.chain([("stage.html".into(), page.into()), ("icon.svg".into(), ICON.into())])
+}
 
 /// The page with this name, with the key of the site.
 pub(crate) fn page(name: &str, site: &Site) -> Option<Answer> {
@@ -73,8 +54,8 @@ pub(crate) fn file(name: &str, folder: Option<&Path>) -> Option<Answer> {
 }
 
 fn text(name: &str, folder: Option<&Path>) -> Option<Cow<'static, str>> {
-    let name = FILES.iter().find(|known| **known == name)?;
-    let text = splitbrain_sources::text(&format!("crates/viewer/web/{name}"))?;
+    let name = names().find(|known| *known == name)?;
+    let text = splitbrain_sources::text(&format!("{WEB}{name}"))?;
     let newer = folder.and_then(|folder| std::fs::read_to_string(folder.join(name)).ok());
     Some(newer.map_or_else(|| without_comments(text), Cow::Owned))
 }
@@ -109,7 +90,7 @@ mod tests {
         std::fs::create_dir_all(&folder).unwrap();
         std::fs::write(folder.join("api.js"), "new").unwrap();
         std::fs::write(folder.join("secret"), "no").unwrap();
-        for name in FILES {
+        for name in names() {
             assert!(text(name, None).is_some_and(|text| text.len() > 100), "{name}");
         }
         assert_eq!(text("api.js", Some(&folder)).as_deref(), Some("new"));

@@ -20,9 +20,11 @@ export async function get(path, options) {
  * Lets the server make a run. Returns its name.
  * @type {(path: string, content: any) => Promise<string>}
  */
-export async function make(path, content) {
+export const make = async (path, content) => (await (await post(path, content)).json()).name;
+
+/** @type {(path: string, content: any) => Promise<Response>} */
+export function post(path, content) {
   const key = /** @type {HTMLMetaElement?} */ (document.querySelector('meta[name=key]'))?.content;
   const headers = { 'Content-Type': 'application/json', 'X-Splitbrain-Key': key ?? '' };
-  const body = JSON.stringify(content);
-  return (await (await get(path, { method: 'POST', headers, body })).json()).name;
+  return get(path, { method: 'POST', headers, body: JSON.stringify(content) });
 }

@@ -102,9 +102,7 @@ async function show({ name, replay, file, hasBodies, canChange }) {
   state.changed();
   await frames();
   // A saved page has no server that could repeat the run.
-  const now = new URLSearchParams(location.search).get('now');
-  if (canChange && now) await (await import('./stepper.js')).addStepper(state, Number(now));
-  else if (canChange) await (await import('./whatif.js')).addWhatIf(state, colours);
+  if (canChange) await (await import('./whatif.js')).addWhatIf(state, colours);
   followAddress(state);
 }
 

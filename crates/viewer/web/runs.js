@@ -46,7 +46,7 @@ function starter() {
         program: program.value, nodes: nodes.valueAsNumber, seed: seed.valueAsNumber,
         operations: operations.valueAsNumber,
       });
-      location.href = `/runs/${name}?now=0`;
+      location.href = `/stage.html#piece=run/${name}`;
     } catch (why) {
       status.textContent = refusal(why);
     }
@@ -58,8 +58,8 @@ function starter() {
       h('option', { value: name }, visible(summary, 100))));
   };
   return h('details', { className: 'starter', ontoggle: list }, h('summary', null, 'Start a node'),
-    h('p', { className: 'quiet' }, 'It runs in a simulated cluster. You go through the run step ',
-      'by step: crash a node, cut it off, lose a message, send a request.'),
+    h('p', { className: 'quiet' }, 'It runs in a simulated cluster, on the stage. There you can ',
+      'crash a node, cut it off, lose a message, send a request.'),
     h('form', { onsubmit: start }, field('Node', program), names, field('Cluster size', nodes),
       field('Requests', operations), field('Seed', seed), h('button', null, 'Start'), status));
 }
@@ -87,6 +87,7 @@ function show(all) {
   draw();
   fill(document.body,
     h('header', null, h('h1', null, 'splitbrain'), h('a', { href: '/guide/preface' }, 'Guide'),
+      h('a', { href: '/stage.html' }, 'Figures and demos'),
       h('div', { className: 'group' }, filter)),
     h('main', null, starter(), h('h2', { className: 'title' }, 'Runs of this folder'),
       all.length > 0 ? [found, list] : h('p', null,

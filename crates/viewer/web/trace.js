@@ -315,6 +315,7 @@ export function about(from) {
   const numbers = value => list(value).filter(Number.isInteger);
   return {
     program: text(from?.program),
+    digest: text(from?.digest),
     workload: text(from?.workload),
     seed: Number.isFinite(from?.seed) ? from.seed : null,
     time: ['real', 'none'].includes(from?.time) ? from.time : 'virtual',

@@ -93,6 +93,7 @@ interface Clock {
 
 interface About {
   program: string;
+  digest: string;
   workload: string;
   seed: number | null;
   time: 'virtual' | 'real' | 'none';

@@ -56,20 +56,18 @@ export class Changer {
 /** The changes at the chosen event. @type {(state: State) => HTMLElement} */
 function panel(state) {
   const list = h('ul'), { change, status } = new Changer();
-  const steps = h('a', null, 'Step by step from here');
   let shown = -2;
   state.listeners.push(() => {
     const { cursor, run } = state;
     if (shown === cursor) return;
     shown = cursor;
     status.textContent = '';
-    steps.href = `?now=${run.trace.events.at[cursor] ?? 0}`;
     const all = changes(run, cursor);
     fill(list, all.map(([text, wanted]) => h('li', null,
       h('button', { type: 'button', onclick: () => change(wanted) }, text))),
     !all.length && h('li', null, 'Choose an event of a node or a message.'));
   });
-  return h('section', { className: 'what-if' }, h('h3', null, 'What if …'), list, status, steps);
+  return h('section', { className: 'what-if' }, h('h3', null, 'What if …'), list, status);
 }
 
 /**

@@ -10,7 +10,7 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/architecture.md): each crate, and our crates that it may depend
 /// on.
-const ARROWS: [(&str, &[&str]); 27] = [
+const ARROWS: [(&str, &[&str]); 28] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("judges", &["core"]),
@@ -75,6 +75,7 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ),
     ("subjects", &["algorithms", "builder", "core", "judges", "runner", "sim"]),
     ("trials", &["core", "explore", "lab", "runner", "sim"]),
+    ("site", &["builder", "viewer"]),
     ("xtask", &[]),
     ("benches", &["core", "algorithms", "judges", "explore", "sim", "lab", "maelstrom"]),
 ];

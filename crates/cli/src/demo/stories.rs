@@ -61,6 +61,7 @@ pub(super) fn titles() -> impl Iterator<Item = (&'static str, &'static str)> {
 /// A story that was played.
 pub(super) struct Story<'a> {
     name: &'a str,
+    text: &'a str,
     scenario: Scenario,
     told: Told,
 }
@@ -68,7 +69,7 @@ pub(super) struct Story<'a> {
 /// Plays a story, with its own node or with another one.
 pub(super) fn play<'a>(
     name: &'a str,
-    text: &str,
+    text: &'a str,
     node: Option<&str>,
     is_kept: bool,
     library: &dyn NodeLibrary,
@@ -78,7 +79,7 @@ pub(super) fn play<'a>(
     if let Some(case) = linked(library.player(node))? {
         let runs = is_kept.then_some(Path::new(runs::RUNS));
         let told = Told::of(name, &scenario, &*case, style, runs)?;
-        return Ok(Story { name, scenario, told });
+        return Ok(Story { name, text, scenario, told });
     }
     let mut program = nodes::command(node, Job::Steps)?;
     program.args(["play", "/dev/stdin", "--json", &format!("--name={name}")]);
@@ -92,14 +93,14 @@ pub(super) fn play<'a>(
     let Ok(told) = serde_json::from_slice(&output.stdout) else {
         bail!("{}", String::from_utf8_lossy(&output.stderr).trim().trim_start_matches("error: "));
     };
-    Ok(Story { name, scenario, told })
+    Ok(Story { name, text, scenario, told })
 }
 
 impl Story<'_> {
     /// Prints the story; on a terminal, page by page. Returns the exit status, which is 0 if the
     /// run went as the scenario says.
     pub(super) fn tell(&self) -> Result<u8> {
-        let Self { name, scenario, told } = self;
+        let Self { name, scenario, told, .. } = self;
         let term = Term::stdout();
         let is_stepped = io::stdin().is_terminal() && io::stdout().is_terminal() && term.is_term();
         let source = scenario.source.as_ref().map_or(String::new(), |it| format!(" [{it}]"));
@@ -124,10 +125,12 @@ impl Story<'_> {
         Ok(u8::from(!told.is_as_told))
     }
 
-    /// Shows the kept run in a browser.
+    /// Shows the kept run on the stage.
     pub(super) fn view(&self) -> Result<u8> {
         write_out(&format!("{}\n\n", self.scenario.title))?;
-        splitbrain_viewer::show(self.told.run.as_ref().context("the run was not kept")?, LAB)
+        let run = self.told.run.as_ref().context("the run was not kept")?;
+        std::fs::write(run.join(splitbrain_viewer::pieces::SCENARIO), self.text)?;
+        splitbrain_viewer::show(run, LAB)
     }
 }
 

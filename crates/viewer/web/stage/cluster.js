@@ -47,7 +47,7 @@ export function arc(sheet, x, y, r, part, stroke) {
 
 /**
  * Returns the places of the messages.
- * @type {(sheet: Sheet, film: Film, nodes: Target[], look: { time: number, chosen: number, marks:
+ * @type {(sheet: Sheet, film: Film, nodes: Target[], look: { time: number, chosen: number[], marks:
  * Map<string, Mark>, rings: Map<string, string> }) => (Target & { flight: Flight })[]}
  */
 export function cluster(sheet, film, nodes, { time, chosen, marks, rings }) {
@@ -61,7 +61,7 @@ export function cluster(sheet, film, nodes, { time, chosen, marks, rings }) {
     const next = new Map(timers(film, node, time).reverse().map(it => [firstWord(it.name), it.left]));
     [...rings].filter(([name]) => next.has(name)).slice(0, 2).forEach(([name, tone], nth) =>
       arc(sheet, place.x, place.y, place.r + 4 + nth * 4, film.isStepped ? 0 : next.get(name) ?? 0, tone));
-    if (node === chosen) sheet.disc('back', place.x, place.y, place.r + 12, { fill: 'band-0' });
+    if (chosen.includes(node)) sheet.disc('back', place.x, place.y, place.r + 12, { fill: 'band-0' });
     drawNode(sheet, film, place, node, eventAt(film, time));
   });
   return flying(film, time).slice(-200).map(flight => {

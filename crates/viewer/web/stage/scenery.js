@@ -56,7 +56,7 @@ export function scenery(film, width, memory = new Memory().add(film)) {
   const height = Math.max(bottom, HEIGHT + key.height) + 4;
   return {
     width, height, nodes,
-    draw(time, chosen = -1) {
+    draw(time, chosen = []) {
       const sheet = new Sheet(), event = eventAt(film, time);
       const flights = cluster(sheet, film, nodes, { time, chosen, marks, rings });
       key.draw(sheet, new Set(flying(film, time).map(({ label }) => label)));

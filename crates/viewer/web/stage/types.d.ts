@@ -1,5 +1,8 @@
 /** The data that the modules of the stage share. Times are nanoseconds. */
 
+type Player = import('./player.js').Player;
+type Choice = import('./actions.js').Choice;
+
 /** Something that the stage can play: see crates/viewer/src/pieces.rs. */
 interface Piece {
   id: string;
@@ -8,6 +11,8 @@ interface Piece {
   bugs: [name: string, summary: string][];
   plant: string | null;
   source: unknown;
+  /** On a site, the module of the node and of each bug. */
+  modules?: Record<string, string>;
 }
 
 /** What the reader has done. A link carries it. */
@@ -27,6 +32,8 @@ interface Engine {
   list: () => Promise<[id: string, title: string][]>;
   piece: (id: string) => Promise<Piece>;
   film: (piece: Piece, bug: string | null, play: Play) => Promise<ArrayBuffer>;
+  /** The address of a page of the guide. */
+  chapter: (name: string) => string;
 }
 
 /** The header of a film: see crates/runner/src/stage.rs. */
@@ -42,6 +49,7 @@ interface Header {
   /** A run of the explorer has none. */
   latency?: number;
   has_clocks?: boolean;
+  can_lie?: boolean;
   paragraphs?: [at: number, text: string][];
   quiet?: [from: number, to: number][];
   hidden?: string[];
@@ -111,5 +119,5 @@ interface Scenery {
   width: number;
   height: number;
   nodes: Target[];
-  draw: (time: number, chosen?: number) => Picture & { flights: (Target & { flight: Flight })[] };
+  draw: (time: number, chosen?: number[]) => Picture & { flights: (Target & { flight: Flight })[] };
 }

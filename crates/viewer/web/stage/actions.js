@@ -1,0 +1,142 @@
+/** What the reader has chosen on the stage, and the moves that are possible with it. */
+import { fill, h } from '../dom.js';
+import { visible } from '../words.js';
+import { cuts, eventAt, firstWord, flying, status, timers } from './film.js';
+
+/** How many timers and messages of a node get a button. */
+const BUTTONS = 2;
+
+/** @type {(nodes: number[]) => string} */
+const named = nodes => nodes.map(node => `n${node + 1}`).join(' ');
+
+export class Choice {
+  /** @type {number[]} */
+  nodes = [];
+  /** @type {Flight | undefined} */
+  flight = undefined;
+  /** What the next node is chosen for. @type {'' | 'link' | 'group'} */
+  purpose = '';
+
+  /** @param {Player} player */
+  constructor(player) {
+    this.player = player;
+  }
+
+  /** @param {number} node */
+  node(node) {
+    const { nodes, purpose, player } = this, isChosen = nodes.includes(node);
+    this.flight = undefined;
+    if (purpose === 'link' && !isChosen) {
+      this.purpose = '';
+      void player.move(`cut ${named(nodes)} | ${named([node])}`);
+    } else if (purpose === 'group' && node !== nodes[0]) {
+      this.nodes = isChosen ? nodes.filter(it => it !== node) : [...nodes, node];
+    } else [this.nodes, this.purpose] = [isChosen && !player.isPlaying ? [] : [node], ''];
+    player.pause();
+  }
+
+  /** @param {Flight | undefined} flight */
+  message(flight) {
+    [this.flight, this.nodes, this.purpose] = [flight, [], ''];
+    this.player.pause();
+  }
+
+  /** @param {Choice['purpose']} purpose */
+  begin(purpose) {
+    [this.purpose, this.nodes] = [purpose, this.nodes.slice(0, 1)];
+    this.player.pause();
+  }
+}
+
+/** A text, or a button with its move or its function. @typedef {[text: string, act?: string | (() => void)]} Offer */
+
+/** @type {(player: Player, choice: Choice) => HTMLElement} */
+export function actions(player, choice) {
+  const box = h('div', { className: 'actions', role: 'group', 'aria-label': 'Moves' });
+  const { requests } = player.film.header;
+  const request = h('select', { 'aria-label': 'Request' },
+    requests.map(([words, text]) => h('option', { value: text }, visible(words, 28))));
+  /** @type {Offer[]} */
+  let all = [];
+  let shown = '';
+  /** @type {(nth: number) => void} */
+  const act = nth => {
+    const it = all[nth][1];
+    if (typeof it === 'function') it();
+    else if (it) void player.move(it.startsWith('ask ') ? it + request.value : it);
+  };
+  player.listeners.push(() => {
+    all = offers(player, choice);
+    const texts = all.map(([text]) => text).join('\n');
+    if (texts === shown) return;
+    shown = texts;
+    const focused = [...box.children].findIndex(it => it === document.activeElement);
+    fill(box, all.map(([text, it], nth) => !it ? h('span', null, text)
+      : [text === 'Send' && request, h('button', { type: 'button', onclick: () => act(nth) }, text)]));
+    const near = /** @type {HTMLElement[]} */ ([...box.children].slice(focused)).find(it => it.tagName !== 'SPAN');
+    if (focused >= 0) (near ?? box.querySelector('button'))?.focus({ preventScroll: true });
+  });
+  return box;
+}
+
+/** @type {(player: Player, choice: Choice) => Offer[]} */
+function offers(player, choice) {
+  const { film, time, engine } = player, { nodes: [node], flight, purpose } = choice;
+  if (!engine) return [['This run is a recording: it cannot be changed. Choose a node to see its fields.']];
+  if (time >= (film.header.calm_from ?? Infinity)) return [['All faults have ended. Go back in time to make a move.']];
+  if (flight && flying(film, time).some(it => it.message === flight.message)) {
+    const body = visible(film.run.trace.bodies.get(flight.message) ?? flight.label, 150);
+    return [...drop(player, flight, 'Drop'), [`${named([flight.from])} to ${named([flight.to])}: ${body}`]];
+  }
+  if (node === undefined) {
+    const more = film.isStepped ? ' In this run, a timer expires only when you fire it.' : '';
+    return [[`Take over at any moment: choose a node or a message.${more}`]];
+  }
+  const others = Array.from({ length: film.states.nodes }, (_, it) => it).filter(it => !choice.nodes.includes(it));
+  const cutOff = `cut ${named(choice.nodes)} | ${named(others)}`;
+  /** @type {Offer} */
+  const cancel = ['Cancel', () => choice.begin('')];
+  if (purpose === 'link') return [[`Choose the other end of the link of ${named([node])}.`], cancel];
+  if (purpose === 'group') {
+    const cut = () => {
+      choice.begin('');
+      if (others.length) void player.move(cutOff);
+    };
+    return [['Choose the other nodes of the group.'], [`Cut off ${named(choice.nodes)}`, cut], cancel];
+  }
+  return [[`${named([node])}:`], ...ofNode(player, choice, node, others.length ? cutOff : '')];
+}
+
+/** @type {(player: Player, choice: Choice, node: number, cutOff: string) => Offer[]} */
+function ofNode(player, choice, node, cutOff) {
+  const { film, time } = player, name = named([node]), isTimed = !film.isStepped;
+  const { isDown, isPaused, isLying } = status(film, node, eventAt(film, time));
+  if (isDown) return [['Restart', `start ${name}`]];
+  const kinds = new Map(timers(film, node, time).reverse().map(it => [firstWord(it.name), it.name]));
+  const coming = player.isPlaying ? [] : flying(film, time).filter(({ to }) => to === node);
+  /** @type {(Offer | false | '' | undefined)[]} */
+  const all = [
+    ['Crash', `crash ${name}`],
+    isTimed && (isPaused ? ['Resume', `resume ${name}`] : ['Freeze', `pause ${name}`]),
+    cutOff && ['Cut off', cutOff],
+    film.states.nodes > 2 && ['Cut off with…', () => choice.begin('group')],
+    film.states.nodes > 2 && isTimed && ['Cut link…', () => choice.begin('link')],
+    film.header.has_clocks && ['Clock +200ms', `skew ${name} +200ms`],
+    isTimed && film.header.can_lie && (isLying ? ['Be honest', `honest ${name}`] : ['Lie', `lie ${name} equivocation`]),
+    film.header.requests.length > 0 && ['Send', `ask ${name}: `],
+    ...[...kinds].sort().slice(0, BUTTONS + 1).map(([kind, timer]) =>
+      /** @type {Offer} */ ([`Fire ${visible(kind, 16)}`, `expire ${timer} of ${name}`])),
+    ...coming.flatMap(it => drop(player, it, `Drop ${visible(it.label, 18)} of ${named([it.from])}`)).slice(0, BUTTONS),
+  ];
+  return all.flatMap(offer => offer ? [offer] : []);
+}
+
+/** The move that loses a message, unless it is lost already. @type {(player: Player, flight: Flight, text: string) => Offer[]} */
+function drop({ film, time }, { from, to, message }, text) {
+  const older = film.flights.filter(it => it.from === from && it.to === to && it.sent <= time && time < it.ends)
+    .findIndex(it => it.message === message);
+  return older < 0 ? [] : [[text, `lose ${named([from, to])} ${older}`]];
+}
+
+/** Whether a link is cut now. @type {(player: Player) => boolean} */
+export const isCut = ({ film, time }) => cuts(film, eventAt(film, time)).size > 0;

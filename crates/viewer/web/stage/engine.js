@@ -1,0 +1,83 @@
+/**
+ * Where films come from. Under `splitbrain view`, the server runs the node's program. On a site of
+ * static files, the node runs in the page, as WebAssembly.
+ */
+import { get, post } from '../api.js';
+
+/** The folder of the site. */
+export const ROOT = new URL('../../', import.meta.url);
+/** The maximum number of panics in one run. Each costs one more run. */
+const PANICS_MAX = 20;
+
+/** @type {(path: string) => Promise<any>} */
+const json = async path => (await get(new URL(path, ROOT).href)).json();
+
+/** @type {Engine} */
+const served = {
+  isInPage: false,
+  list: () => json('api/v1/stage'),
+  piece: async id => ({ id, ...await json(`api/v1/stage/${encodeURI(id)}`) }),
+  film: async ({ id }, bug, play) =>
+    (await post('/api/v1/stage', { piece: id, bug, play })).arrayBuffer(),
+  chapter: name => `/guide/${name}`,
+};
+
+/** @type {Map<string, Promise<WebAssembly.Module>>} */
+const modules = new Map();
+
+/** A web host may have unpacked the file already. @type {(name: string) => Promise<WebAssembly.Module>} */
+async function compile(name) {
+  const file = await (await get(new URL(`stage/${name}.wasm.gz`, ROOT).href)).blob();
+  const isPacked = new Uint8Array(await file.slice(0, 1).arrayBuffer())[0] !== 0;
+  const bytes = isPacked ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file;
+  return WebAssembly.compile(await new Response(bytes).arrayBuffer());
+}
+
+/**
+ * The film of an order. A panic ends an instance of the module. The next instance is told in which
+ * call it comes, and treats it as the simulator does elsewhere: as a crash and a finding.
+ * @type {(module: WebAssembly.Module, order: object) => Promise<ArrayBuffer>}
+ */
+export async function filmed(module, order) {
+  for (const panics = []; panics.length <= PANICS_MAX;) {
+    const it = /** @type {any} */ ((await WebAssembly.instantiate(module)).exports);
+    /** @type {() => ArrayBuffer} */
+    const output = () => it.memory.buffer.slice(it.address() >>> 0, (it.address() >>> 0) + it.length());
+    const input = new TextEncoder().encode(JSON.stringify([order, panics]));
+    it.resize(input.length);
+    new Uint8Array(it.memory.buffer).set(input, it.address() >>> 0);
+    let isFilm;
+    try {
+      isFilm = it.play();
+    } catch (trap) {
+      if (!it.last_panic()) throw trap;
+      panics.push(JSON.parse(new TextDecoder().decode(output())));
+      continue;
+    }
+    if (isFilm) return output();
+    throw new Error(new TextDecoder().decode(output()));
+  }
+  throw new Error('the node panics again and again');
+}
+
+/** @type {Engine} */
+const inPage = {
+  isInPage: true,
+  list: () => json('stage/pieces.json'),
+  async piece(id) {
+    if (!/^\w+\/[\w-]+$/.test(id)) throw new Error(`no ${id}`);
+    return { id, ...await json(`stage/${id}.json`) };
+  },
+  async film({ node, source, modules: names = {} }, bug, play) {
+    const name = names[bug ?? node];
+    if (!name) throw new Error('this bug cannot be planted here');
+    const module = modules.get(name) ?? compile(name);
+    modules.set(name, module);
+    module.catch(() => modules.delete(name));
+    return filmed(await module, { node: bug ?? node, source, play });
+  },
+  chapter: name => new URL(`${name}.html`, ROOT).href,
+};
+
+/** Only the pages of the server have its key. @type {() => Engine} */
+export const engine = () => document.querySelector('meta[name=key]') ? served : inPage;

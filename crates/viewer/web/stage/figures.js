@@ -1,0 +1,50 @@
+/** The script of a chapter: it turns each still into the stage. */
+import { refusal } from '../api.js';
+import { h } from '../dom.js';
+import { engine } from './engine.js';
+import { Player } from './player.js';
+import { stage } from './stage.js';
+
+const IS_CALM = matchMedia('(prefers-reduced-motion: reduce)');
+
+/** @type {(still: HTMLElement, name: string) => void} */
+function animate(still, name) {
+  const status = h('span', { role: 'status' }), from = engine();
+  const offer = h('p', { className: 'offer' },
+    h('button', { type: 'button', onclick: () => open(true) }, 'Play this figure'), ' ', status);
+  let isOpening = false;
+  const open = async (/** @type {boolean} */ isAsked) => {
+    if (isOpening) return;
+    isOpening = true;
+    status.textContent = from.isInPage ? 'Loading …' : 'The node is compiled. The first one may take a minute …';
+    try {
+      const player = await Player.open(from, new URLSearchParams({ piece: `figure/${name}` })), element = stage(player);
+      still.replaceWith(element);
+      offer.remove();
+      if (isAsked) element.querySelector('button')?.focus({ preventScroll: true });
+      once(element, { threshold: 0.6 }, () => { if (!IS_CALM.matches && !player.time) player.start(true); });
+    } catch (why) {
+      [status.textContent, isOpening] = [refusal(why), false];
+    }
+  };
+  still.after(offer);
+  // On a server, a figure may need the compiler: that is for the reader to begin.
+  if (from.isInPage) once(still, { rootMargin: '100px' }, () => open(false));
+}
+
+/** Acts when an element comes into view. @type {(element: Element, options: IntersectionObserverInit, act: () => void) => void} */
+function once(element, options, act) {
+  const observer = new IntersectionObserver(all => {
+    if (!all.some(it => it.isIntersecting && it.intersectionRatio >= Number(options.threshold ?? 0))) return;
+    observer.disconnect();
+    act();
+  }, options);
+  observer.observe(element);
+}
+
+for (const image of document.querySelectorAll('main img')) {
+  const [, name] = /^figures\/([\w-]+)\.svg$/.exec(image.getAttribute('src') ?? '') ?? [], still = image.closest('p');
+  // mdBook has a second copy of each picture, to enlarge it.
+  if (name && still?.querySelector('img') === image) animate(still, name);
+}
+document.documentElement.dataset.ready = 'true';

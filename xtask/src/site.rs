@@ -1,0 +1,102 @@
+//! `cargo xtask site`: writes the guide as static files for any web host, with live figures.
+//!
+//! IDEA        mdBook makes the pages and their search. crates/site adds the stage, and writes the
+//!             sources of one WebAssembly module for each node. `--check` then plays every figure
+//!             in a browser.
+//! RULES       Nothing that is built is committed. The folder of the site is replaced as a whole,
+//!             so it must be empty or an earlier site.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+use anyhow::{Context, Result, ensure};
+
+use crate::tree::Tree;
+use crate::web;
+
+const TARGET: &str = "wasm32-unknown-unknown";
+/// The cargo workspace of the modules.
+const MODULES: &str = "target/modules";
+/// The file by which an earlier site is recognised.
+const MARK: &str = "stage/pieces.json";
+
+/// Builds the site. Returns whether all is well.
+pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
+    let out = options.iter().find_map(|option| option.strip_prefix("--out="));
+    let site =
+        std::path::absolute(out.map_or_else(|| tree.root.join("target/site"), PathBuf::from))?;
+    let is_checked = options.iter().any(|option| option == "--check");
+    if let Some(advice) = missing(tree) {
+        println!("the site cannot be built: {advice}");
+        return Ok(is_checked && env::var_os("SPLITBRAIN_REQUIRE_TOOLS").is_none());
+    }
+    let is_empty = fs::read_dir(&site).map_or(true, |mut files| files.next().is_none());
+    ensure!(is_empty || site.join(MARK).is_file(), "{} has other files", site.display());
+    let program = tree.splitbrain()?;
+    succeed(tree.program("mdbook", &["build", "guide", "--dest-dir"]).arg(&site))?;
+    let writer = program.with_file_name("examples/splitbrain-site");
+    succeed(Command::new(writer).current_dir(&tree.root).arg(&site).arg(MODULES))?;
+    let bytes = modules(tree, &site)?;
+    println!("site: {}; its largest module has {} KB", site.display(), bytes / 1000);
+    if !is_checked {
+        println!(
+            "Any web server can show it, such as: python3 -m http.server -d {}",
+            site.display()
+        );
+        return Ok(true);
+    }
+    web::test_site(tree, &site)
+}
+
+/// What must be installed first, if anything.
+fn missing(tree: &Tree) -> Option<String> {
+    if !web::is_installed(tree, "mdbook") {
+        return Some("install mdBook 0.5: cargo install mdbook".into());
+    }
+    let asked = compiler(tree).args(["--print", "target-libdir", "--target", TARGET]).output();
+    let folder = asked.map(|it| String::from_utf8_lossy(&it.stdout).trim().to_owned());
+    let is_there = folder.is_ok_and(|folder| Path::new(&folder).is_dir());
+    (!is_there).then(|| format!("install the target: rustup target add {TARGET}"))
+}
+
+/// The compiler for the modules. It may be another one than that of the program.
+fn compiler(tree: &Tree) -> Command {
+    tree.program(&env::var("SPLITBRAIN_WASM_RUSTC").unwrap_or_else(|_| "rustc".into()), &[])
+}
+
+/// Compiles the modules, and packs them into the site. Returns the size of the largest.
+fn modules(tree: &Tree, site: &Path) -> Result<usize> {
+    let folder = tree.root.join(MODULES);
+    // The modules get the versions of the libraries that the program has.
+    fs::copy(tree.root.join("Cargo.lock"), folder.join("Cargo.lock"))?;
+    let mut cargo = tree.cargo(&["build", "--quiet", "--release", "--target", TARGET]);
+    cargo.current_dir(&folder).env("CARGO_TARGET_DIR", folder.join("target"));
+    // The messages of panics name files, and must not name the folders of this machine.
+    let home = env::var_os("HOME").map_or_else(|| tree.root.clone(), PathBuf::from);
+    let hidden = [&home, &tree.root].map(|it| format!("--remap-path-prefix={}=/", it.display()));
+    cargo.env("CARGO_ENCODED_RUSTFLAGS", hidden.join("\x1f"));
+    succeed(cargo.env("RUSTC", compiler(tree).get_program()))?;
+    let manifest: toml::Table = fs::read_to_string(folder.join("Cargo.toml"))?.parse()?;
+    let members = manifest["workspace"]["members"].as_array().context("there are no modules")?;
+    let mut largest = 0;
+    for name in members.iter().filter_map(toml::Value::as_str) {
+        // Not every web host compresses WebAssembly by itself.
+        let mut gzip = tree.program("gzip", &["--stdout", "--no-name"]);
+        let packed = gzip.arg(folder.join(format!("target/{TARGET}/release/{name}.wasm"))).output();
+        let packed = packed.context("start gzip")?;
+        ensure!(packed.status.success(), "the module {name} cannot be packed");
+        largest = largest.max(packed.stdout.len());
+        fs::write(site.join(format!("stage/{name}.wasm.gz")), packed.stdout)?;
+    }
+    Ok(largest)
+}
+
+fn succeed(command: &mut Command) -> Result<()> {
+    let name = command.get_program().to_string_lossy().into_owned();
+    ensure!(
+        command.status().with_context(|| format!("start `{name}`"))?.success(),
+        "{name} failed"
+    );
+    Ok(())
+}
