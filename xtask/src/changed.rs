@@ -118,6 +118,10 @@ impl Touched {
             (["scenarios", _], _, Some(node)) if file.ends_with(".txt") => {
                 self.nodes.insert(node.into())
             }
+            // Any page may show a figure.
+            (["guide", "src", "figures", _] | ["guide", "theme", ..], ..) => {
+                self.parts.insert(Part::Everything)
+            }
             (["course", exercise, _, ..], ..) => self.exercises.insert((*exercise).into()),
             (["guide", "src", page], ..) => self.pages.insert((*page).into()),
             // Tests read these texts.

@@ -11,7 +11,7 @@ use crate::chaos::Chaos;
 use crate::nodes::Beside;
 use crate::plan::{self, Action, Step};
 use crate::tree::Tree;
-use crate::{concordance, course, guide, package, readme, tidy, web};
+use crate::{concordance, course, guide, package, readme, site, tidy, web};
 
 /// Runs the steps for what is touched; by default, for everything. Returns whether all passed.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
@@ -205,6 +205,10 @@ impl Gate<'_> {
         });
         let remedy = "Run `cargo xtask guide`, and correct the texts that it reports.";
         steps.push(call("guide", move || guide::run(tree, &options), remedy));
+        if self.touched.has(&[Viewer]) {
+            let remedy = "A figure does not play in the browser as it should: see docs/stage.md.";
+            steps.push(call("site", || site::run(tree, &["--check".into()]), remedy));
+        }
         steps
     }
 }

@@ -16,6 +16,8 @@ use crate::tree::Tree;
 use crate::web;
 
 const TARGET: &str = "wasm32-unknown-unknown";
+/// Lets the linker write addresses in as few bytes as possible.
+const SMALLER: &str = "-Clink-arg=--compress-relocations";
 /// The cargo workspace of the modules.
 const MODULES: &str = "target/modules";
 /// The file by which an earlier site is recognised.
@@ -75,14 +77,14 @@ fn modules(tree: &Tree, site: &Path) -> Result<usize> {
     // The messages of panics name files, and must not name the folders of this machine.
     let home = env::var_os("HOME").map_or_else(|| tree.root.clone(), PathBuf::from);
     let hidden = [&home, &tree.root].map(|it| format!("--remap-path-prefix={}=/", it.display()));
-    cargo.env("CARGO_ENCODED_RUSTFLAGS", hidden.join("\x1f"));
+    cargo.env("CARGO_ENCODED_RUSTFLAGS", hidden.join("\x1f") + "\x1f" + SMALLER);
     succeed(cargo.env("RUSTC", compiler(tree).get_program()))?;
     let manifest: toml::Table = fs::read_to_string(folder.join("Cargo.toml"))?.parse()?;
     let members = manifest["workspace"]["members"].as_array().context("there are no modules")?;
     let mut largest = 0;
     for name in members.iter().filter_map(toml::Value::as_str) {
         // Not every web host compresses WebAssembly by itself.
-        let mut gzip = tree.program("gzip", &["--stdout", "--no-name"]);
+        let mut gzip = tree.program("gzip", &["--stdout", "--no-name", "--best"]);
         let packed = gzip.arg(folder.join(format!("target/{TARGET}/release/{name}.wasm"))).output();
         let packed = packed.context("start gzip")?;
         ensure!(packed.status.success(), "the module {name} cannot be packed");

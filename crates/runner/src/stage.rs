@@ -89,8 +89,13 @@ pub fn film(program: &Program, order: &str) -> Result<Vec<u8>> {
     } else if let Some(text) = &source.recipe {
         let recipe = Recipe::from_json(text)?;
         let moves = play.moves(recipe.config.nodes)?;
-        let staging =
-            Staging { moves: &moves, until: None, majority: None, has_fields: play.fields };
+        let staging = Staging {
+            moves: &moves,
+            until: None,
+            majority: None,
+            last: &[],
+            has_fields: play.fields,
+        };
         timed(program.subject()?, recipe, staging)?
     } else {
         scripted(program.subject()?, &script, &play)?
@@ -132,7 +137,9 @@ fn scripted(subject: &dyn Subject, script: &Script, play: &Play) -> Result<(Valu
     let until = own.last().map_or(script.end, |(at, _)| *at).max(play.until);
     let until = (!is_finished).then_some(until.min(Time::ZERO + ms(script::MILLIS_MAX)));
     let majority = play.quorum.or(script.quorum).map(|it| it.clamp(1, script.nodes));
-    let staging = Staging { moves: &moves, until, majority, has_fields: play.fields };
+    let reads = script.requests.iter().filter(|text| text.starts_with("read"));
+    let last = reads.map(|text| subject.read_request(text)).collect::<Result<Vec<_>, _>>()?;
+    let staging = Staging { moves: &moves, until, majority, last: &last, has_fields: play.fields };
     let (mut header, trace) = timed(subject, cluster(subject, script, play), staging)?;
     let told = script.paragraphs.iter().filter(|(at, _)| is_before(*at));
     header["paragraphs"] = json!(told.collect::<Vec<_>>());
@@ -203,7 +210,11 @@ fn stepped(case: &dyn Case, opening: Opening<'_>, moves: &Moves) -> Result<(Valu
 
 fn file(evidence: &Evidence<'_>, verdict: &Value, recipe: Option<&Recipe>) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    trace_file::write(&About::new(evidence, verdict, recipe), evidence.trace, &mut bytes)?;
+    trace_file::write(
+        &About::without_story(evidence, verdict, recipe),
+        evidence.trace,
+        &mut bytes,
+    )?;
     Ok(bytes)
 }
 

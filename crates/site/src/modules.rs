@@ -20,7 +20,8 @@ const OURS: [&str; 3] = ["core", "judges", "runner"];
 /// A module that is small matters more than one that is fast: a run takes milliseconds.
 const WORKSPACE: &str = "
 [profile.release]
-opt-level = 's'
+opt-level = 'z'
+codegen-units = 1
 lto = 'off'
 panic = 'abort'
 strip = true

@@ -5,23 +5,28 @@ import { visible } from './words.js';
 /** The height of a row, and the width of its node's name. */
 export const ROW = 22, NAME = 34;
 /** In a larger cluster, only the nodes with the latest changes have a row. */
-const NODES_MAX = 7, LATEST = 2;
+const NODES_MAX = 7, LATEST = 4;
 const CELL_MAX = 150, PAD = 14, DOT = 13;
 
 /**
- * The number of rows, and their nodes at an event.
- * @type {(columns: Column[]) => { count: number, at: (event: number) => number[] }}
+ * The number of rows, their nodes at an event, and how many nodes have no row.
+ * @type {(columns: Column[]) =>
+ * { count: number, at: (event: number) => number[], more: (event: number) => number }}
  */
 export function rows(columns) {
   const nodes = columns[0].parts.map((_, node) => node);
-  if (nodes.length <= NODES_MAX) return { count: nodes.length, at: () => nodes };
+  if (nodes.length <= NODES_MAX) return { count: nodes.length, at: () => nodes, more: () => 0 };
   /** @type {(node: number, event: number) => number} */
   const changed = (node, event) => Math.max(...columns.map(({ parts }) =>
     parts[node].at(event) ? parts[node].changed(event) : -1));
+  /** @type {(event: number) => number[]} */
+  const having = event => nodes.filter(node => changed(node, event) >= 0);
+  const ever = nodes.filter(node => columns.some(({ parts }) => parts[node].events.length));
   return {
-    count: LATEST,
-    at: event => nodes.filter(node => changed(node, event) >= 0)
-      .sort((a, b) => changed(b, event) - changed(a, event)).slice(0, LATEST),
+    count: Math.min(ever.length, LATEST),
+    at: event => having(event).sort((a, b) => changed(b, event) - changed(a, event))
+      .slice(0, LATEST).sort((a, b) => a - b),
+    more: event => Math.max(0, having(event).length - LATEST),
   };
 }
 
@@ -81,26 +86,30 @@ function cell(sheet, x, y, { parts, room }, node, { event, since, isDown }) {
   if (shape.kind !== 'votes') return;
   const isEnough = shape.voters.length >= shape.needed, tone = isEnough ? 'green' : fill;
   parts.forEach((_, voter) => sheet.disc('front', x + voter * DOT + 5, y, 4.5,
-    shape.voters.includes(voter) ? { fill: tone, stroke: tone } : { stroke: 'edge' }));
+    shape.voters.includes(`n${voter + 1}`) ? { fill: tone, stroke: tone } : { stroke: 'edge' }));
   sheet.text('text', x + parts.length * DOT + 4, y, `${shape.voters.length}/${shape.needed}`, { fill });
 }
 
 /** @type {(column: Column, width: number) => Block} */
 export function table(column, width) {
-  const { count, at } = rows([column]);
+  const { count, at, more } = rows([column]), isLarge = column.parts.length > NODES_MAX;
   /** @type {(node: number, event: number) => Map<string, string>} */
   const read = (node, event) => new Map(/** @type {any} */ (column.parts[node].at(event))?.rows
     .map((/** @type {unknown[]} */ row) => [0, 1].map(it => visible(String(row?.[it])))));
-  const title = fitted(visible(column.name), 110), first = Math.max(NAME, textWidth(title) + PAD);
+  const title = fitted(visible(column.name), 110);
+  const first = Math.max(NAME, textWidth(title) + PAD, isLarge ? 100 : 0);
   return {
     height: (count + 1) * ROW,
     draw(sheet, x, y, moment) {
       const { event, since, isDown } = moment, nodes = at(event);
       const now = nodes.map(node => read(node, event)), old = nodes.map(node => read(node, since));
       const keys = [...new Set(now.flatMap(it => [...it.keys()]))];
-      if (count > LATEST) keys.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+      if (!isLarge) keys.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
       sheet.text('text', x, y + 10, title, { fill: 'muted' });
       nodes.forEach((node, row) => name(sheet, x, y + (row + 1) * ROW + 10, node, moment));
+      if (more(event)) {
+        sheet.text('text', x + NAME, y + count * ROW + 10, `+${more(event)} more`, { fill: 'muted' });
+      }
       let left = first;
       for (const [nth, key] of keys.entries()) {
         const texts = [key, ...now.map(it => it.get(key) ?? '')];

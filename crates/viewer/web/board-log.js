@@ -14,8 +14,8 @@ const ROW = 26, HEAD = 36;
 /** @type {(log: Log, index: number) => [number, string] | undefined} */
 const entry = (log, index) => log?.entries[index - log.first];
 
-/** @type {(column: Column, width: number) => Block} */
-export function log(column, width) {
+/** @type {(column: Column, width: number, epoch: string) => Block} */
+export function log(column, width, epoch) {
   const { count, at } = rows([column]), parts = /** @type {{ at: (event: number) => Log }[]} */ (column.parts);
   const all = /** @type {Log[]} */ (column.parts.flatMap(({ values }) => values));
   const words = new Set(all.flatMap(it => it?.entries.map(entry => String(entry?.[1])) ?? []));
@@ -25,7 +25,7 @@ export function log(column, width) {
     draw(sheet, x, y, moment) {
       const nodes = at(moment.event), logs = nodes.map(node => parts[node].at(moment.event));
       const { cells, size, hasWords } = fit(logs, width - NAME - 2, most);
-      const title = `${visible(column.name, 20)} · bold: term · solid: committed`;
+      const title = `${visible(column.name, 20)} · bold: ${epoch} · solid: committed`;
       sheet.text('text', x, y + 8, fitted(title, width), { fill: 'muted' });
       cells.forEach(({ first, last }, nth) => sheet.text('text', x + NAME + (nth + 0.5) * size - 1,
         y + 26, fitted(last > first ? `${first}–${last}` : `${first}`, size), { fill: 'muted', anchor: 'middle' }));
@@ -79,7 +79,7 @@ function draw(sheet, { x, y, size, hasWords }, { first, last }, log, old) {
   }
   const isCommitted = last <= log.committed, term = Number(it[0]);
   const was = entry(old, last)?.[0] === it[0] && last <= (old?.committed ?? 0) === isCommitted;
-  if (!was) sheet.rect('back', x - 2, y - 2, w + 4, 26, { fill: 'amber', r: 4 });
+  if (!was) sheet.rect('front', x + 3, y + 18, w - 6, 3, { fill: 'amber' });
   sheet.rect('bars', x, y, w, 22, {
     fill: `band-${Math.abs(term + 3) % 4 || 0}`, r: 2,
     ...isCommitted ? { stroke: 'ink', width: 1.5 } : { stroke: 'edge', dash: [3, 2] },

@@ -9,6 +9,8 @@ import { ring } from './board-ring.js';
 import { tree } from './board-tree.js';
 
 const GAP = 10;
+/** The names of values that number the periods of a protocol. */
+export const EPOCHS = ['term', 'view', 'epoch', 'ballot', 'round'];
 
 /**
  * `names` are the shapes to draw, in this order.
@@ -23,7 +25,7 @@ export function board(run, states, names, width) {
   /** @type {(...kinds: string[]) => Column[]} */
   const of = (...kinds) => all.filter(({ kind }) => kinds.includes(kind));
   const blocks = [
-    ...of('log').map(it => log(it, width)),
+    ...of('log').map(it => log(it, width, EPOCHS.find(it => states.shape.has(it)) ?? 'term')),
     ...of('tree').map(it => tree(it, width)),
     ...of('ring').map(it => ring(it, width)),
     ...of('clock').length ? [clocks(run, of('clock'), width)] : [],

@@ -422,7 +422,7 @@ type NodeShape =
   | { kind: 'ring'; me: number; known: number[]; target: number | null }
   | { kind: 'table'; rows: [string, string][] }
   | { kind: 'clock'; counters: number[] }
-  | { kind: 'votes'; voters: number[]; needed: number };
+  | { kind: 'votes'; voters: string[]; needed: number };
 
 /** For each name, the part of each node. */
 interface States {

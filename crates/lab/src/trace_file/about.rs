@@ -110,6 +110,17 @@ impl About {
     /// Describes a run. `verdict` is the content of its `verdict.json`, and `recipe` the recipe
     /// that gave the run, if there is one.
     pub fn new(evidence: &Evidence<'_>, verdict: &Value, recipe: Option<&Recipe>) -> Self {
+        let story = Story::tell(evidence, STORY_LINES).lines;
+        Self { story, ..Self::without_story(evidence, verdict, recipe) }
+    }
+
+    /// The same without the story, which takes most of the time and of the code.
+    #[doc(hidden)]
+    pub fn without_story(
+        evidence: &Evidence<'_>,
+        verdict: &Value,
+        recipe: Option<&Recipe>,
+    ) -> Self {
         let text = |name: &str| verdict.get(name).and_then(Value::as_str).map(String::from);
         let seed = verdict.pointer("/failure/seed").and_then(Value::as_u64);
         let reasons = verdict.get("undecided").and_then(Value::as_array);
@@ -130,7 +141,6 @@ impl About {
             verdict: verdict.get("verdict").and_then(|it| Validity::deserialize(it).ok()),
             findings: evidence.findings.to_vec(),
             undecided: reasons.into_iter().flatten().filter_map(reason).collect(),
-            story: Story::tell(evidence, STORY_LINES).lines,
             faults: faults(evidence),
             clocks: recipe
                 .map(|recipe| Recorded::clock_errors(recipe, evidence.trace))

@@ -8,6 +8,7 @@
 
 use std::time::Duration;
 
+use serde_json::Value;
 use splitbrain_core::moves::{Move, Moves};
 use splitbrain_core::{
     ClockFault, Cut, CutMode, DiskLoss, Fault, Injection, Moment, NodeId, Target, Time,
@@ -29,6 +30,8 @@ pub struct Staging<'a> {
     pub until: Option<Time>,
     /// The number of nodes that counts as a majority.
     pub majority: Option<u16>,
+    /// The requests that each node gets after [`Move::Finish`]; without any, the workload's.
+    pub last: &'a [Value],
     /// Whether all fields of the nodes are recorded, besides their shapes.
     pub has_fields: bool,
 }
@@ -44,7 +47,10 @@ pub fn staged(
     staging: Staging<'_>,
 ) -> Result<(Recipe, Run), RecipeError> {
     for (at, made) in staging.moves {
-        plan(subject, &mut recipe, *at, made)?;
+        match made {
+            Move::Finish => finish(&mut recipe, *at, staging.last),
+            _ => plan(subject, &mut recipe, *at, made)?,
+        }
     }
     check(subject, &recipe)?;
     let mut cluster = subject.cluster(&recipe)?;
@@ -84,7 +90,7 @@ fn plan(
     let hits = |target: &Target, node: &NodeId| *target == Target::Node(*node);
     match made {
         Move::Ask(client, node, text) => {
-            ask(recipe, at, *client, *node, subject.read_request(text)?);
+            ask(recipe, at, *client, *node).request = Some(subject.read_request(text)?);
         }
         Move::Crash(node) => {
             let (target, disk) = (Target::Node(*node), DiskLoss::LoseAll);
@@ -117,8 +123,7 @@ fn plan(
                 begin(recipe, at, Fault::Lie { target: Target::Node(*node), lie });
             }
         }
-        Move::Finish => finish(recipe, at),
-        Move::Lose(..) | Move::Expire(..) => {}
+        Move::Finish | Move::Lose(..) | Move::Expire(..) => {}
     }
     Ok(())
 }
@@ -138,15 +143,16 @@ fn end(recipe: &mut Recipe, at: Time, is_meant: impl Fn(&Fault) -> bool) {
     }
 }
 
-fn ask(recipe: &mut Recipe, at: Time, client: Option<u16>, node: NodeId, it: serde_json::Value) {
+fn ask(recipe: &mut Recipe, at: Time, client: Option<u16>, node: NodeId) -> &mut Planned {
     let planned = || recipe.operations.iter().chain(&recipe.health_check);
     let client = client.unwrap_or_else(|| planned().map(|it| it.client + 1).max().unwrap_or(0));
     let index = planned().map(|it| it.index.saturating_add(1)).max().unwrap_or(0);
-    recipe.operations.push(Planned { at, client, node, index, last: false, request: Some(it) });
+    recipe.operations.push(Planned { at, client, node, index, last: false, request: None });
+    recipe.operations.last_mut().expect("it was just added")
 }
 
 /// Ends all faults, and lets a new client read each node when the cluster has settled.
-fn finish(recipe: &mut Recipe, at: Time) {
+fn finish(recipe: &mut Recipe, at: Time, last: &[Value]) {
     let duration: Duration = at.since(Time::ZERO);
     if duration >= recipe.config.duration {
         return;
@@ -154,9 +160,12 @@ fn finish(recipe: &mut Recipe, at: Time) {
     recipe.config.duration = duration;
     recipe.operations.retain(|planned| !planned.last && planned.at < at);
     for node in NodeId::all(recipe.config.nodes) {
-        ask(recipe, at + recipe.config.settle, None, node, serde_json::Value::Null);
-        let planned = recipe.operations.last_mut().expect("it was just added");
-        (planned.last, planned.request) = (true, None);
+        let mut client = None;
+        for nth in 0..last.len().max(1) {
+            let planned = ask(recipe, at + recipe.config.settle, client, node);
+            (planned.last, planned.request) = (true, last.get(nth).cloned());
+            client = Some(planned.client);
+        }
     }
 }
 

@@ -1,12 +1,11 @@
 /** The cluster: nodes in a circle with their roles and timers, links, and moving messages. */
+import { EPOCHS } from '../board.js';
 import { partsOf } from '../states.js';
 import { fitted, textWidth } from '../text.js';
 import { visible } from '../words.js';
 import { STEP, cuts, eventAt, firstWord, flying, status, timers } from './film.js';
 
 export const HEIGHT = 330;
-/** A value with one of these names stands in the circle of its node. */
-export const EPOCHS = ['term', 'view', 'epoch', 'ballot', 'round'];
 const LEADS = /^(leader|primary|coordinator|head|sequencer|proposer|holder)/;
 
 /** The places of the nodes. @type {(count: number, width: number) => Target[]} */
@@ -22,15 +21,15 @@ export function places(count, width) {
   }));
 }
 
-/** @type {(sheet: Sheet, x: number, y: number, mark: Mark) => void} */
-export function drawMark(sheet, x, y, { tone, form }) {
+/** @type {(sheet: Sheet, x: number, y: number, sign: Sign) => void} */
+export function drawSign(sheet, x, y, { tone, form }) {
   const style = form % 2 ? { fill: 'page', stroke: tone, width: 2.5 } : { fill: tone, stroke: 'page' };
   if (form < 0) sheet.areas('text', [x - 9, y + 7, x + 9, y + 7, x, y - 10], tone);
   else if (form < 2) sheet.disc('text', x, y, form ? 5.5 : 7, style);
   else sheet.rect('text', x - 6, y - 6, 12, 12, style);
 }
 
-/** @type {Mark} */
+/** @type {Sign} */
 export const LIE = { tone: 'bad', form: -1 };
 
 /** @type {(sheet: Sheet, x: number, y: number, r: number, part: number, stroke: string) => void} */
@@ -47,10 +46,10 @@ export function arc(sheet, x, y, r, part, stroke) {
 
 /**
  * Returns the places of the messages.
- * @type {(sheet: Sheet, film: Film, nodes: Target[], look: { time: number, chosen: number[], marks:
- * Map<string, Mark>, rings: Map<string, string> }) => (Target & { flight: Flight })[]}
+ * @type {(sheet: Sheet, film: Film, nodes: Target[], look: { time: number, chosen: number[], signs:
+ * Map<string, Sign>, rings: Map<string, string> }) => (Target & { flight: Flight })[]}
  */
-export function cluster(sheet, film, nodes, { time, chosen, marks, rings }) {
+export function cluster(sheet, film, nodes, { time, chosen, signs, rings }) {
   const cut = cuts(film, eventAt(film, time));
   nodes.forEach((one, from) => nodes.forEach((other, to) => {
     const half = [one.x, one.y, (one.x + other.x) / 2, (one.y + other.y) / 2];
@@ -71,7 +70,7 @@ export function cluster(sheet, film, nodes, { time, chosen, marks, rings }) {
     const x = one.x + dx * way - dy / length * 6, y = one.y + dy * way + dx / length * 6;
     if (flight.isLost && time >= Math.max(flight.ends, flight.gone - film.beat / 2)) {
       sheet.lines('text', [x - 6, y - 6, x + 6, y + 6, x - 6, y + 6, x + 6, y - 6], { stroke: 'bad', width: 3 });
-    } else drawMark(sheet, x, y, flight.isLie ? LIE : marks.get(flight.label) ?? LIE);
+    } else drawSign(sheet, x, y, flight.isLie ? LIE : signs.get(flight.label) ?? LIE);
     return { x, y, r: 12, flight };
   });
 }

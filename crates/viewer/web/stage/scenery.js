@@ -2,13 +2,13 @@
  * The whole picture of the stage: the cluster with its legend, the board, and the clients. Beside
  * each other on a wide page, below each other on a narrow one.
  */
-import { board } from '../board.js';
+import { EPOCHS, board } from '../board.js';
 import { moved } from '../bands.js';
 import { wrapped } from '../poster.js';
 import { Sheet } from '../sheet.js';
 import { fitted, textWidth } from '../text.js';
 import { exchange, laneName, visible } from '../words.js';
-import { EPOCHS, HEIGHT, LIE, arc, cluster, drawMark, places } from './cluster.js';
+import { HEIGHT, LIE, arc, cluster, drawSign, places } from './cluster.js';
 import { eventAt, firstWord, flying, status } from './film.js';
 
 const TONES = ['blue', 'green', 'plum', 'cyan', 'amber'], RINGS = ['edge', 'amber', 'cyan', 'plum'];
@@ -17,8 +17,8 @@ const WIDE = 660, CLUSTER = 320, LINE = 20, OPERATIONS = 4;
 
 /** What earlier films of a piece have had. So a move changes no colour and no place. */
 export class Memory {
-  /** @type {Map<string, Mark>} */
-  marks = new Map();
+  /** @type {Map<string, Sign>} */
+  signs = new Map();
   /** @type {Map<string, string>} */
   rings = new Map();
   /** @type {Set<string>} */
@@ -26,14 +26,14 @@ export class Memory {
 
   /** @param {Film} film */
   add({ flights, states, isStepped, header: { script: { hide }, hidden = [] } }) {
-    const { marks, rings, shapes } = this;
+    const { signs, rings, shapes } = this;
     for (const { label, isHidden, isLie } of flights) {
-      if (isLie) marks.set('a lie', LIE);
-      if (isHidden || marks.has(label)) continue;
+      if (isLie) signs.set('a lie', LIE);
+      if (isHidden || signs.has(label)) continue;
       // An answer is hollow, and has the colour of its question.
-      const asked = marks.get(label.replace(/(Reply|Ok|Ack|Response)$/, ''));
-      const nth = [...marks.values()].filter(({ form }) => form === 0 || form === 2).length;
-      marks.set(label, asked ? { ...asked, form: asked.form + 1 }
+      const asked = signs.get(label.replace(/(Reply|Ok|Ack|Response)$/, ''));
+      const nth = [...signs.values()].filter(({ form }) => form === 0 || form === 2).length;
+      signs.set(label, asked ? { ...asked, form: asked.form + 1 }
         : { tone: TONES[nth % TONES.length], form: nth < TONES.length ? 0 : 2 });
     }
     for (const name of isStepped ? [] : [...states.timer.keys()].map(firstWord)) {
@@ -47,19 +47,20 @@ export class Memory {
 
 /** @type {(film: Film, width: number, memory?: Memory) => Scenery} */
 export function scenery(film, width, memory = new Memory().add(film)) {
-  const { run, states, header: { script: { show } } } = film, { marks, rings } = memory;
+  const { run, states, header: { script: { show } } } = film, { signs, rings } = memory;
   const isWide = width >= WIDE, own = isWide ? CLUSTER : width, left = isWide ? own + 20 : 2;
   const nodes = places(states.nodes, own), room = width - left - 2;
   const names = (show.length ? show : [...memory.shapes]).filter(it => states.nodes > 7 || !EPOCHS.includes(it));
-  const shapes = board(run, states, names, room), key = legend(memory, own);
+  const shapes = board(run, states, names, room), key = legend(memory, width);
   const top = isWide ? 4 : HEIGHT + key.height + 8, bottom = top + shapes.height + (OPERATIONS + 1) * LINE;
-  const height = Math.max(bottom, HEIGHT + key.height) + 4;
+  const keyTop = isWide ? Math.max(bottom, HEIGHT) : HEIGHT;
+  const height = Math.max(bottom, keyTop + key.height) + 4;
   return {
     width, height, nodes,
     draw(time, chosen = []) {
       const sheet = new Sheet(), event = eventAt(film, time);
-      const flights = cluster(sheet, film, nodes, { time, chosen, marks, rings });
-      key.draw(sheet, new Set(flying(film, time).map(({ label }) => label)));
+      const flights = cluster(sheet, film, nodes, { time, chosen, signs, rings });
+      key.draw(sheet, keyTop, new Set(flying(film, time).map(({ label }) => label)));
       const since = Math.max(eventAt(film, time - film.beat), eventAt(film, 0));
       shapes.draw(sheet, left, top, { event, since, isDown: node => status(film, node, event).isDown });
       clients(sheet, film, { x: left, y: top + shapes.height, width: room }, nodes, time);
@@ -69,19 +70,20 @@ export function scenery(film, width, memory = new Memory().add(film)) {
 }
 
 /** The types of messages and of timers. Those on their way are darker. */
-function legend(/** @type {Memory} */ { marks, rings }, /** @type {number} */ width) {
-  let x = 0, y = HEIGHT + 10;
-  const entries = [...[...marks].slice(0, 12), ...rings].map(([name, look]) => {
+function legend(/** @type {Memory} */ { signs, rings }, /** @type {number} */ width) {
+  let x = 0, y = 10;
+  const entries = [...[...signs].slice(0, 12), ...rings].map(([name, look]) => {
     const text = fitted(visible(name) + (typeof look === 'string' ? ' timer' : ''), width - 30);
     if (x + textWidth(text) + 22 > width) [x, y] = [0, y + LINE];
     x += textWidth(text) + 32;
     return { name, look, text, x: x - textWidth(text) - 22, y };
   });
   return {
-    height: y + 10 - HEIGHT,
-    /** @type {(sheet: Sheet, now: Set<string>) => void} */
-    draw: (sheet, now) => entries.forEach(({ name, look, text, x, y }) => {
-      if (typeof look === 'string') arc(sheet, x, y, 6, 0.75, look); else drawMark(sheet, x, y, look);
+    height: y + 10,
+    /** @type {(sheet: Sheet, top: number, now: Set<string>) => void} */
+    draw: (sheet, top, now) => entries.forEach(({ name, look, text, x, y: below }) => {
+      const y = top + below;
+      if (typeof look === 'string') arc(sheet, x, y, 6, 0.75, look); else drawSign(sheet, x, y, look);
       sheet.text('text', x + 12, y, text, { fill: typeof look !== 'string' && now.has(name) ? 'ink' : 'muted' });
     }),
   };

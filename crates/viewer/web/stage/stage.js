@@ -13,8 +13,8 @@ export function stage(player) {
   const choice = new Choice(player), title = visible(player.piece.title);
   const link = h('a', { title: 'This moment of this run, on a page of its own' }, 'Link to this run');
   const element = h('section', { className: 'stage', 'aria-label': title },
-    h('p', { className: 'title' }, h('b', null, title), link), narration(player), screen(player, choice),
-    transport(player), verdict(player), actions(player, choice), player.engine && settings(player),
+    h('p', { className: 'title' }, h('b', null, title), link), narration(player), transport(player),
+    screen(player, choice), actions(player, choice), verdict(player), player.engine && settings(player),
     state(player, choice));
   // The keys of mdBook turn pages.
   element.addEventListener('keydown', event => event.stopPropagation());

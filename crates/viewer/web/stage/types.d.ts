@@ -102,7 +102,7 @@ interface Film {
 }
 
 /** How a type of message is drawn. */
-interface Mark {
+interface Sign {
   tone: string;
   form: number;
 }
