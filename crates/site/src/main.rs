@@ -25,7 +25,7 @@ fn main() -> Result<()> {
     for (id, piece) in ids.iter().zip(&all) {
         let mut described = json!(piece);
         for name in piece.bugs.iter().map(|(name, _)| name).chain([&piece.node]) {
-            described["modules"][name] = json!(modules[name]);
+            described["modules"][name] = json!(modules[&(modules::engine_of(piece), name.clone())]);
         }
         write(&site.join(format!("stage/{id}.json")), &described.to_string())?;
     }

@@ -1,5 +1,5 @@
-//! The sources of the site's WebAssembly modules: one for each node, with its planted bugs behind a
-//! switch.
+//! The sources of the site's WebAssembly modules: one for each node and engine, with the node's
+//! planted bugs behind a switch.
 //!
 //! IDEA        The package `engine` compiles the simulator once for each workload, and the explorer
 //!             for those with demos. The linker leaves in a module only what its node needs.
@@ -27,29 +27,39 @@ panic = 'abort'
 strip = true
 ";
 
-/// Writes the workspace. Returns the module of each node and bug of these pieces.
-pub(crate) fn write(folder: &Path, pieces: &[Piece]) -> Result<BTreeMap<String, String>> {
+/// The engine that plays a piece: the name of a method of `ErasedNode`.
+pub(crate) fn engine_of(piece: &Piece) -> &'static str {
+    if piece.source.get("scenario").is_some() { "explored" } else { "simulated" }
+}
+
+/// The module for each engine, and for each node or bug.
+type Modules = BTreeMap<(&'static str, String), String>;
+
+/// Writes the workspace for these pieces.
+pub(crate) fn write(folder: &Path, pieces: &[Piece]) -> Result<Modules> {
     let find = |name: &str| splitbrain_builder::find(name)?.context(format!("no node {name}"));
-    let (mut modules, mut engines) = (BTreeMap::new(), BTreeSet::new());
-    for name in pieces.iter().map(|piece| &piece.node).collect::<BTreeSet<_>>() {
-        let own = || pieces.iter().filter(|piece| piece.node == *name);
-        let bugs: BTreeSet<&String> = own().flat_map(|it| &it.bugs).map(|(bug, _)| bug).collect();
+    let mut wanted: BTreeMap<_, BTreeSet<&String>> = BTreeMap::new();
+    for piece in pieces {
+        let bugs = piece.bugs.iter().map(|(bug, _)| bug);
+        wanted.entry((engine_of(piece), &piece.node)).or_default().extend(bugs);
+    }
+    let (mut modules, mut engines) = (Modules::new(), BTreeSet::new());
+    for ((engine, name), bugs) in wanted {
+        let node = find(name)?;
         let bugs = bugs.into_iter().map(|bug| find(bug)).collect::<Result<Vec<_>>>()?;
-        let has_demo = own().any(|piece| piece.source.get("scenario").is_some());
-        let (node, engine) = (find(name)?, if has_demo { "explored" } else { "simulated" });
         engines.insert((node.workload.replace('-', "_"), engine));
         let (sources, switches) = Sources::of(&node)?.switched(&bugs.iter().collect::<Vec<_>>())?;
-        let (shared, alone): (Vec<_>, _) =
-            bugs.iter().partition(|it| switches.contains_key(&it.name));
-        let shared = shared.into_iter().map(|bug| (bug, switches[&bug.name]));
-        let mut units = vec![(sources, [(&node, 0)].into_iter().chain(shared).collect::<Vec<_>>())];
-        for bug in alone {
-            units.push((Sources::of(bug)?, vec![(bug, 0)]));
+        let mut units = vec![(sources, vec![(&node, 0)])];
+        for bug in &bugs {
+            match switches.get(&bug.name) {
+                Some(switch) => units[0].1.push((bug, *switch)),
+                None => units.push((Sources::of(bug)?, vec![(bug, 0)])),
+            }
         }
         for (sources, nodes) in units {
-            let module = nodes[0].0.name.replace(['/', '-'], "_");
+            let module = format!("{}_{engine}", nodes[0].0.name.replace(['/', '-'], "_"));
             package(folder, &module, &sources, &root(&sources, &nodes, engine))?;
-            modules.extend(nodes.iter().map(|(node, _)| (node.name.clone(), module.clone())));
+            modules.extend(nodes.iter().map(|(it, _)| ((engine, it.name.clone()), module.clone())));
         }
     }
     write_file(&folder.join("engine/lib.rs"), &engine(&engines))?;

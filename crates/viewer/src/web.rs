@@ -1,7 +1,7 @@
 //! The scripts and styles of the pages, built into the program.
 //!
-//! RULES       Only files that the program contains are served, from the program or, while somebody works on the
-//!             pages, from a folder.
+//! RULES       Only files that the program contains are served: from the program or, while
+//!             somebody works on the pages, from a folder.
 
 use std::borrow::Cow;
 use std::path::Path;

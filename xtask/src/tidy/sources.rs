@@ -29,7 +29,7 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 17] = [
+const IO_CRATES: [&str; 18] = [
     "crates/maelstrom/",
     "crates/cli/",
     "crates/confine/",
@@ -38,6 +38,7 @@ const IO_CRATES: [&str; 17] = [
     "crates/course/src/commands",
     "crates/formats/",
     "crates/runner/",
+    "crates/site/",
     "crates/trials/",
     "crates/viewer/",
     "crates/queue/",

@@ -85,8 +85,8 @@ impl EventHeap {
         self.entries.pop().map(|Reverse(entry)| entry)
     }
 
-    /// Removes one of the events that `is_wanted` accepts: the one after `skip` others, in the order
-    /// of their causes.
+    /// Removes one of the events that `is_wanted` accepts: the one after `skip` others, in the
+    /// order of their causes.
     pub(super) fn take(&mut self, is_wanted: impl Fn(Due) -> bool, skip: usize) -> Option<Entry> {
         let mut wanted: Vec<Entry> = self.entries.iter().map(|it| it.0).collect();
         wanted.retain(|entry| is_wanted(entry.due));

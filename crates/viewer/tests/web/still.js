@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { readFilm } from '../../web/stage/film.js';
-import { still } from '../../web/stage/scenery.js';
+import { still } from '../../web/stage/still.js';
 import { svg } from '../../web/svg.js';
 import { colours } from '../../web/theme.js';
 

@@ -3,8 +3,6 @@
  * each other on a wide page, below each other on a narrow one.
  */
 import { EPOCHS, board } from '../board.js';
-import { moved } from '../bands.js';
-import { wrapped } from '../poster.js';
 import { Sheet } from '../sheet.js';
 import { fitted, textWidth } from '../text.js';
 import { exchange, laneName, visible } from '../words.js';
@@ -115,26 +113,4 @@ function clients(sheet, { run, finding }, { x, y, width }, nodes, time) {
     const isWrong = wrong.includes(id);
     sheet.text('text', x + 92, middle, fitted(what, width - 92, 12, isWrong), { fill: isWrong ? 'bad' : 'ink', bold: isWrong });
   });
-}
-
-/** The moment that the still of a figure shows. @type {(film: Film) => { time: number, text: string }} */
-export function stillMoment({ paragraphs, header }) {
-  const paragraph = paragraphs[(header.script.still ?? paragraphs.length) - 1];
-  return { time: paragraph?.to ?? header.end, text: paragraph?.text ?? '' };
-}
-
-/** One moment with its narration and its verdict, for paper. @type {(film: Film, width: number) => Picture} */
-export function still(film, width) {
-  const { time, text } = stillMoment(film), { finding } = film, sheet = new Sheet(), edge = 12;
-  let y = edge + 8;
-  /** @type {(words: string, fill: string) => void} */
-  const write = (words, fill) => wrapped(visible(words, 600), width - 2 * edge, 14).forEach(line => {
-    sheet.text('text', edge, y, line, { size: 14, fill });
-    y += LINE;
-  });
-  write(text, 'ink');
-  const drawn = scenery(film, width - 2 * edge).draw(time), top = y;
-  y += drawn.height + 12;
-  if (finding && finding.at <= time) write(`✗ ${finding.id}: ${finding.sentence}`, 'bad');
-  return { shapes: [...drawn.shapes.map(shape => moved(shape, edge, top)), ...sheet.shapes()], width, height: y };
 }
