@@ -274,6 +274,6 @@ fn a_browser_shows_it() {
     let _ = std::fs::remove_dir_all(folder);
     let (page, said) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(page.contains("Lamport’s clock") || page.contains("Lamport's clock"), "{page}{said}");
+    assert!(page.contains("Lamport clock"), "{page}{said}");
     assert!(!said.contains("CONSOLE"), "{said}");
 }
