@@ -103,7 +103,7 @@ impl Node for UniformBroadcast {
         for post in cx.disk.log() {
             node.keep(cx.id(), *post);
         }
-        node.show(cx); // a cluster of one is a majority
+        node.deliver(cx); // a cluster of one is a majority
         cx.set_timer(Timer::Retry, RETRY);
         node
     }
@@ -134,7 +134,7 @@ impl Node for UniformBroadcast {
             }
             Message::Have { counts } => {
                 self.have.entry(from).or_default().join(&counts.into_iter().collect());
-                self.show(cx);
+                self.deliver(cx);
             }
         }
     }
@@ -172,7 +172,7 @@ impl UniformBroadcast {
             }
         }
         cx.sync(); // rule 1
-        self.show(cx);
+        self.deliver(cx);
         self.kept.len() > before
     }
 
@@ -182,7 +182,7 @@ impl UniformBroadcast {
     }
 
     /// Shows all values that a majority has by now.
-    fn show(&mut self, cx: &mut Context<Self>) {
+    fn deliver(&mut self, cx: &mut Context<Self>) {
         while let Some((sender, number, message)) = self.next(cx) {
             let majority = self.holders(cx, sender, number) >= cx.majority();
             cx.always(majority, "a node shows only values that a majority has");
