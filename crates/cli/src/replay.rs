@@ -8,7 +8,10 @@ use anyhow::{Result, bail};
 use splitbrain_course::commands as course;
 use splitbrain_formats::kept::{Kept, is_of_a_program};
 use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::{Session, same_as_text, transcript, whole_story, write_out};
+use splitbrain_lab::{
+    Evidence, Session, all_shapes, same_as_text, transcript, whole_story, with_lies_marked,
+    write_out,
+};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_runner::replay::{Replay, Saved};
 use splitbrain_runner::{Command, explore, read_recipe};
@@ -50,15 +53,17 @@ fn retell(folder: &Path, options: &Replay) -> Result<u8> {
     if session.json {
         bail!("{} has no recipe to run again; its verdict.json is JSON", folder.display());
     }
-    write_out(&transcript(&kept.evidence(), events, session.style))?;
+    let marked = Evidence { trace: &with_lies_marked(&kept.trace), ..kept.evidence() };
+    write_out(&transcript(&marked, events, session.style))?;
     if !kept.findings.is_empty() {
-        write_out(&same_as_text(&kept.evidence(), session.style))?;
+        write_out(&same_as_text(&marked, session.style))?;
     }
     for finding in &kept.findings {
         let text = wrapped(&format!("{}: {}", finding.id, finding.sentence), COLUMNS, 9);
         write_out(&format!("\n{}\n", text.join("\n")))?;
     }
     write_out(&whole_story(&kept.evidence(), session.style))?;
+    write_out(&all_shapes(&kept.evidence(), session.style))?;
     Ok(u8::from(!kept.findings.is_empty()))
 }
 

@@ -8,7 +8,8 @@
 //! RULES       Stories, diagrams and screens are functions of their input: no clock, no terminal,
 //!             no printing. Text from a node is escaped before it is shown.
 //! READ NEXT   campaign.rs → evidence.rs → story.rs → diagram.rs → screen.rs → exercise.rs;
-//!             scenario_text.rs for scenarios; trace_file.rs for files; coverage.rs
+//!             shapes.rs for the nodes' states; scenario_text.rs for scenarios; trace_file.rs for
+//!             files; coverage.rs
 
 mod campaign;
 mod coverage;
@@ -16,11 +17,13 @@ mod diagram;
 mod evidence;
 pub mod exercise;
 mod judging;
+mod lies;
 pub mod runs;
 mod scenario_text;
 mod screen;
 mod session;
 mod session_error;
+mod shapes;
 mod story;
 mod style;
 pub mod trace_file;
@@ -29,13 +32,16 @@ pub use campaign::{
     Control, Failure, Plan, Progress, Report, campaign, campaign_with_health_check, examine,
 };
 pub use coverage::Coverage;
+pub use diagram::{Caption, picture};
 pub use diagram::{Frame, Frames, RunStep, frames, mermaid, same_as_text, signs, steps, svg, text};
 pub use evidence::{Evidence, evidence};
 pub use judging::judging;
+pub use lies::with_lies_marked;
 pub use runs::Keep;
 pub use scenario_text::telling;
 pub use screen::{CAUSES, Counts, Latency, Metrics, Screen, Step, whole_story};
 pub use session::{Session, describe, write_err, write_out};
 pub use session_error::SessionError;
+pub use shapes::{StepShapes, all_shapes, differing_shapes};
 pub use story::{Story, StoryLine, listing, told, transcript};
 pub use style::{Colour, Glyphs, Style};

@@ -11,12 +11,14 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use splitbrain_core::SharedSort;
-use splitbrain_sim::{Detail, Recipe, Run, Subject, run};
+use splitbrain_sim::{Recipe, Run, Subject, run_with_states};
 
-use crate::diagram::svg;
+use crate::diagram::{Caption, picture};
 use crate::evidence::{Evidence, evidence};
+use crate::lies::with_lies_marked;
 use crate::screen::whole_story;
 use crate::session_error::SessionError;
+use crate::shapes::all_shapes;
 use crate::story::transcript;
 use crate::style::Style;
 use crate::trace_file::{self, About};
@@ -169,9 +171,11 @@ pub fn write(folder: &Path, keep: &Keep<'_>) -> io::Result<()> {
     }
     if let Some(evidence) = &keep.evidence {
         write_trace(folder, keep, evidence)?;
-        let story = transcript(evidence, LISTING_LINES, Style::PLAIN);
-        fs::write(folder.join("story.txt"), story + &whole_story(evidence, Style::PLAIN))?;
-        fs::write(folder.join("diagram.svg"), svg(evidence))?;
+        let marked = Evidence { trace: &with_lies_marked(evidence.trace), ..*evidence };
+        let story = transcript(&marked, LISTING_LINES, Style::PLAIN)
+            + &whole_story(evidence, Style::PLAIN)
+            + &all_shapes(evidence, Style::PLAIN);
+        fs::write(folder.join("story.txt"), story)?;
     }
     Ok(())
 }
@@ -182,6 +186,7 @@ fn write_trace(folder: &Path, keep: &Keep<'_>, evidence: &Evidence<'_>) -> io::R
     let about = About::new(evidence, &verdict, recipe.as_ref());
     let create = |name: &str| fs::File::create(folder.join(name)).map(BufWriter::new);
     trace_file::write(&about, evidence.trace, create(TRACE)?)?;
+    fs::write(folder.join("diagram.svg"), picture(&about, evidence.trace, Caption::With))?;
     if evidence.trace.events.len() <= TEXT_EVENTS_MAX {
         evidence.trace.write_with(serde_json::to_value(&about)?, create(TRACE_TEXT)?)?;
     }
@@ -229,12 +234,13 @@ pub const REQUESTS: &str = "requests.json";
 /// The number of these requests.
 const REQUESTS_COUNT: u32 = 12;
 
-/// Runs a recipe once, and writes the run into this folder, whether it fails or not.
+/// Runs a recipe once, and writes the run into this folder, whether it fails or not. Its trace has
+/// the states of the nodes.
 ///
 /// # Errors
 /// When the recipe cannot be run, or a file cannot be written.
 pub fn rerun(subject: &dyn Subject, recipe: &Recipe, folder: &Path) -> Result<Run, SessionError> {
-    let run = run(subject, recipe, Detail::Full)?;
+    let run = run_with_states(subject, recipe)?;
     write_run(folder, recipe, &run)?;
     let requests = json!(recipe.next_requests(subject, REQUESTS_COUNT)?);
     fs::write(folder.join(REQUESTS), requests.to_string())?;

@@ -4,16 +4,19 @@
 //! RULES       Every part has a maximum number of lines, and says how much it left out. Values that
 //!             were not measured are not shown. Text from a node is escaped and cut. On a narrower
 //!             terminal, lines are broken between words.
-//! READ NEXT   screen/causes.rs → screen/faults.rs → the golden screens in tests/golden/
+//! READ NEXT   screen/causes.rs → screen/faults.rs → screen/room.rs → the golden screens in
+//!             tests/golden/
 
 mod causes;
 mod faults;
+mod room;
 
 use std::time::Duration;
 
 use splitbrain_core::{Described, Edge, End, OperationId, Proof, Time, Validity, Verdict};
 
 use crate::evidence::{Evidence, in_brief};
+use crate::shapes::Snapshot;
 use crate::story::Story;
 use crate::style::{COLUMNS, Ink, Line, Style, page_width, write_within};
 use splitbrain_judges::show::visible::{clock, count, plural, shown, span, width, wrapped};
@@ -172,21 +175,28 @@ impl Screen<'_> {
         };
         let mut lines = self.head(columns, Ink::Bad, '✗');
         lines.extend(self.history(columns, &story.operations));
-        lines.extend(self.smallest(columns));
-        let mut below = self.faults(columns);
-        below.extend(self.gone());
-        below.extend(self.metrics_in_brief());
-        below.extend(self.refusals(columns));
-        below.extend(self.next());
-        lines.extend(match rows {
+        let (mut smallest, mut faults) = (self.smallest(columns), self.faults(columns));
+        faults.extend(self.gone());
+        let mut metrics = Vec::from_iter(self.metrics_in_brief());
+        metrics.extend(self.refusals(columns));
+        let (shapes, next) = (Snapshot::decisive(&self.evidence), self.next());
+        let middle = match rows {
             Some(rows) => {
-                let room = rows.saturating_sub(lines.len() + below.len());
-                causes::within(&story.lines, self.causes, columns, room)
+                let parts = room::Parts { story: &story.lines, shapes: &shapes, columns };
+                let mut room = rows.saturating_sub(
+                    lines.len() + smallest.len() + faults.len() + metrics.len() + next.len(),
+                );
+                if parts.lacks_room(self.causes, room) {
+                    room += std::mem::take(&mut metrics).len();
+                }
+                if parts.lacks_room(self.causes, room) {
+                    room += usize::from(smallest.pop().is_some());
+                }
+                parts.within(self.causes, room)
             }
-            None => causes::in_full(&story.lines),
-        });
-        lines.extend(below);
-        lines
+            None => [causes::in_full(&story.lines), shapes.all(columns, usize::MAX)].concat(),
+        };
+        [lines, smallest, middle, faults, metrics, next].concat()
     }
 
     fn passed(&self, columns: usize) -> Vec<Line> {

@@ -21,9 +21,11 @@ use crate::campaign::{
 use crate::coverage::Coverage;
 use crate::diagram::same_as_text;
 use crate::evidence::{Evidence, evidence};
+use crate::lies::with_lies_marked;
 use crate::runs::{self, Keep};
 use crate::screen::{CAUSES, Counts, Latency, Metrics, Screen, Step};
 use crate::session_error::SessionError;
+use crate::shapes::all_shapes;
 use crate::story::transcript;
 use crate::style::{Colour, Glyphs, Style};
 
@@ -250,14 +252,17 @@ impl Session {
         }
         let run = match &report.failure {
             Some(failure) => failure.smallest().1.clone(),
-            None => splitbrain_sim::run(subject, recipe, splitbrain_sim::Detail::Full)?,
+            None => splitbrain_sim::run_with_states(subject, recipe)?,
         };
         if let Some(trace) = &run.trace {
-            let evidence = evidence(trace, &run.verdict, recipe);
+            let trace = with_lies_marked(trace);
+            let evidence = evidence(&trace, &run.verdict, recipe);
             write_out(&transcript(&evidence, events, self.style))?;
-            if report.failure.is_some() {
-                write_out(&same_as_text(&evidence, self.style))?;
-            }
+            // The verdict of a failed run has the shapes.
+            write_out(&match report.failure {
+                Some(_) => same_as_text(&evidence, self.style),
+                None => all_shapes(&evidence, self.style),
+            })?;
         }
         write_out("\n")?;
         write_out(&self.whole_screen(&report, kept))?;

@@ -77,6 +77,18 @@ fn run(subject: &dyn Subject, plan: &Plan) -> Report {
 }
 
 #[test]
+fn a_run_that_passes_has_states_only_if_it_is_saved() {
+    let subject = subject::<true>();
+    let recipe = Plan::standard(1).recipe(&subject, 0);
+    let plain = splitbrain_sim::run(&subject, &recipe, splitbrain_sim::Detail::Full).unwrap();
+    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("saved-run");
+    let saved = splitbrain_lab::runs::rerun(&subject, &recipe, &folder).unwrap();
+    assert_eq!((saved.digest, saved.verdict.validity()), (plain.digest, Validity::Valid));
+    let has_states = |run: splitbrain_sim::Run| run.trace.unwrap().state_changes().next().is_some();
+    assert_eq!((has_states(plain), has_states(saved)), (false, true));
+}
+
+#[test]
 fn two_threads_find_what_one_finds() {
     for variety in [Variety::None, Variety::Temper, Variety::Swarm] {
         let plan = |threads| Plan { variety, ..Plan::standard(threads) };

@@ -39,6 +39,6 @@ pub use recipe::{Config, Planned, Recipe, RecipeError, Variety};
 pub use shrink::{Effort, Shrunk, alike, shrink, shrink_until, without_node};
 pub use world::{
     CUT_OFF, ClockError, Detail, GONE, LEADS, RUNAWAY, Recorded, Run, Subject, add_state_changes,
-    provoked, run, run_afresh,
+    provoked, run, run_afresh, run_with_states,
 };
 pub use worlds::{Tolerance, draw_world};

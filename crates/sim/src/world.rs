@@ -162,6 +162,28 @@ impl Run {
 /// # Errors
 /// When the program cannot run the recipe, or the recipe is for another workload.
 pub fn run(subject: &dyn Subject, recipe: &Recipe, detail: Detail) -> Result<Run, RecipeError> {
+    run_once(subject, recipe, detail).map(|(run, _)| run)
+}
+
+/// The same with [`Detail::Full`], but the trace has the states of the nodes even if the run
+/// passes. This takes a second run, so it is for runs that a person will look at.
+///
+/// # Errors
+/// When the program cannot run the recipe, or the recipe is for another workload.
+pub fn run_with_states(subject: &dyn Subject, recipe: &Recipe) -> Result<Run, RecipeError> {
+    let (mut run, lacks_states) = run_once(subject, recipe, Detail::Full)?;
+    if let Some(trace) = run.trace.as_mut().filter(|_| lacks_states) {
+        add_state_changes(subject, recipe, trace);
+    }
+    Ok(run)
+}
+
+/// The run, and whether its nodes have states that its trace lacks.
+fn run_once(
+    subject: &dyn Subject,
+    recipe: &Recipe,
+    detail: Detail,
+) -> Result<(Run, bool), RecipeError> {
     check(subject, recipe)?;
     let mut world = World::new(recipe, subject.cluster(recipe)?, detail);
     world.run_to_end();
@@ -176,7 +198,7 @@ pub fn run(subject: &dyn Subject, recipe: &Recipe, detail: Detail) -> Result<Run
     {
         finding.turning_point = turning_point::find(subject, recipe, finding, &wrong);
     }
-    Ok(run)
+    Ok((run, is_typed && !has_story))
 }
 
 /// Runs `recipe` in a cluster that reuses no processes.

@@ -113,6 +113,22 @@ impl Trace {
         };
         last.into_iter().filter_map(read).collect()
     }
+
+    /// All changes of shapes, in order: the event of the handler, the node, the name of the shape,
+    /// and the new shape. `None` if the node no longer has it.
+    pub fn shape_changes(&self) -> impl Iterator<Item = (EventId, NodeId, &str, Option<Shape>)> {
+        self.texts.iter().filter_map(|text| {
+            let mut parts = text.strip_prefix(SHAPE)?.strip_prefix('\t')?.split('\t');
+            let (event, node) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+            let (name, json) = (parts.next()?, parts.next()?);
+            Some((EventId(event), NodeId(node), name, serde_json::from_str(json).ok()))
+        })
+    }
+
+    /// The event from which on the trace does not tell the states of the nodes, if there is one.
+    pub fn states_end(&self) -> Option<EventId> {
+        self.texts.iter().find_map(|text| text.strip_prefix(END)?.parse().ok()).map(EventId)
+    }
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use splitbrain_lab::{
 use crate::worlds::{self, World};
 
 #[expect(clippy::disallowed_methods, reason = "UPDATE=1 is how golden files are rewritten")]
-fn check(name: &str, picture: &str) {
+pub(crate) fn check(name: &str, picture: &str) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
     if std::env::var("UPDATE").is_ok() {
         std::fs::write(&file, picture).unwrap();
@@ -85,6 +85,40 @@ fn step_by_step_the_diagram_is_the_same() {
         .map(|frame| &*frame.sentence)
         .collect();
     assert_eq!(told, ["n1 tells c1 that write x=1 is done", "n1 answers c2: read x → no such key"]);
+}
+
+/// The rows of the terminal's diagram of a run in which n1 sends these messages to n2.
+fn rows(messages: &[&str]) -> Vec<String> {
+    let mut world = World::new(2, 0);
+    for (at, says) in (1..).zip(messages) {
+        let timer = world.timer(at * 1_000, 0, "Beat");
+        let sent = world.send(at * 1_000, (0, 1), timer, says, None);
+        world.deliver(at * 1_000 + 500, sent);
+    }
+    text(&world.evidence(), 30, Style::PLAIN).lines().skip(1).map(String::from).collect()
+}
+
+#[test]
+fn the_terminal_folds_equal_messages_and_no_others() {
+    let folded = rows(&["Beat"; 20]);
+    assert!(folded.len() == 2 && folded.iter().all(|row| row.contains("Beat ×20")), "{folded:?}");
+    let mixed = rows(&["Put(1)", "Put(1)", "Put(2)", "Put(1)"]);
+    let said: Vec<bool> = mixed[1..].iter().map(|row| row.contains("×2")).collect();
+    assert_eq!(said, [true, false, false], "{mixed:?}");
+}
+
+#[test]
+fn the_terminal_marks_a_lie() {
+    let has_lie = |note: &str| {
+        let mut world = World::new(2, 0);
+        let (timer, text) = (world.timer(1_000, 0, "Beat"), world.text(note));
+        world.event(1_000, 0, Some(timer), EventKind::Note { text });
+        let sent = world.send(1_000, (0, 1), timer, "Vote", None);
+        world.deliver(2_000, sent);
+        splitbrain_lab::text(&world.evidence(), 30, Style::PLAIN).contains("~~Vote~~")
+    };
+    assert!(has_lie("lies to n2: yes, in truth no"));
+    assert!(!has_lie("lies to n2: withholds Vote") && !has_lie("lies to n20: no"));
 }
 
 #[test]

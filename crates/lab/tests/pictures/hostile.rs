@@ -19,7 +19,7 @@ fn assert_is_safe(text: &str) {
     }
 }
 
-fn assert_fits(text: &str, lines: usize) {
+pub(crate) fn assert_fits(text: &str, lines: usize) {
     assert_is_safe(text);
     assert!(text.lines().count() <= lines, "more than {lines} lines:\n{text}");
     for line in text.lines() {
@@ -30,26 +30,24 @@ fn assert_fits(text: &str, lines: usize) {
 /// Reads the XML of a diagram, and accepts only the elements and attributes that a diagram may
 /// have.
 fn assert_is_picture(svg: &str) {
-    const ELEMENTS: [&str; 12] = [
-        "svg", "title", "desc", "style", "defs", "pattern", "rect", "line", "path", "circle", "g",
-        "text",
-    ];
-    const ATTRIBUTES: [&str; 21] = [
+    const ELEMENTS: [&str; 8] = ["svg", "title", "style", "rect", "path", "circle", "g", "text"];
+    const ATTRIBUTES: [&str; 22] = [
         "xmlns",
         "class",
         "width",
         "height",
         "viewBox",
         "role",
-        "id",
-        "patternUnits",
-        "patternTransform",
+        "fill",
+        "stroke",
+        "stroke-width",
+        "stroke-dasharray",
         "x",
         "y",
-        "x1",
-        "y1",
-        "x2",
-        "y2",
+        "font-family",
+        "font-size",
+        "font-weight",
+        "text-anchor",
         "cx",
         "cy",
         "r",

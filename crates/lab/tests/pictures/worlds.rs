@@ -432,7 +432,7 @@ pub(crate) fn busy() -> World {
     world
 }
 
-const HOSTILE: [&str; 7] = [
+pub(crate) const HOSTILE: [&str; 7] = [
     "\"><img src=x onerror=alert(1)>",
     "</text></svg><script>alert(1)</script>",
     "\x1b[2J\x1b[31mred\x07",

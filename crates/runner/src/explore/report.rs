@@ -9,12 +9,19 @@ use serde_json::json;
 use splitbrain_core::Validity;
 use splitbrain_explore::{Bounds, Case, Counterexample, Explored, Followed, Progress, Strategy};
 use splitbrain_judges::show::visible::{count, plural, wrapped};
-use splitbrain_lab::{Keep, Session, listing, runs, write_err, write_out};
+use splitbrain_lab::{
+    Evidence, Keep, Session, differing_shapes, listing, runs, with_lies_marked, write_err,
+    write_out,
+};
 use splitbrain_sim::Recipe;
 
 use super::schedule::{self, evidence};
 use crate::error::Result;
 use crate::program::Program;
+
+/// The height of a screen without the prompt, and the maximum number of rows for the nodes' shapes.
+const ROWS: usize = 23;
+const SHAPE_ROWS: usize = 9;
 
 /// A search and its result.
 pub(super) struct Report<'a> {
@@ -119,7 +126,8 @@ impl Report<'_> {
                 for line in wrapped(&found.finding.sentence, 77, 9) {
                     _ = writeln!(title, "  {line}");
                 }
-                title + "\n" + &listing(&evidence(found), 60, session.style) + "\n"
+                let marked = Evidence { trace: &with_lies_marked(&found.trace), ..evidence(found) };
+                title + "\n" + &listing(&marked, 60, session.style) + "\n"
             }
             (None, None) if self.explored.undecided.is_empty() => {
                 format!("✓ {name}  holds in every run\n")
@@ -127,6 +135,7 @@ impl Report<'_> {
             (None, None) => format!("? {name}  no error, but some properties are undecided\n"),
             (None, Some(why)) => format!("? {name}  no error so far, but {why}\n"),
         };
+        let below_events = text.len() - 1;
         self.coverage(&mut text);
         let progress = &self.explored.progress;
         let [unique, steps] = [progress.unique, progress.states].map(grouped);
@@ -148,6 +157,12 @@ impl Report<'_> {
         if let (Some(folder), Some(found)) = (folder, &self.explored.counterexample) {
             _ = writeln!(text, "\n  {} {}", self.program.typed.command("replay"), folder.display());
             _ = writeln!(text, "  splitbrain explain {}", found.finding.id);
+        }
+        if let Some(found) = &self.explored.counterexample {
+            // Shapes make no verdict longer than a screen, unless it is longer anyway.
+            let rows = ROWS.checked_sub(text.lines().count()).unwrap_or(SHAPE_ROWS);
+            let shapes = differing_shapes(&evidence(found), rows.min(SHAPE_ROWS), session.style);
+            text.insert_str(below_events, &shapes);
         }
         text
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::Validity;
 use splitbrain_explore::{Bounds, Case, Counterexample, Replay};
 use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::{Evidence, Session, transcript, write_out};
+use splitbrain_lab::{Evidence, Session, all_shapes, transcript, with_lies_marked, write_out};
 use splitbrain_sim::Recipe;
 
 use super::around::Run;
@@ -56,7 +56,9 @@ pub(crate) fn replay(file: &Path, events: usize, program: &Program) -> Result<u8
                 _ = writeln!(text, "  {line}");
             }
             text.push('\n');
-            text += &transcript(&evidence(&found), events, session.style);
+            let marked = Evidence { trace: &with_lies_marked(&found.trace), ..evidence(&found) };
+            text += &transcript(&marked, events, session.style);
+            text += &all_shapes(&marked, session.style);
             write_out(&text)?;
             Ok(Validity::Invalid.exit_status())
         }

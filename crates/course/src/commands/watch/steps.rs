@@ -6,6 +6,7 @@
 //!             the rest of the run happens again.
 //! RULES       The new verdict is shown below the old one. `u` takes the last change back.
 
+use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
@@ -13,7 +14,7 @@ use std::path::Path;
 use splitbrain_core::{EventId, EventKind, NodeId};
 use splitbrain_formats::kept::Kept;
 use splitbrain_judges::show::visible::{shown, source, width, wrapped};
-use splitbrain_lab::{RunStep, Style, signs, steps};
+use splitbrain_lab::{Evidence, RunStep, StepShapes, Style, signs, steps, with_lies_marked};
 use splitbrain_sim::{Choice, Recorded};
 
 use super::keys::{Key, Size};
@@ -22,6 +23,8 @@ use crate::commands::fold::{first_words, fold};
 
 /// The maximum number of events to step through.
 const STEPS: usize = 500;
+/// The number of rows of the diagram that never give way to the shapes of the nodes.
+const DIAGRAM_ROWS: usize = 3;
 
 /// A run, and the place in it where the learner is.
 pub(super) struct Steps {
@@ -30,6 +33,7 @@ pub(super) struct Steps {
     /// The names of the lanes.
     head: String,
     steps: Vec<RunStep>,
+    shapes: StepShapes,
     at: usize,
     /// What the wall clocks showed; `None` for a run of the explorer.
     clocks: Option<Recorded>,
@@ -50,10 +54,11 @@ struct Change {
 
 impl Steps {
     pub(super) fn new(name: &str, run: Kept, style: Style) -> Self {
-        let (head, steps) = steps(&run.evidence(), STEPS, style);
+        let (head, steps) = marked_steps(&run.evidence(), style);
+        let shapes = StepShapes::new(&run.evidence(), &steps);
         let clocks = run.recipe.as_ref().map(|recipe| Recorded::new(recipe, &run.trace));
         let (name, note) = (name.into(), String::new());
-        Self { name, run, head, steps, at: 0, clocks, change: None, note, has_signs: false }
+        Self { name, run, head, steps, shapes, at: 0, clocks, change: None, note, has_signs: false }
     }
 
     /// Does the action of a key. Returns the choice that it stands for.
@@ -107,8 +112,9 @@ impl Steps {
         next
     }
 
-    /// The events so far, with the newest one last, and below them everything about the newest one.
-    /// The next events are not shown, because a learner who guesses them learns more.
+    /// The events so far, with the newest one last, and below them the shapes of the nodes and
+    /// everything about the newest event. The next events are not shown, because a learner who
+    /// guesses them learns more.
     pub(super) fn draw(&self, root: &Path, size: Size, style: Style) -> String {
         let Some(step) = self.steps.get(self.at) else {
             return "there is nothing to step through\n".into();
@@ -127,12 +133,15 @@ impl Steps {
         let keys = if width(&keys) < size.columns { keys } else { keys.replace("  ", " ") };
         below += &fold(&keys_of(&keys, style), size.columns);
         let around = above.lines().count() + 1 + below.lines().count();
+        let room = size.rows.saturating_sub(around + DIAGRAM_ROWS);
+        let shapes = self.shapes.draw(self.at, room, size.columns, style);
+        let around = around + shapes.lines().count();
         let first = (self.at + 1).saturating_sub(size.rows.saturating_sub(around).max(1));
         let mut text = format!("{above}{}\n", cut(&self.head, size.columns));
         for step in &self.steps[first..=self.at] {
             _ = writeln!(text, "{}", cut(&step.frame.row, size.columns));
         }
-        text + &below
+        text + &shapes + &below
     }
 
     /// The verdicts before and after the last change; empty if nothing was changed.
@@ -210,6 +219,23 @@ impl Steps {
             ),
         }
     }
+}
+
+/// The names of the lanes and the steps, with the lies marked. The decisive events are those of the
+/// verdict, which knows the messages by their own names.
+fn marked_steps(evidence: &Evidence<'_>, style: Style) -> (String, Vec<RunStep>) {
+    let (head, plain) = steps(evidence, STEPS, style);
+    let Cow::Owned(trace) = with_lies_marked(evidence.trace) else { return (head, plain) };
+    let (head, mut marked) = steps(&Evidence { trace: &trace, ..*evidence }, STEPS, style);
+    for step in &mut marked {
+        if let Some(plain) = plain.iter().find(|plain| plain.event == step.event)
+            && plain.frame.is_decisive != step.frame.is_decisive
+        {
+            step.frame.is_decisive = plain.frame.is_decisive;
+            step.frame.sentence.clone_from(&plain.frame.sentence);
+        }
+    }
+    (head, marked)
 }
 
 /// The line of code that caused the event, with the lines around it.
