@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use splitbrain_core::{Finding, Injection, Trace};
 use splitbrain_lab::trace_file::{About, MAGIC, TraceFile};
-use splitbrain_lab::{Evidence, runs};
+use splitbrain_lab::{Caption, Evidence, runs};
 use splitbrain_runner::{HISTORY, is_history, read_recipe, text_of};
 use splitbrain_sim::Recipe;
 
@@ -83,6 +83,17 @@ impl Kept {
         })
     }
 
+    /// A run that has no file.
+    pub fn new(about: About, trace: Trace) -> Self {
+        let (findings, about) = (about.findings.clone(), about.of(&trace));
+        Self { findings, about, trace, ..Self::default() }
+    }
+
+    /// The picture of the run, as an SVG.
+    pub fn picture(&self, caption: Caption) -> String {
+        splitbrain_lab::picture(&self.about, &self.trace, caption)
+    }
+
     /// What a story or a picture is made from.
     pub fn evidence(&self) -> Evidence<'_> {
         Evidence {
@@ -102,10 +113,25 @@ pub fn trace_in(folder: &Path) -> Option<PathBuf> {
 
 /// Fails for a folder of Jepsen or of etcd's tests, and says what reads it.
 pub fn refuse_history(folder: &Path) -> Result<()> {
-    let has_history = ["history.edn", "latest/history.edn", "client-1"].map(|it| folder.join(it));
-    let is_history = trace_in(folder).is_none() && has_history.iter().any(|it| it.exists());
-    ensure!(!is_history, "{}: {HISTORY}", folder.display());
+    ensure!(!has_history(folder), "{}: {HISTORY}", folder.display());
     Ok(())
+}
+
+/// Whether a file or a folder seems to have a history, and no run.
+pub fn has_history(path: &Path) -> bool {
+    const NAMES: [&str; 6] =
+        ["history.edn", "history.jsonl", "history.json", "history.txt", "jepsen.log", "client-1"];
+    if path.is_dir() {
+        let has = |name: &&str| path.join(name).exists() || path.join("latest").join(name).exists();
+        return trace_in(path).is_none()
+            && !path.join("verdict.json").exists()
+            && NAMES.iter().any(has);
+    }
+    let mut head = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(4 << 20).read_to_end(&mut head));
+    // In UTF-16, every other byte of the words that matter is zero.
+    head.retain(|byte| *byte != 0);
+    read.is_ok() && !head.starts_with(MAGIC) && is_history(&String::from_utf8_lossy(&head))
 }
 
 /// Whether a recipe is for a program on this machine, and not for a built-in node. A recipe with

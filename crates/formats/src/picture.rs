@@ -6,22 +6,27 @@ use std::fmt::Write as _;
 use splitbrain_judges::show::meaning;
 use splitbrain_judges::show::place::escaped;
 use splitbrain_judges::show::visible::{clock, plural, shown};
-use splitbrain_lab::{Story, Style, svg, transcript};
+use splitbrain_lab::trace_file::Timing;
+use splitbrain_lab::{Caption, Style, transcript};
 
 use crate::kept::Kept;
 
-/// The maximum number of decisive events on the page, and of all events.
-const STORY_LINES: usize = 7;
+/// The maximum number of events on the page.
 const LISTING_LINES: usize = 2_000;
 
 /// The content of the page, as HTML.
 pub fn body(kept: &Kept, name: &str) -> String {
+    linked_body(kept, name, &|_| None)
+}
+
+/// The same with links. `address` has the address for the id of a finding or a line of code.
+pub fn linked_body(kept: &Kept, name: &str, address: &dyn Fn(&str) -> Option<String>) -> String {
     let id = kept.findings.first().map_or("", |finding| &finding.id);
     let mut body = format!(
         "<h1>{} <span class=\"finding\">{}</span></h1>\n{}{}",
         escaped(&shown(name, 80)),
-        escaped(&shown(id, 40)),
-        told(kept),
+        link(id, 40, address),
+        linked(kept, address),
         meaning(id).unwrap_or_default()
     );
     let all = escaped(&transcript(&kept.evidence(), LISTING_LINES, Style::PLAIN));
@@ -31,12 +36,22 @@ pub fn body(kept: &Kept, name: &str) -> String {
 
 /// The finding, the picture and the decisive events, as HTML.
 pub fn told(kept: &Kept) -> String {
-    let evidence = kept.evidence();
+    linked(kept, &|_| None)
+}
+
+/// A text of at most `most` columns as HTML, and as a link if it has an address.
+pub fn link(text: &str, most: usize, address: &dyn Fn(&str) -> Option<String>) -> String {
+    let html = escaped(&shown(text, most));
+    address(text)
+        .map_or_else(|| html.clone(), |to| format!("<a href=\"{}\">{html}</a>", escaped(&to)))
+}
+
+fn linked(kept: &Kept, address: &dyn Fn(&str) -> Option<String>) -> String {
     let mut body = String::new();
     if let Some(finding) = kept.findings.first() {
         _ = writeln!(body, "<p>{}</p>", escaped(&shown(&finding.sentence, 1_000)));
     }
-    _ = writeln!(body, "<figure>\n{}</figure>", svg(&evidence));
+    _ = writeln!(body, "<figure>\n{}</figure>", kept.picture(Caption::Without));
     if let Some(recipe) = &kept.recipe {
         _ = writeln!(
             body,
@@ -46,17 +61,19 @@ pub fn told(kept: &Kept) -> String {
             plural(recipe.faults.len() as u64, "fault")
         );
     }
-    let story = Story::tell(&evidence, STORY_LINES);
-    if !story.lines.is_empty() {
+    if !kept.about.story.is_empty() {
         body += "<h3>Why it could happen</h3>\n<table>\n";
-        for line in &story.lines {
+        for (number, line) in (1..).zip(&kept.about.story) {
+            let when = match kept.about.time {
+                Timing::None => format!("step&nbsp;{}", line.at.as_millis()),
+                Timing::Virtual | Timing::Real => clock(line.at),
+            };
             let source = line.source.as_deref().unwrap_or("");
             _ = writeln!(
                 body,
-                "<tr><td>{}<td>{}<td><span class=\"quiet\">{}</span>",
-                clock(line.at),
-                escaped(&line.sentence),
-                escaped(source)
+                "<tr><td><b>{number}</b><td>{when}<td>{}<td><span class=\"quiet\">{}</span>",
+                escaped(&shown(&line.sentence, 300)),
+                link(source, 200, address)
             );
         }
         body += "</table>\n";

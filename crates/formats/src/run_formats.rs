@@ -10,7 +10,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 use splitbrain_core::{DropReason, EventId, EventKind, Trace};
-use splitbrain_lab::{mermaid, runs, svg, trace_file};
+use splitbrain_lab::{Caption, mermaid, runs, trace_file};
 use splitbrain_runner::nearest;
 
 use crate::kept::Kept;
@@ -72,7 +72,7 @@ impl RunFormat {
             Self::Events => run.trace.write_with(json!(run.about), &mut out)?,
             Self::Shiviz => shiviz::write(&run.trace, &mut out)?,
             Self::Perfetto => perfetto::write(&run.trace, &mut out)?,
-            Self::Svg => out = svg(&run.evidence()).into(),
+            Self::Svg => out = run.picture(Caption::With).into(),
             Self::Mermaid => out = mermaid(&run.evidence(), MERMAID_LINES).into(),
         }
         Ok(out)

@@ -10,13 +10,15 @@
 //!             only sign.
 //! CAVEATS     If there are many operations, only the last ones are drawn, and the drawing says so.
 //!             The horizontal positions are ranks, not times, because a history may have no times.
-//! READ NEXT   lines.rs → drawing.rs → page.rs
+//! READ NEXT   lines.rs → drawing.rs → sheet.rs → page.rs
 
 mod drawing;
 mod lines;
 mod markdown;
 mod page;
 pub mod place;
+#[doc(hidden)]
+pub mod sheet;
 pub mod theme;
 pub mod visible;
 

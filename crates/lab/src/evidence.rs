@@ -54,7 +54,12 @@ pub fn evidence<'a>(trace: &'a Trace, verdict: &'a Verdict, recipe: &'a Recipe) 
 
 /// The request and the answer in one short text: `read x → 7`. Safe to print.
 pub(crate) fn in_brief(operation: &Described) -> String {
-    let (request, answer) = (shown(&operation.request, 48), shown(&operation.answer, 48));
+    exchange(operation, |text| shown(text, 48))
+}
+
+/// The same, with another way to shorten the two and to make them safe.
+pub(crate) fn exchange(operation: &Described, short: fn(&str) -> String) -> String {
+    let (request, answer) = (short(&operation.request), short(&operation.answer));
     match operation.end {
         End::Ok if answer.is_empty() => format!("{request} ✓"),
         End::Ok => format!("{request} → {answer}"),
@@ -94,6 +99,11 @@ impl Flight {
     /// The first arrival of the message.
     pub(crate) const fn arrival(&self) -> Option<EventId> {
         if let Fate::Arrived(arrival) = self.fate { Some(arrival) } else { None }
+    }
+
+    /// Why the message is lost, if it is.
+    pub(crate) const fn loss(&self) -> Option<DropReason> {
+        if let Fate::Lost(_, reason) = self.fate { Some(reason) } else { None }
     }
 }
 

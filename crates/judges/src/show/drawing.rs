@@ -1,14 +1,13 @@
 //! A finding as an SVG: a line for each client, and a bar for each operation. On top is the longest
 //! possible order of the operations, or the arrows of the cycle.
 
-use std::fmt::Write as _;
-
 use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof};
 
 use super::lines::Ranks;
-use super::place::{columns, escaped, text_width, wide};
+use super::place::{columns, wide};
+use super::sheet::{Layer, Paint, Pen, Sheet, svg};
 use super::visible::{plural, shown};
-use super::{DRAWN_MAX, Shown, cycle_name, matter, theme};
+use super::{DRAWN_MAX, Shown, cycle_name, matter};
 
 const WIDTH: i64 = 1_000;
 const LEFT: i64 = 96;
@@ -22,21 +21,7 @@ const HALF: i64 = 11;
 /// The minimum width of a bar.
 const BAR: i64 = 26;
 /// The height of a line of text.
-const LINE: i64 = 15;
-
-const STYLE: &str = "\
-.sb .order{stroke:var(--request);stroke-width:1.5;stroke-dasharray:2 3}
-.sb .point{fill:var(--request)}
-.sb .number{fill:var(--page);font-size:10px;font-weight:700;text-anchor:middle}
-.sb .dep{stroke:var(--tone);stroke-width:1.75}
-.sb .dep-head{fill:var(--tone)}
-.sb .dep-text{font-weight:700;text-anchor:middle}
-.sb .ww{--tone:var(--request)}
-.sb .wr{--tone:var(--vote-reply)}
-.sb .rw{--tone:var(--bad)}
-.sb .after{--tone:var(--muted)}
-.sb .after .dep{stroke-dasharray:6 4}
-";
+const LINE: i64 = 16;
 
 /// Draws the operations that a finding concerns.
 ///
@@ -105,7 +90,7 @@ struct Drawing<'a> {
     bottom: i64,
     bars: Vec<Bar>,
     ranks: Ranks,
-    out: String,
+    sheet: Sheet,
 }
 
 impl<'a> Drawing<'a> {
@@ -139,53 +124,35 @@ impl<'a> Drawing<'a> {
             bottom += lane + (above + below) * LINE;
         }
         bars.iter_mut().for_each(|bar| bar.y = middles[bar.row]);
-        Self { finding, lanes, middles, bottom, bars, ranks, out: String::new() }
+        Self { finding, lanes, middles, bottom, bars, ranks, sheet: Sheet::default() }
     }
 
     fn lanes(&mut self) {
-        let mut out = String::new();
         for (lane, y) in self.lanes.iter().zip(&self.middles) {
-            let _ = writeln!(
-                out,
-                "<line class=\"lane\" x1=\"{LEFT}\" y1=\"{y}\" x2=\"{RIGHT}\" y2=\"{y}\"/>\n\
-                 <text class=\"name\" x=\"{}\" y=\"{}\">{}</text>",
-                LEFT - 14,
-                y + 5,
-                escaped(&shown(lane, 11))
+            self.sheet.lines(
+                Layer::Back,
+                &[pixels([LEFT, *y, RIGHT, *y])],
+                Paint::line("rule", 1.0),
             );
+            let pen = Pen { anchor: "end", ..Pen::BOLD };
+            self.sheet.text(Layer::Gutter, pixels([LEFT - 12, *y]), &shown(lane, 11), pen);
         }
-        self.bars.iter().for_each(|bar| self.bar(bar, &mut out));
-        self.out = out;
-    }
-
-    /// Draws a bar with its label.
-    fn bar(&self, bar: &Bar, out: &mut String) {
-        let refused = is_refused(self.finding, bar.id);
-        let kind = match bar.shown.end {
-            End::Ok => "ok",
-            End::Failed => "fail",
-            End::Unknown => "unknown",
-        };
-        let wrong = if refused { " wrong" } else { "" };
-        let (y, from, to) = (bar.y, bar.from, bar.to);
-        let _ = writeln!(
-            out,
-            "<g><title>{}</title><rect class=\"op {kind}{wrong}\" x=\"{from}\" y=\"{}\" \
-             width=\"{}\" height=\"{}\" rx=\"4\"/></g>",
-            escaped(&shown(&bar.shown.text, 400)),
-            y - HALF,
-            to - from,
-            2 * HALF
-        );
-        let Label { text, x, place } = &bar.label;
-        let y = match place {
-            Place::Inside => y + 4,
-            Place::Above(line) => y - HALF - 4 - line * LINE,
-            Place::Below(line) => y + HALF + 14 + line * LINE,
-        };
-        let class = if refused { "op-text wrong-text halo" } else { "op-text halo" };
-        let _ =
-            writeln!(out, "<text class=\"{class}\" x=\"{x}\" y=\"{y}\">{}</text>", escaped(text));
+        for Bar { id, shown: operation, y, from, to, label, .. } in &self.bars {
+            let is_bold = is_refused(self.finding, *id);
+            let area = pixels([*from, y - HALF, to - from, 2 * HALF]);
+            self.sheet.operation(area, operation.end, is_bold);
+            self.sheet.tip(Layer::Bars, &shown(&operation.text, 400));
+            let (Label { text, x, place }, pen) = (label, Pen { is_bold, ..Pen::PLAIN });
+            let y = match place {
+                Place::Inside => {
+                    self.sheet.text(Layer::Front, pixels([*x, *y]), text, pen);
+                    continue;
+                }
+                Place::Above(line) => y - HALF - 10 - line * LINE,
+                Place::Below(line) => y + HALF + 10 + line * LINE,
+            };
+            self.sheet.label(pixels([x + text_width(text) / 2, y]), text, pen);
+        }
     }
 
     fn bar_of(&self, id: OperationId) -> Option<&Bar> {
@@ -213,20 +180,15 @@ impl<'a> Drawing<'a> {
             let x = from + (to - from) * (wide(before) + 1) / (wide(alike) + 1);
             places.push((x.clamp(bar.from + 2, bar.to.max(bar.from + 4) - 2), bar.y + HALF));
         }
-        let path: Vec<String> = places.iter().map(|(x, y)| format!("{x} {y}")).collect();
-        let mut out = String::new();
-        if path.len() > 1 {
-            let _ = writeln!(out, "<path class=\"order\" d=\"M{}\"/>", path.join("L"));
+        let line = |ends: &[(i64, i64)]| pixels([ends[0].0, ends[0].1, ends[1].0, ends[1].1]);
+        let lines: Vec<_> = places.windows(2).map(line).collect();
+        let numbers: Vec<String> = drawn.iter().map(|(number, ..)| number.to_string()).collect();
+        self.sheet.lines(Layer::Front, &lines, Paint::line("ink", 1.5).dashed(&[2, 3]));
+        for (number, (x, y)) in numbers.iter().zip(places) {
+            let [x, y, half] =
+                pixels([x, y, if number.len() > 2 { text_width(number) / 2 + 4 } else { 9 }]);
+            self.sheet.number([x, y], number, half);
         }
-        for ((number, _, _), (x, y)) in drawn.iter().zip(&places) {
-            let _ = writeln!(
-                out,
-                "<circle class=\"point\" cx=\"{x}\" cy=\"{y}\" r=\"8\"/>\
-                 <text class=\"number\" x=\"{x}\" y=\"{}\">{number}</text>",
-                y + 3
-            );
-        }
-        self.out.push_str(&out);
     }
 
     fn x_of_rank(&self, rank: usize) -> i64 {
@@ -235,7 +197,6 @@ impl<'a> Drawing<'a> {
 
     /// Draws the arrows of a cycle, each with its kind.
     fn cycle(&mut self, edges: &[Edge]) {
-        let mut out = String::new();
         for edge in edges {
             let (Some(from), Some(to)) = (self.bar_of(edge.from), self.bar_of(edge.to)) else {
                 continue;
@@ -253,55 +214,48 @@ impl<'a> Drawing<'a> {
             // other.
             let bend = if from.row == to.row { 26 + ((x1 - x0).abs() / 10).min(64) } else { 0 };
             let (mx, my) = (i64::midpoint(x0, x1), i64::midpoint(y0, y1) + bend);
-            let class = match &*edge.kind {
-                kind if kind.starts_with("ww") => "ww",
-                kind if kind.starts_with("wr") => "wr",
-                kind if kind.starts_with("rw") => "rw",
-                _ => "after",
+            let (tone, dash, kind): (_, &[u8], _) = match edge.kind.get(..2) {
+                Some("ww") => ("blue", &[], "replaced by".into()),
+                Some("wr") => ("green", &[], "seen by".into()),
+                Some("rw") => ("bad", &[], "missed".into()),
+                _ => ("muted", &[7, 4], shown(&edge.kind, 12)),
             };
+            // A parabola, in six lines.
+            let along = |at: i64, [from, by, to]: [i64; 3]| {
+                ((6 - at) * (6 - at) * from + 2 * at * (6 - at) * by + at * at * to) / 36
+            };
+            let (xs, ys) = ([x0, mx, x1], [y0, my, y1]);
+            let line = |at| [along(at, xs), along(at, ys), along(at + 1, xs), along(at + 1, ys)];
+            let lines = [0, 1, 2, 3, 4, 5].map(line).map(pixels);
+            self.sheet.lines(Layer::Front, &lines, Paint::line(tone, 1.75).dashed(dash));
+            self.sheet.head(lines[5], tone);
             // The label is a third of the way along the arrow, so that the labels of crossing
             // arrows stay apart.
-            let kind = match class {
-                "ww" => "replaced by".into(),
-                "wr" => "seen by".into(),
-                "rw" => "missed".into(),
-                _ => escaped(&shown(&edge.kind, 12)),
-            };
-            let _ = writeln!(
-                out,
-                "<g class=\"{class}\"><title>{}</title>\
-                 <path class=\"dep\" d=\"M{x0} {y0}Q{mx} {my} {x1} {y1}\"/>{}\
-                 <text class=\"dep-text halo\" x=\"{}\" y=\"{}\">{kind}</text></g>",
-                escaped(&shown(&edge.why, 400)),
-                head((mx, my), (x1, y1)),
-                (4 * x0 + 4 * mx + x1) / 9,
-                (4 * y0 + 4 * my + y1) / 9 + 4
-            );
+            self.sheet.label(pixels([along(2, xs), along(2, ys)]), &kind, Pen::BOLD);
+            self.sheet.tip(Layer::Text, &shown(&edge.why, 400));
         }
-        self.out.push_str(&out);
     }
 
-    fn finish(self, left_out: usize) -> String {
-        let note = if left_out > 0 { 22 } else { 0 };
-        let height = self.bottom + 8 + note;
-        let mut out = self.out;
+    fn finish(mut self, left_out: usize) -> String {
+        let height = self.bottom + if left_out > 0 { 30 } else { 8 };
         if left_out > 0 {
             let text = format!("{} left out", plural(left_out as u64, "earlier operation"));
-            let _ =
-                writeln!(out, "<text class=\"quiet\" x=\"20\" y=\"{}\">{text}</text>", height - 8);
+            self.sheet.text(Layer::Text, pixels([20, height - 12]), &text, Pen::MUTED);
         }
         let title =
             format!("{}: {}", shown(&self.finding.id, 40), shown(&self.finding.sentence, 300));
-        format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"sb\" width=\"{WIDTH}\" \
-             height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\" role=\"img\">\n\
-             <title>{}</title>\n<style>\n{}{}{STYLE}</style>\n\
-             <rect class=\"page\" width=\"{WIDTH}\" height=\"{height}\"/>\n{out}</svg>\n",
-            escaped(&title),
-            theme::css(),
-            theme::STYLE,
-        )
+        svg(&[self.sheet], pixels([WIDTH, height]), &title)
     }
+}
+
+fn pixels<const N: usize>(whole: [i64; N]) -> [f64; N] {
+    whole.map(|value| value as f64)
+}
+
+/// The room for a text, which may be bold.
+#[expect(clippy::cast_possible_truncation, reason = "the width is a whole number")]
+fn text_width(text: &str) -> i64 {
+    Pen::BOLD.width(text) as i64
 }
 
 fn is_refused(finding: &Finding, id: OperationId) -> bool {
@@ -323,8 +277,8 @@ fn label(
     let name = cycle_name(finding, id);
     let mark = name.as_ref().map_or(String::new(), |name| format!("{name}: "));
     let cross = if is_refused(finding, id) { " ✗" } else { "" };
-    let text = shown(&format!("{mark}{}{cross}", operation.text), columns(RIGHT - LEFT, 12));
-    let width = text_width(&text, 12);
+    let text = shown(&format!("{mark}{}{cross}", operation.text), columns(RIGHT - LEFT, 14));
+    let width = text_width(&text);
     if width + 14 <= to - from {
         return Label { text, x: from + 8, place: Place::Inside };
     }
@@ -334,7 +288,7 @@ fn label(
         let there = others.iter().filter(|bar| bar.row == row && bar.label.place == place(*line));
         there
             .map(|bar| &bar.label)
-            .all(|other| x >= other.x + text_width(&other.text, 12) + 8 || x + width + 8 <= other.x)
+            .all(|other| x >= other.x + text_width(&other.text) + 8 || x + width + 8 <= other.x)
     };
     // There are fewer labels than lines, so one of the lines is free.
     let line = (0..=wide(others.len())).find(is_free).unwrap_or(0);
@@ -350,14 +304,4 @@ fn x(ranks: &Ranks, place: u32) -> i64 {
 fn place_of_rank(rank: usize, count: usize) -> i64 {
     let (left, right) = (LEFT + 12, RIGHT - 12);
     left + (right - left) * wide(rank) / wide(count.max(2))
-}
-
-/// The head of an arrow.
-fn head((x0, y0): (i64, i64), (x1, y1): (i64, i64)) -> String {
-    let (dx, dy) = (x1 - x0, y1 - y0);
-    let length = (dx * dx + dy * dy).isqrt().max(1);
-    let back =
-        |aside: i64| (x1 - (dx * 10 + dy * aside) / length, y1 - (dy * 10 - dx * aside) / length);
-    let ((ax, ay), (bx, by)) = (back(4), back(-4));
-    format!("<path class=\"dep-head\" d=\"M{x1} {y1}L{ax} {ay}L{bx} {by}z\"/>")
 }

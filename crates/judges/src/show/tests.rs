@@ -115,11 +115,11 @@ fn a_stuck_order_is_told_to_its_end() {
 fn drawings_show_points_and_arrows() {
     let (finding, operations) = stale();
     let svg = drawing(&finding, &of(&operations));
-    assert_eq!(svg.matches("class=\"point\"").count(), 3);
-    assert_eq!(svg.matches("op ok wrong").count(), 1);
+    assert_eq!(svg.matches("<circle ").count(), 3);
+    assert_eq!(svg.matches("var(--bad-band)").count(), 1);
     let (finding, operations) = skew();
     let svg = drawing(&finding, &of(&operations));
-    assert_eq!(svg.matches("class=\"dep\"").count(), 2);
+    assert_eq!(svg.matches("stroke-width=\"1.75\"").count(), 2);
     assert!(svg.contains(">T0: x → [], append y 1<"), "{svg}");
 }
 

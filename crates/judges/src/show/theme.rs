@@ -1,46 +1,112 @@
-//! The colour palette: the colour of each role on a light and on a dark page.
+//! The one source of the looks of all pictures: colours, and the styles of roles and of messages.
 //!
 //! The colours were found by a search. They are distinct for colour-blind people, and have a
-//! contrast of at least 3:1 to the page. The test below checks this contrast.
+//! contrast of at least 3:1 to the page. A test of the viewer writes them and the styles into its
+//! theme.css and looks.js, and another one checks the contrast.
 
-/// A role with its colours on a light and on a dark page.
+/// The name of a colour, and its values on a light and on a dark page.
 pub type Colour = (&'static str, &'static str, &'static str);
 
-/// All colours of the diagram.
-pub const THEME: [Colour; 15] = [
+/// All colours.
+pub const PALETTE: [Colour; 18] = [
     ("page", "#ffffff", "#12161b"),
-    ("ink", "#1b2330", "#e6ebf2"),
-    ("muted", "#5b6675", "#98a4b3"),
+    ("panel", "#f6f7f9", "#181d24"),
+    ("grid", "#e8ebef", "#232a34"),
     ("rule", "#c4ccd6", "#3a4553"),
-    ("grid", "#e8ebef", "#1e252e"),
-    ("request", "#113eb2", "#547ef2"),
-    ("response", "#00a1c2", "#5debf8"),
-    ("vote", "#692165", "#b66c98"),
-    ("vote-reply", "#00826a", "#7dc295"),
-    ("client", "#d38200", "#fed852"),
-    ("bad", "#c73b00", "#e24c00"),
+    ("edge", "#7c8794", "#76828f"),
+    ("muted", "#5b6675", "#98a4b3"),
+    ("ink", "#1b2330", "#e6ebf2"),
+    ("blue", "#113eb2", "#547ef2"),
+    ("cyan", "#00a1c2", "#5debf8"),
+    ("plum", "#692165", "#b66c98"),
+    ("green", "#00826a", "#7dc295"),
+    ("amber", "#d38200", "#fed852"),
+    ("bad", "#c73b00", "#ff6a3d"),
+    ("bad-band", "#fdeee7", "#3a1c12"),
     ("band-0", "#dfeaf9", "#16263a"),
     ("band-1", "#fbeccf", "#33270f"),
     ("band-2", "#dcf1e8", "#12302a"),
     ("band-3", "#f3e2ee", "#33203a"),
 ];
 
+/// The fonts of all texts.
+pub const SANS: &str = "system-ui, -apple-system, 'Segoe UI', Roboto, 'DejaVu Sans', sans-serif";
+
+/// Roles that mean the same have the same colour in every run: the colour, and the first words of
+/// their names.
+pub const ROLES: [(&str, &[&str]); 3] = [
+    ("panel", &["follower", "backup", "replica", "secondary", "idle", "member", "participant"]),
+    ("band-0", &["leader", "primary", "head", "coordinator", "master", "king"]),
+    ("band-1", &["candidate"]),
+];
+/// The colours that all other roles take in turn.
+pub const OTHER_ROLES: [&str; 2] = ["band-2", "band-3"];
+
+/// The style of a message's line.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Look {
+    /// The colour.
+    pub tone: &'static str,
+    /// The lengths of the dashes and of the gaps between them.
+    pub dash: &'static [u8],
+}
+
+/// The types of messages between nodes take these colours in turn, the most frequent type first.
+pub const TONES: [&str; 4] = ["blue", "green", "plum", "cyan"];
+/// Each turn through the colours has the next of these dashes.
+pub const DASHES: [&[u8]; 4] = [&[], &[7, 4], &[2, 3], &[9, 3, 2, 3]];
+/// A message of a client.
+pub const REQUEST: Look = Look { tone: "amber", dash: &[] };
+/// A message to a client.
+pub const ANSWER: Look = Look { tone: "amber", dash: &[7, 4] };
+/// A message that never arrives.
+pub const LOST: Look = Look { tone: "bad", dash: &[] };
+/// A lie.
+pub const LIE: Look = Look { tone: "bad", dash: &[3, 2] };
+
+/// The colours of pages, and of [`STYLE`]: some of the palette's, with the names of their uses.
+pub const THEME: [Colour; 15] = [
+    named("page", 0),
+    named("ink", 6),
+    named("muted", 5),
+    named("rule", 3),
+    named("grid", 2),
+    named("request", 7),
+    named("response", 8),
+    named("vote", 9),
+    named("vote-reply", 10),
+    named("client", 11),
+    named("bad", 12),
+    named("band-0", 14),
+    named("band-1", 15),
+    named("band-2", 16),
+    named("band-3", 17),
+];
+
+const fn named(name: &'static str, at: usize) -> Colour {
+    (name, PALETTE[at].1, PALETTE[at].2)
+}
+
 /// The number of background tints for roles.
 pub const BANDS: usize = 4;
 
-/// Returns the palette as custom properties of CSS, for light and dark pages.
+/// Returns [`THEME`] as custom properties of CSS, for light and dark pages.
 pub fn css() -> String {
+    rules(&THEME) + "\n"
+}
+
+pub(super) fn rules(all: &[Colour]) -> String {
     let colours = |pick: fn(&Colour) -> &'static str| -> String {
-        THEME.iter().map(|colour| format!("--{}:{};", colour.0, pick(colour))).collect()
+        all.iter().map(|colour| format!("--{}:{};", colour.0, pick(colour))).collect()
     };
     format!(
-        ".sb{{{}}}\n@media(prefers-color-scheme:dark){{.sb{{{}}}}}\n",
+        ".sb{{{}}}\n@media(prefers-color-scheme:dark){{.sb{{{}}}}}",
         colours(|colour| colour.1),
         colours(|colour| colour.2)
     )
 }
 
-/// The style of the parts of a diagram, with the colours of the palette.
+/// Classes for a program's own diagrams, with the colours of [`css`].
 pub const STYLE: &str = "\
 .sb text{font:11px system-ui,-apple-system,'Segoe UI',Roboto,sans-serif;fill:var(--ink);\
 font-variant-numeric:tabular-nums}
@@ -99,7 +165,7 @@ font-variant-numeric:tabular-nums}
 .sb .hatch-bad{stroke:var(--bad);stroke-width:1.5;opacity:.6}
 ";
 
-/// The hatch patterns.
+/// The hatch patterns of [`STYLE`].
 pub const DEFS: &str = "\
 <defs>
 <pattern id=\"sb-hatch\" width=\"6\" height=\"6\" patternUnits=\"userSpaceOnUse\" \
@@ -110,45 +176,3 @@ patternTransform=\"rotate(45)\"><rect class=\"page\" width=\"6\" height=\"6\"/>\
 <line class=\"hatch-bad\" x1=\"0\" y1=\"0\" x2=\"0\" y2=\"6\"/></pattern>
 </defs>
 ";
-
-#[cfg(test)]
-#[expect(clippy::float_arithmetic, reason = "the definition of contrast uses powers [wcag 1.4.3]")]
-mod tests {
-    use super::*;
-
-    fn luminance(colour: &str) -> f64 {
-        let channel = |at: usize| {
-            let value = u8::from_str_radix(&colour[at..at + 2], 16).unwrap();
-            let value = f64::from(value) / 255.0;
-            if value <= 0.04045 { value / 12.92 } else { ((value + 0.055) / 1.055).powf(2.4) }
-        };
-        0.2126 * channel(1) + 0.7152 * channel(3) + 0.0722 * channel(5)
-    }
-
-    fn contrast(one: &str, other: &str) -> f64 {
-        let (one, other) = (luminance(one), luminance(other));
-        (one.max(other) + 0.05) / (one.min(other) + 0.05)
-    }
-
-    fn colour(name: &str) -> Colour {
-        *THEME.iter().find(|colour| colour.0 == name).unwrap()
-    }
-
-    #[test]
-    fn marks_and_texts_have_contrast() {
-        let page = colour("page");
-        for mark in ["request", "response", "vote", "vote-reply", "client", "bad"] {
-            let mark = colour(mark);
-            assert!(contrast(mark.1, page.1) >= 2.99, "{} on light", mark.0);
-            assert!(contrast(mark.2, page.2) >= 2.99, "{} on dark", mark.0);
-        }
-        for text in ["ink", "muted", "bad"] {
-            for ground in ["page", "grid", "band-0", "band-1", "band-2", "band-3"] {
-                let (text, ground) = (colour(text), colour(ground));
-                let least = if text.0 == "bad" { 3.0 } else { 4.5 };
-                assert!(contrast(text.1, ground.1) >= least, "{} on light {}", text.0, ground.0);
-                assert!(contrast(text.2, ground.2) >= least, "{} on dark {}", text.0, ground.0);
-            }
-        }
-    }
-}

@@ -1,300 +1,122 @@
-//! The content of a diagram, without positions: operations, gaps, roles, faults, and the lanes to
-//! draw.
+//! The content of a diagram, without positions: messages, roles, crashes and pauses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use splitbrain_core::{
-    Cut, Described, EventId, EventKind, Fault, LaneKind, NodeId, OperationId, SharedSort, Target,
-    Time,
-};
+use splitbrain_core::{EventId, EventKind, LIES, LaneKind};
 
-use crate::evidence::{Evidence, Fate, Threads};
+use crate::evidence::{Evidence, Flight, Threads};
 
-/// The maximum number of clients, services and nodes. Lanes on which nothing happens are left out
-/// first.
-pub(crate) const LANES_MAX: usize = 12;
-
-/// The maximum number of messages. Of a longer run, only the last messages are drawn, and those of
-/// the operations that the worst finding names.
-pub(crate) const FLIGHTS_MAX: usize = 100;
-
-/// An operation's bar on its client's lane.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Bar<'a> {
-    pub(crate) lane: u16,
-    pub(crate) from: Time,
-    pub(crate) to: Option<Time>,
-    pub(crate) operation: &'a Described,
-    /// Whether the worst finding names the operation.
-    pub(crate) is_wrong: bool,
-}
-
-/// A period in which a node does nothing.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Gap {
-    pub(crate) lane: u16,
-    pub(crate) from: Time,
-    pub(crate) to: Option<Time>,
-    /// The number of writes that a crash lost; `None` for a pause.
-    pub(crate) lost: Option<u32>,
-}
-
-/// A period in which a node has a role.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Part<'a> {
-    pub(crate) lane: u16,
-    pub(crate) from: Time,
-    pub(crate) to: Option<Time>,
-    pub(crate) role: &'a str,
-}
-
-/// A fault that is drawn as a bar of its own, with the links that it cuts.
+/// A period of one lane, from an event to another one, or to the end of the run.
 #[derive(Clone, Debug)]
-pub(crate) struct Trouble<'a> {
-    pub(crate) from: Time,
-    pub(crate) to: Time,
-    pub(crate) fault: &'a Fault,
-    /// The lane that the fault struck; a fault aimed at a role does not name the lane itself.
-    pub(crate) lane: Option<u16>,
+pub(crate) struct Span<T> {
+    pub(crate) begin: EventId,
+    pub(crate) end: Option<EventId>,
+    pub(crate) what: T,
 }
 
-impl Trouble<'_> {
-    /// Whether the fault cuts the link between two nodes, in one direction or in both.
-    pub(crate) fn parts(&self, one: u16, other: u16) -> bool {
-        let Fault::Partition { cut, .. } = self.fault else { return false };
-        let (a, b) = (NodeId(one), NodeId(other));
-        match cut {
-            Cut::Isolate(Target::Node(alone)) => (a == *alone) != (b == *alone),
-            Cut::Isolate(Target::Role(_)) => self.lane.is_some_and(|l| (one == l) != (other == l)),
-            Cut::Groups(groups) => {
-                let group = |node| groups.iter().position(|group| group.contains(&node));
-                match (group(a), group(b)) {
-                    (None, None) => a != b,
-                    (one, other) => one != other,
-                }
-            }
-            Cut::OneWay { from, to } => {
-                (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a))
-            }
-            Cut::Bridge { left, right, .. } => {
-                (left.contains(&a) && right.contains(&b))
-                    || (left.contains(&b) && right.contains(&a))
-            }
-            Cut::MajoritiesRing { order } => {
-                let at = |node| order.iter().position(|other| *other == node);
-                let (Some(one), Some(other)) = (at(a), at(b)) else { return false };
-                let steps = one.abs_diff(other);
-                steps.min(order.len() - steps) > order.len().div_ceil(2).div_ceil(2).max(1)
-            }
-        }
-    }
-
-    fn is_on(&self, at: Time) -> bool {
-        self.from <= at && at <= self.to
-    }
+/// The role of a node.
+#[derive(Clone, Debug)]
+pub(crate) struct Role<'a> {
+    pub(crate) name: &'a str,
+    /// The name with its epoch, such as `leader, term 3`.
+    pub(crate) text: String,
 }
 
 /// Everything that a diagram shows.
 pub(crate) struct Scene<'a> {
     pub(crate) threads: Threads<'a>,
-    /// The lanes from top to bottom: clients, services, nodes.
-    pub(crate) lanes: Vec<u16>,
-    pub(crate) bars: Vec<Bar<'a>>,
-    pub(crate) gaps: Vec<Gap>,
-    pub(crate) parts: Vec<Part<'a>>,
-    pub(crate) troubles: Vec<Trouble<'a>>,
-    /// The messages to draw, in order, as indices into the list of flights.
-    pub(crate) drawn: Vec<usize>,
-    /// The start of the drawn part. Of the events before it, only those that concern the operations
-    /// of the worst finding are drawn.
-    pub(crate) begin: Time,
-    /// The number of lanes that had no room.
-    pub(crate) lanes_left_out: usize,
+    /// The periods in which each node does nothing, with the number of writes that a crash has
+    /// lost; `None` for a pause.
+    pub(crate) gaps: BTreeMap<u16, Vec<Span<Option<u32>>>>,
+    pub(crate) roles: BTreeMap<u16, Vec<Span<Role<'a>>>>,
+    /// The names of the roles, each with the number of those that have appeared before it.
+    pub(crate) role_names: BTreeMap<&'a str, usize>,
 }
 
 impl<'a> Scene<'a> {
-    /// The scene of the last `FLIGHTS_MAX` messages.
     pub(crate) fn new(evidence: &Evidence<'a>) -> Self {
-        let threads = Threads::new(evidence);
-        let (drawn, first) = drawn(evidence, &threads);
-        let begin = if first == 0 { Time::ZERO } else { threads.flights[first].sent };
-        let until = threads.trace.events.last().map_or(Time::ZERO, |event| event.at);
-        let mut bars = bars(evidence, &threads);
-        let (mut gaps, mut parts) = spans(&threads);
-        let mut troubles = troubles(evidence, &threads, until);
-        let is_over = |to: Option<Time>| to.is_some_and(|to| to < begin);
-        bars.retain(|bar| bar.is_wrong || !is_over(bar.to));
-        let wrong: Vec<_> =
-            bars.iter().filter(|it| it.is_wrong).map(|it| (it.from, it.to)).collect();
-        let matters = |from: Time, to: Option<Time>| {
-            let meets = |(asked, answered): &(Time, Option<Time>)| {
-                to.is_none_or(|to| *asked <= to) && answered.is_none_or(|end| from <= end)
-            };
-            !is_over(to) || wrong.iter().any(meets)
+        let (trace, threads) = (evidence.trace, Threads::new(evidence));
+        let (mut gaps, mut roles, mut role_names) =
+            (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let mut epochs = BTreeMap::new();
+        for (begin, event) in (0..).map(EventId).zip(&trace.events) {
+            let (lane, end) = (event.lane, None);
+            match event.kind {
+                EventKind::Start | EventKind::Resume => _ = closed(&mut gaps, lane, begin),
+                EventKind::Pause => {
+                    closed(&mut gaps, lane, begin).push(Span { begin, end, what: None });
+                }
+                EventKind::Crash { lost, .. } => {
+                    closed(&mut roles, lane, begin);
+                    closed(&mut gaps, lane, begin).push(Span { begin, end, what: Some(lost) });
+                }
+                EventKind::Role { text } => {
+                    let (name, known) = (trace.text(text), role_names.len());
+                    role_names.entry(name).or_insert(known);
+                    let epoch = epochs.get(&lane).filter(|(at, _)| *at == event.at);
+                    let text =
+                        format!("{name:.99}{}", epoch.map_or("", |(_, it): &(_, String)| it));
+                    let what = Role { name, text };
+                    closed(&mut roles, lane, begin).push(Span { begin, end, what });
+                }
+                EventKind::Agree { rule, fact } => {
+                    let Some(epoch) = epoch(trace.text(rule), trace.text(fact)) else { continue };
+                    // A node reports its epoch just before or after its new role, at the same time.
+                    if let Some(role) = roles.get_mut(&lane).and_then(|all| all.last_mut())
+                        && threads.at(role.begin) == event.at
+                        && !role.what.text.contains(&epoch[2..])
+                    {
+                        role.what.text += &epoch;
+                    }
+                    epochs.insert(lane, (event.at, epoch));
+                }
+                _ => (),
+            }
+        }
+        Self { threads, gaps, roles, role_names }
+    }
+
+    pub(crate) fn kind_of(&self, lane: u16) -> Option<LaneKind> {
+        self.threads.trace.lanes.get(usize::from(lane)).map(|lane| lane.kind)
+    }
+
+    /// Whether a message is a lie: a note directly before it says so.
+    pub(crate) fn is_lie(&self, flight: &Flight) -> bool {
+        let trace = self.threads.trace;
+        let before = flight.send.index().checked_sub(1).map(|at| &trace.events[at]);
+        let before = before.filter(|event| event.lane == flight.from).map(|event| event.kind);
+        let Some(EventKind::Note { text }) = before else { return false };
+        let mut parts = [LIES, trace.lane(flight.to), ": "].into_iter();
+        let rest = parts.try_fold(trace.text(text), str::strip_prefix);
+        rest.is_some_and(|rest| !rest.starts_with("withholds "))
+    }
+
+    /// Whether two messages have the same ends, the same body and the same fate.
+    pub(crate) fn are_equal(&self, one: &Flight, other: &Flight) -> bool {
+        let content = |it: &Flight| {
+            let fate = (it.arrival().is_some(), it.loss());
+            (it.from, it.to, fate, self.is_lie(it), self.threads.trace.message(it.message))
         };
-        gaps.retain(|gap| matters(gap.from, gap.to));
-        parts.retain(|part| matters(part.from, part.to));
-        troubles.retain(|trouble| matters(trouble.from, Some(trouble.to)));
-        let (lanes, lanes_left_out) = lanes(&threads, &bars, &drawn);
-        Self { threads, lanes, bars, gaps, parts, troubles, drawn, begin, lanes_left_out }
-    }
-
-    /// The row of a lane, if it is drawn.
-    pub(crate) fn row(&self, lane: u16) -> Option<usize> {
-        self.lanes.iter().position(|other| *other == lane)
-    }
-
-    pub(crate) fn is_node(&self, lane: u16) -> bool {
-        let lane = self.threads.trace.lanes.get(usize::from(lane));
-        lane.is_some_and(|lane| lane.kind == LaneKind::Node)
-    }
-
-    /// Whether a partition separates two lanes at this time.
-    pub(crate) fn is_parted(&self, one: u16, other: u16, at: Time) -> bool {
-        self.is_node(one)
-            && self.is_node(other)
-            && self.troubles.iter().any(|trouble| trouble.is_on(at) && trouble.parts(one, other))
-    }
-
-    /// Whether the message follows from no operation, such as a heartbeat.
-    pub(crate) fn is_chatter(&self, send: EventId) -> bool {
-        self.threads.root(send).is_none()
+        content(one) == content(other)
     }
 }
 
-/// The operations that the worst finding names.
-fn wrong(evidence: &Evidence<'_>) -> BTreeSet<OperationId> {
-    evidence.findings.iter().take(1).flat_map(|finding| &finding.operations).copied().collect()
-}
-
-/// The indices of the messages to draw, and the index from which on every message is drawn.
-fn drawn(evidence: &Evidence<'_>, threads: &Threads<'_>) -> (Vec<usize>, usize) {
-    let all = threads.flights.len();
-    let wrong = wrong(evidence);
-    let asks_or_answers = |at: &usize| {
-        let flight = &threads.flights[*at];
-        (threads.is_client(flight.from) || threads.is_client(flight.to))
-            && threads.root(flight.send).is_some_and(|id| wrong.contains(&id))
-    };
-    let earlier = 0..all.saturating_sub(FLIGHTS_MAX);
-    let mut drawn: Vec<usize> =
-        earlier.rev().filter(asks_or_answers).take(FLIGHTS_MAX / 2).collect();
-    drawn.reverse();
-    let first = all.saturating_sub(FLIGHTS_MAX - drawn.len());
-    drawn.extend(first..all);
-    (drawn, first)
-}
-
-fn bars<'a>(evidence: &Evidence<'a>, threads: &Threads<'a>) -> Vec<Bar<'a>> {
-    let wrong = wrong(evidence);
-    let operations = (0..).map(OperationId).zip(evidence.operations);
-    operations
-        .filter_map(|(id, operation)| {
-            let invoked = threads.invoked(id)?;
-            Some(Bar {
-                lane: threads.lane(invoked),
-                from: threads.at(invoked),
-                to: threads.completed(id).map(|event| threads.at(event)),
-                operation,
-                is_wrong: wrong.contains(&id),
-            })
-        })
-        .collect()
-}
-
-/// The lanes to draw, and the number of lanes left out. Lanes on which nothing happens are left out
-/// first.
-fn lanes(threads: &Threads<'_>, bars: &[Bar<'_>], drawn: &[usize]) -> (Vec<u16>, usize) {
-    let mut busy: BTreeSet<u16> = bars.iter().map(|bar| bar.lane).collect();
-    for flight in drawn.iter().map(|at| &threads.flights[*at]) {
-        busy.insert(flight.from);
-        if matches!(flight.fate, Fate::Arrived(_)) || !threads.is_client(flight.to) {
-            busy.insert(flight.to);
-        }
+/// The spans of a lane, after the last one has ended with this event, or earlier.
+fn closed<T>(all: &mut BTreeMap<u16, Vec<Span<T>>>, lane: u16, id: EventId) -> &mut Vec<Span<T>> {
+    let spans = all.entry(lane).or_default();
+    if let Some(last) = spans.last_mut() {
+        last.end.get_or_insert(id);
     }
-    let kinds = [LaneKind::Client, LaneKind::Service, LaneKind::Node];
-    let mut lanes: Vec<(usize, u16)> = (0_u16..)
-        .zip(&threads.trace.lanes)
-        .filter(|(at, lane)| lane.kind == LaneKind::Node || busy.contains(at))
-        .filter_map(|(at, lane)| Some((kinds.iter().position(|kind| *kind == lane.kind)?, at)))
-        .collect();
-    lanes.shared_sort();
-    let all = lanes.len();
-    let wrong: BTreeSet<u16> = bars.iter().filter(|bar| bar.is_wrong).map(|bar| bar.lane).collect();
-    // The last idle lanes go first, then the first clients without an error, then the last lanes.
-    let mut surplus = all.saturating_sub(LANES_MAX);
-    let mut keeps = |may_go: bool| {
-        let goes = may_go && surplus > 0;
-        surplus -= usize::from(goes);
-        !goes
-    };
-    lanes.reverse();
-    lanes.retain(|(_, lane)| keeps(!busy.contains(lane)));
-    lanes.reverse();
-    lanes.retain(|(_, lane)| keeps(threads.is_client(*lane) && !wrong.contains(lane)));
-    lanes.truncate(LANES_MAX);
-    let left_out = all - lanes.len();
-    (lanes.into_iter().map(|(_, lane)| lane).collect(), left_out)
+    spans
 }
 
-/// The periods in which nodes were down or paused, and the periods of their roles.
-fn spans<'a>(threads: &Threads<'a>) -> (Vec<Gap>, Vec<Part<'a>>) {
-    let (mut gaps, mut parts): (Vec<Gap>, Vec<Part<'a>>) = (Vec::new(), Vec::new());
-    // The latest gap and the latest role of each lane: all earlier ones have ended.
-    let (mut last_gap, mut last_part) = (BTreeMap::new(), BTreeMap::new());
-    for event in &threads.trace.events {
-        let lane = event.lane;
-        let (starts, stops) = match event.kind {
-            EventKind::Start | EventKind::Resume => (false, true),
-            EventKind::Crash { .. } | EventKind::Pause => (true, true),
-            EventKind::Role { .. } => (false, false),
-            _ => continue,
-        };
-        if let Some(gap) = last_gap.get(&lane).filter(|_| stops) {
-            let gap: &mut Gap = &mut gaps[*gap];
-            gap.to = gap.to.or(Some(event.at));
-        }
-        if starts {
-            let lost = match event.kind {
-                EventKind::Crash { lost, .. } => Some(lost),
-                _ => None,
-            };
-            last_gap.insert(lane, gaps.len());
-            gaps.push(Gap { lane, from: event.at, to: None, lost });
-        }
-        let is_change = matches!(event.kind, EventKind::Role { .. } | EventKind::Crash { .. });
-        if let Some(part) = last_part.get(&lane).filter(|_| is_change) {
-            let part: &mut Part<'_> = &mut parts[*part];
-            part.to = part.to.or(Some(event.at));
-        }
-        if let EventKind::Role { text } = event.kind {
-            let role = threads.trace.text(text);
-            last_part.insert(lane, parts.len());
-            parts.push(Part { lane, from: event.at, to: None, role });
-        }
-    }
-    (gaps, parts)
+/// The epoch in a rule such as "one leader per term", as the end of a role's text: `, term 3`.
+fn epoch(rule: &str, fact: &str) -> Option<String> {
+    let mut names = rule.split(" per ").skip(1).map(first_word);
+    let name = names.find(|it| ["term", "view", "epoch", "ballot", "round"].contains(it))?;
+    Some(format!(", {name} {:.99}", fact.split(' ').next()?))
 }
 
-/// The faults that need a bar. A crash or a pause needs none, because it shows on its lane.
-fn troubles<'a>(evidence: &Evidence<'a>, threads: &Threads<'a>, until: Time) -> Vec<Trouble<'a>> {
-    let mut struck = BTreeMap::new();
-    for event in &threads.trace.events {
-        if let EventKind::FaultBegin { injection, .. } = event.kind {
-            struck.entry(injection as usize).or_insert(event.lane);
-        }
-    }
-    let faults = evidence.faults.iter().enumerate();
-    faults
-        .filter(|(_, injection)| {
-            !matches!(injection.fault, Fault::Crash { .. } | Fault::Pause { .. })
-                && injection.at <= until
-        })
-        .map(|(at, injection)| Trouble {
-            from: injection.at,
-            to: injection.ends().min(until),
-            fault: &injection.fault,
-            lane: struck.get(&at).copied(),
-        })
-        .collect()
+pub(crate) fn first_word(text: &str) -> &str {
+    text.split(|char: char| !char.is_ascii_alphanumeric() && char != '_').next().unwrap_or("")
 }

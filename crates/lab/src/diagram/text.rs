@@ -2,11 +2,11 @@
 //!
 //! A message is one arrow in the row of its sending. If its receiver did something else before the
 //! message arrived, the arrow has an open head, and a dashed arrow stands in the row of the
-//! arrival.
+//! arrival. Equal heartbeats and timers share one row, until something more important happens.
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::{EventId, NodeId, SharedSort, Time};
+use splitbrain_core::{EventId, LaneKind, NodeId, SharedSort, Time};
 
 use super::scene::Scene;
 use crate::evidence::{Evidence, Fate, Flight, Threads};
@@ -45,11 +45,12 @@ pub fn text(evidence: &Evidence<'_>, lines: usize, style: Style) -> String {
 
 /// The meanings of the signs in a diagram.
 pub fn signs(style: Style) -> String {
-    const SIGNS: [&str; 4] = [
+    const SIGNS: [&str; 5] = [
         "├──▶│ a message arrives now       ├──▷│ it arrives later, or never",
         "├╌╌▶│ it was sent in an earlier row      ├──✗ it is lost",
         "↻ a message to itself, or a restart      ◷ a timer      ⇨ a new role",
         "⤓ writes are on the disk      ‖ paused      ┆ a fault begins or ends",
+        "├~~▶│ it is a lie      ×12 it happens 12 times before the next change",
     ];
     write(SIGNS.map(|line| Line::indented(2).then(Ink::Dim, line)), style)
 }
@@ -188,12 +189,49 @@ fn drawn<'a>(
     scene: &'a Scene<'a>,
     lines: usize,
 ) -> (Picture<'a>, Vec<Item>, usize) {
-    let (mut items, mut left_out) = items(evidence, &scene.threads, lines);
+    let (all, left_out) = items(evidence, &scene.threads, lines.saturating_mul(FOLDED_MAX));
+    let count = left_out + all.len();
+    let (mut items, times) = folded(scene, all);
+    items.shared_sort_by_key(|item| (item.rank, std::cmp::Reverse(item.event)));
+    items.truncate(lines);
+    items.shared_sort_by_key(|item| item.event);
     let columns = columns(scene, &items);
-    let before = items.len();
     items.retain(|item| lanes(scene, item).iter().all(|lane| columns.contains_key(lane)));
-    left_out += before - items.len();
-    (Picture { scene, columns }, items, left_out)
+    let drawn: usize = items.iter().map(|item| times.get(&item.event).unwrap_or(&1)).sum();
+    (Picture { scene, columns, times }, items, count - drawn)
+}
+
+/// For each row, this number of events is searched for repeats.
+const FOLDED_MAX: usize = 50;
+
+/// The items without their repeats, and how often each repeated one happens. Only what follows from
+/// no operation is folded, and never across another item, or a different message of its type.
+fn folded(scene: &Scene<'_>, all: Vec<Item>) -> (Vec<Item>, BTreeMap<EventId, usize>) {
+    let (threads, mut kept, mut times) = (&scene.threads, Vec::new(), BTreeMap::new());
+    let mut open: BTreeMap<_, (EventId, Option<&Flight>)> = BTreeMap::new();
+    for item in all {
+        let (name, flight) = match &item.kind {
+            ItemKind::Flight { flight, .. } => {
+                let flight = &threads.flights[*flight];
+                (threads.label(flight), Some(flight))
+            }
+            ItemKind::Mark { what, .. } => (what.clone(), None),
+        };
+        let key = (lanes(scene, &item), name);
+        let is_equal = |first: Option<&Flight>| {
+            first.zip(flight).is_none_or(|(one, other)| scene.are_equal(one, other))
+        };
+        match open.get(&key) {
+            _ if item.rank < Rank::Chatter => open.clear(),
+            Some((event, first)) if is_equal(*first) => {
+                *times.entry(*event).or_insert(1) += 1;
+                continue;
+            }
+            _ => _ = open.insert(key, (item.event, flight)),
+        }
+        kept.push(item);
+    }
+    (kept, times)
 }
 
 /// The lanes of an item: those of the sender and the receiver, or that of the event.
@@ -207,7 +245,7 @@ fn lanes(scene: &Scene<'_>, item: &Item) -> Vec<u16> {
     }
 }
 
-/// The columns of the busiest lanes, in the scene's order.
+/// The columns of the busiest lanes: clients, services, nodes.
 fn columns(scene: &Scene<'_>, items: &[Item]) -> BTreeMap<u16, usize> {
     // Lanes with operations that the finding names stay, even if little else happens on them.
     let mut busy: BTreeMap<u16, (bool, usize)> = BTreeMap::new();
@@ -218,8 +256,10 @@ fn columns(scene: &Scene<'_>, items: &[Item]) -> BTreeMap<u16, usize> {
             *count += 1;
         }
     }
-    let mut order: Vec<u16> =
-        scene.lanes.iter().copied().filter(|lane| busy.contains_key(lane)).collect();
+    let mut order: Vec<u16> = Vec::new();
+    for kind in [LaneKind::Client, LaneKind::Service, LaneKind::Node] {
+        order.extend(busy.keys().filter(|lane| scene.kind_of(**lane) == Some(kind)));
+    }
     while order.len() > LANES_MAX {
         let Some(idlest) = order.iter().min_by_key(|lane| busy[lane]).copied() else { break };
         order.retain(|lane| *lane != idlest);
@@ -238,6 +278,8 @@ enum Row<'a> {
 struct Picture<'a> {
     scene: &'a Scene<'a>,
     columns: BTreeMap<u16, usize>,
+    /// The number of equal events that a row stands for, if there are several.
+    times: BTreeMap<EventId, usize>,
 }
 
 impl Picture<'_> {
@@ -293,11 +335,11 @@ impl Picture<'_> {
     fn row(&self, at: Time) -> Cells {
         let mut cells = Cells(vec![(' ', Ink::Plain); COLUMNS]);
         for (lane, column) in &self.columns {
-            let gap =
-                self.scene.gaps.iter().find(|gap| {
-                    gap.lane == *lane && gap.from < at && gap.to.is_none_or(|to| at < to)
-                });
-            cells.0[*column] = match gap.map(|gap| gap.lost) {
+            let (threads, gaps) = (&self.scene.threads, self.scene.gaps.get(lane));
+            let gap = gaps.into_iter().flatten().find(|gap| {
+                threads.at(gap.begin) < at && gap.end.is_none_or(|end| at < threads.at(end))
+            });
+            cells.0[*column] = match gap.map(|gap| gap.what) {
                 None => ('│', Ink::Dim),
                 Some(None) => ('‖', Ink::Dim),
                 Some(Some(_)) => (' ', Ink::Dim),
@@ -309,6 +351,7 @@ impl Picture<'_> {
 
     fn item(&self, item: &Item, items: &[Item]) -> Line {
         let mut cells = self.row(self.scene.threads.at(item.event));
+        let times = self.times.get(&item.event).map_or(String::new(), |it| format!(" ×{it}"));
         match &item.kind {
             ItemKind::Flight { flight, says } => {
                 let flight = &self.scene.threads.flights[*flight];
@@ -317,12 +360,12 @@ impl Picture<'_> {
                     Fate::Arrived(_) if self.late(item, items).is_none() => Head::Arrives,
                     Fate::Arrived(_) | Fate::Flying => Head::Open,
                 };
-                self.arrow(&mut cells, flight, says, head);
+                self.arrow(&mut cells, flight, [says, &times], head);
             }
             ItemKind::Mark { mark, ink, what, why } => {
                 let column = self.columns[&self.scene.threads.lane(item.event)];
                 let why = if why.is_empty() { String::new() } else { format!(" ({why})") };
-                cells.mark(column, *mark, *ink, what, &why);
+                cells.mark(column, *mark, *ink, &format!("{what}{times}"), &why);
             }
         }
         cells.into_line()
@@ -331,20 +374,31 @@ impl Picture<'_> {
     fn arrival(&self, event: EventId, flight: &Flight) -> Line {
         let mut cells = self.row(self.scene.threads.at(event));
         let label = self.scene.threads.brief(flight);
-        self.arrow(&mut cells, flight, &label, Head::Late);
+        self.arrow(&mut cells, flight, [&label, ""], Head::Late);
         cells.into_line()
     }
 
-    fn arrow(&self, cells: &mut Cells, flight: &Flight, says: &str, head: Head) {
+    fn arrow(&self, cells: &mut Cells, flight: &Flight, [says, times]: [&str; 2], head: Head) {
         let (from, to) = (self.columns[&flight.from], self.columns[&flight.to]);
         if from == to {
-            cells.mark(from, '↻', Ink::Plain, says, " (to itself)");
+            cells.mark(
+                from,
+                '↻',
+                Ink::Plain,
+                &format!("{}{times}", shown(says, 48)),
+                " (to itself)",
+            );
             return;
         }
         let (low, high) = (from.min(to), from.max(to));
         let rightward = from < to;
-        let ink = if head == Head::Lost { Ink::Bad } else { Ink::Plain };
-        let dash = if head == Head::Late { '╌' } else { '─' };
+        let is_lie = self.scene.is_lie(flight);
+        let ink = if head == Head::Lost || is_lie { Ink::Bad } else { Ink::Plain };
+        let dash = match head {
+            Head::Late => '╌',
+            _ if is_lie => '~',
+            _ => '─',
+        };
         for cell in &mut cells.0[low + 1..high] {
             *cell = (dash, ink);
         }
@@ -374,6 +428,7 @@ impl Picture<'_> {
         let label = self.scene.threads.label(flight);
         let is_roomy = width(says) + 2 <= room || room > 24;
         let says = shown(if is_roomy { says } else { &label }, room.min(room.max(26) - 2));
+        cells.put(high + 1, width(times), ink, times);
         let start = first + (last - first - width(&says).min(last - first)) / 2;
         cells.put(start, room, ink, &says);
     }

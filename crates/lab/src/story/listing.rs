@@ -222,7 +222,10 @@ fn marked(evidence: &Evidence<'_>, threads: &Threads<'_>, id: EventId) -> Option
         }
         EventKind::Invoke { operation } => {
             let operation = evidence.operations.get(operation.index())?;
-            plain('→', format!("asks {}: {}", operation.node, shown(&operation.request, 50)))
+            // A history has no nodes.
+            let is_known = usize::from(operation.node.0) < threads.trace.lanes.len();
+            let node = if is_known { format!(" {}", operation.node) } else { String::new() };
+            plain('→', format!("asks{node}: {}", shown(&operation.request, 50)))
         }
         EventKind::Complete { operation } => {
             let operation = evidence.operations.get(operation.index())?;

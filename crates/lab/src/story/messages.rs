@@ -217,8 +217,7 @@ impl StoryBuilder<'_> {
             };
             let names: Vec<String> =
                 receivers.iter().map(|lane| self.threads.name(*lane)).collect();
-            let times = flights.len() / receivers.len().max(1);
-            let again = if times > 1 { format!(" ({times} times)") } else { String::new() };
+            let again = self.how_many(&flights, receivers.len());
             let from = self.threads.name(from);
             let sentence = format!("{label} of {from} {}", loss(&names, &again, reason));
             self.add(weight, first.send, &sentence, first.source);
@@ -226,6 +225,15 @@ impl StoryBuilder<'_> {
                 self.changes.body(first.send, "").filter(|_| label == self.threads.label(first)),
             );
         }
+    }
+
+    /// The number of messages to each receiver, if there are several. Equal ones are `7 times`.
+    fn how_many(&self, flights: &[&Flight], receivers: usize) -> String {
+        let (times, first) = (flights.len() / receivers.max(1), flights[0]);
+        let says = |flight: &Flight| self.threads.trace.message(flight.message);
+        let is_repeat = flights.iter().all(|it| it.to != first.to || says(it) == says(first));
+        let unit = if is_repeat { "times" } else { "messages" };
+        if times > 1 { format!(" ({times} {unit})") } else { String::new() }
     }
 
     /// A loss weighs more if the operations caused the message, and if a receiver answered later.

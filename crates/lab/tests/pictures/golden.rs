@@ -101,10 +101,27 @@ fn rows(messages: &[&str]) -> Vec<String> {
 #[test]
 fn the_terminal_folds_equal_messages_and_no_others() {
     let folded = rows(&["Beat"; 20]);
-    assert!(folded.len() == 2 && folded.iter().all(|row| row.contains("Beat ×20")), "{folded:?}");
+    assert!(folded.len() == 2 && folded.iter().all(|row| row.contains(" ×20")), "{folded:?}");
     let mixed = rows(&["Put(1)", "Put(1)", "Put(2)", "Put(1)"]);
     let said: Vec<bool> = mixed[1..].iter().map(|row| row.contains("×2")).collect();
     assert_eq!(said, [true, false, false], "{mixed:?}");
+}
+
+#[test]
+fn a_story_does_not_call_different_messages_repeats() {
+    for (second, words) in
+        [("Block { height: 1 }", "(2 times)"), ("Block { height: 2 }", "(2 messages)")]
+    {
+        let mut world = World::new(2, 1);
+        let (write, asked) = world.ask(1_000, 0, 0, "write x=1");
+        for says in ["Block { height: 1 }", second] {
+            let sent = world.send(2_000, (0, 1), asked, says, None);
+            world.lose(2_000, sent, splitbrain_core::DropReason::Partition);
+        }
+        world.answer(3_000, write, asked, "", "chain.rs:9");
+        world.findings.push(Finding::new("LIN-LOST-WRITE", "lost").operations([write]));
+        assert!(told(&world).iter().any(|line| line.contains(words)), "{:?}", told(&world));
+    }
 }
 
 #[test]
