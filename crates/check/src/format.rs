@@ -46,7 +46,7 @@ pub use clocks::Disorder;
 pub use forms::{Form, forms, workloads};
 pub use options::{EventOrder, ReadOptions};
 pub use portions::{Portion, Portions};
-pub use records::{Records, Step};
+pub use records::{Nemesis, Records, Step};
 use source::Source;
 use values::{Notation, Values};
 pub(crate) use write::our_line;

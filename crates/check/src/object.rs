@@ -438,5 +438,22 @@ pub fn shown(records: &[Record], operation: OperationId) -> Shown {
     }
 }
 
+/// The request of an operation in words, and its answer or its error, which may be empty.
+pub fn in_words(record: &Record) -> (String, String) {
+    let error = if record.error.is_nil() { String::new() } else { record.error.to_string() };
+    let (request, answer) = match record.asked.list().filter(|_| &*record.function == "txn") {
+        None => names::asked_and_answered(record),
+        Some(asked) => {
+            // The answer to a transaction is what its reads have found.
+            let done = record.answered.list().filter(|_| record.end == splitbrain_core::End::Ok);
+            let done = done.unwrap_or_default().iter().map(|op| names::micro_op(op, true));
+            let asked: Vec<String> = asked.iter().map(|op| names::micro_op(op, false)).collect();
+            let found: Vec<String> = done.filter(|op| !asked.contains(op)).collect();
+            (asked.join(", "), found.join(", "))
+        }
+    };
+    (request, if answer.is_empty() { error } else { answer })
+}
+
 #[cfg(test)]
 mod tests;

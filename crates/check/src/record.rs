@@ -7,7 +7,7 @@
 //!             unknown).
 //! RULES       The position of an operation is that of its two events in the file. If an operation
 //!             never ends, its outcome is unknown.
-//! CAVEATS     Events of the nemesis, which injects the faults in Jepsen, are left out.
+//! CAVEATS     Events of the nemesis, which injects the faults in Jepsen, are no operations.
 //! READ NEXT   format.rs → object.rs
 
 use std::collections::BTreeMap;

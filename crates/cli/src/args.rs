@@ -122,6 +122,7 @@ pub(crate) enum Command {
     /// Show a run in a browser, with the documentation and the other runs of this folder
     #[command(after_help = "Examples:\n  splitbrain view             the newest run\n  \
                             splitbrain view 7\n  splitbrain view trace.sbt\n  \
+                            splitbrain view history.edn\n  \
                             splitbrain view quorums     a chapter of the guide")]
     View(splitbrain_viewer::View),
     /// Explain a finding (its meaning, its causes, the usual fix), or the limit for a medal

@@ -5,12 +5,13 @@ mod caveats;
 pub(crate) mod convert;
 mod read;
 mod tell;
+mod view;
 
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::json;
-use splitbrain_check::format::Caveats;
+use splitbrain_check::format::{Caveats, Nemesis};
 use splitbrain_check::object::{OBJECTS, Object, Question, guess, judge_guessed};
 use splitbrain_check::show::visible::{count, wrapped};
 use splitbrain_check::{Budget, FileError, Format, Value};
@@ -21,7 +22,7 @@ use splitbrain_runner::columns;
 use splitbrain_runner::nearest;
 
 use crate::options::check::{Check, Reading};
-use read::{Held, Stopped, Whole, history_in, read_for_judge};
+use read::{Held, Keep, Stopped, Whole, history_in, read, read_for_judge};
 
 const UNNAMED: &str =
     "the events name no process, so each operation gets a client of its own: c1, c2, ...";
@@ -44,6 +45,9 @@ pub(crate) fn check(options: &Check) -> Result<u8> {
     let model = options.model.as_deref().map(object).transpose()?;
     let initial = Value::parse(&options.initial)
         .map_err(|why| anyhow!("--initial: {:?} is no value: {}", options.initial, why.why))?;
+    if options.view {
+        return view::view(options, model, &initial);
+    }
     let several = options.files.len() > 1;
     let (mut status, mut table, mut values) = (0, Vec::new(), Vec::new());
     for named in &options.files {
@@ -128,6 +132,7 @@ struct Judged {
     format: Format,
     held: Held,
     caveats: Caveats,
+    nemesis: Vec<Nemesis>,
     verdict: Verdict,
 }
 
@@ -160,8 +165,11 @@ fn judged_as_read(
     options: &Check,
     reading: &Reading,
 ) -> Result<Judged> {
-    let Whole { format, workload, held, is_unnamed, caveats, stopped } =
-        read_for_judge(file, model, reading)?;
+    let Whole { format, workload, held, is_unnamed, caveats, nemesis, stopped } = if options.view {
+        read(file, Keep::ForPicture(model), reading)?
+    } else {
+        read_for_judge(file, model, reading)?
+    };
     let named = |error: FileError| anyhow!("{}: {error}", file.display());
     let of_workload = || workload.as_deref().and_then(Object::named);
     let guessed = || match &held {
@@ -208,7 +216,7 @@ fn judged_as_read(
         }
         Some(Stopped::Memory(megabytes)) => too_large(operations, megabytes),
     };
-    Ok(Judged { object, format, held, caveats, verdict })
+    Ok(Judged { object, format, held, caveats, nemesis, verdict })
 }
 
 /// The verdict on a history that does not fit into the memory limit.

@@ -1,15 +1,21 @@
-//! `splitbrain check` and `splitbrain convert`: what every build of the program can do of them.
+//! `splitbrain check`, `convert` and `view`: what every build of the program can do of them.
 
 use anyhow::{Context, Result, bail};
+use clap::{Args, Command, FromArgMatches};
 use splitbrain_course::commands as course;
 use splitbrain_formats::run_formats::{self, RunFormat};
+use splitbrain_viewer::View;
 
+use crate::lab::LAB;
 use crate::options::check::{Check, Convert, To};
 
 /// Grades exercises, or judges recorded histories.
 pub(crate) fn check(options: &Check) -> Result<u8> {
     let Check { files, list_models, .. } = options;
-    if !list_models {
+    if options.view && files.len() != 1 {
+        bail!("--view takes one history file");
+    }
+    if !list_models && !options.view {
         if options.all || course::are_exercises(files) {
             return course::check(files, options.all, options.json);
         }
@@ -30,6 +36,16 @@ pub(crate) fn check(options: &Check) -> Result<u8> {
         file.metadata().with_context(|| format!("{} cannot be read", file.display()))?;
     }
     whole!(crate::check::check(options), ())
+}
+
+/// Shows a run, a history or the guide in a browser.
+pub(crate) fn view(options: &View) -> Result<u8> {
+    let Some((file, port)) = options.history() else {
+        return splitbrain_viewer::view(options, LAB);
+    };
+    let defaults = Check::augment_args(Command::new("check")).try_get_matches_from(["check"])?;
+    let defaults = Check::from_arg_matches(&defaults)?;
+    check(&Check { files: vec![file], view: true, port: Some(port), ..defaults })
 }
 
 /// Writes a run or a history in another format.

@@ -152,7 +152,7 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Check(options)) => histories::check(&options),
         Some(Command::Convert(options)) => histories::convert(&options),
         Some(Command::Replay(words)) => replay::replay(&words.0, library),
-        Some(Command::View(options)) => splitbrain_viewer::view(&options, LAB),
+        Some(Command::View(options)) => histories::view(&options),
         Some(Command::Explain { id }) => explain(id.as_deref()),
         Some(Command::Serve(options)) => whole!(serve::serve(&options, library), options),
         Some(Command::Credentials(options)) => whole!(credentials::credentials(&options), options),

@@ -1,4 +1,4 @@
-//! Tests of `check`, `convert`, `view` and `replay` with files as people have them: joined, saved
+//! Tests of `check`, `convert` and `replay` with files as people have them: joined, saved
 //! on other systems, or with functions and values of their own.
 
 use std::fs;
@@ -220,9 +220,7 @@ fn a_history_is_no_run() {
     expect("convert shown/history.edn --to json -o shown.json", 0, "");
     expect("convert shown/history.edn --to log -o shown.log", 0, "");
     for file in ["shown/history.edn", "shown", "shown.json", "shown.log"] {
-        for command in ["view", "replay"] {
-            expect(&format!("{command} {file}"), 3, "'splitbrain check FILE --out verdict.html'");
-        }
+        expect(&format!("replay {file}"), 3, "'splitbrain check FILE --out verdict.html'");
     }
 }
 

@@ -15,7 +15,7 @@ use splitbrain_lab::trace_file::{About, without_bodies};
 
 use crate::server::{Answer, DATA, Request};
 use crate::site::{Site, trace, written};
-use crate::{branches, rust_test};
+use crate::{branches, references, rust_test};
 
 /// The answer to a request for data.
 pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
@@ -27,6 +27,7 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
     let answered = match parts[..] {
         ["runs"] => return Answer::json(&list(site)),
         ["programs"] => branches::programs(site).map(|programs| Answer::json(&programs)),
+        ["findings"] => return Answer::json(&json!(references::findings())),
         ["findings", id] => splitbrain_judges::explain(id)
             .map(|page| Answer::json(&json!({ "id": id, "page": page })))
             .with_context(|| format!("no finding {id:?}")),
@@ -81,6 +82,7 @@ fn of_run(site: &Site, name: &str, path: &Path, what: &[&str], query: &str) -> R
             let recipe = std::fs::read(path.join("recipe.json")).ok();
             Ok(Answer::scripted("application/json", recipe.context("this run has no recipe")?))
         }
+        ["code"] => Ok(Answer::json(&json!(references::code(site, name, path)))),
         ["requests"] => Ok(Answer::json(&branches::requests(path))),
         ["branches"] => {
             let entry = |name: &str| {

@@ -13,6 +13,7 @@ mod api;
 mod branches;
 mod guide;
 mod lab;
+mod references;
 mod rust_test;
 mod server;
 mod site;
@@ -20,4 +21,4 @@ mod view;
 mod web;
 
 pub use lab::Lab;
-pub use view::{OpenPage, View, beside, show, view};
+pub use view::{OpenPage, View, beside, show, show_history, view};

@@ -25,6 +25,8 @@ pub(crate) struct Site {
     pub(crate) runs: PathBuf,
     /// A run from a file that the user has named.
     pub(crate) file: Option<PathBuf>,
+    /// If that file has a history: the history as a run.
+    pub(crate) history: Option<Arc<Kept>>,
     /// The folder from which the scripts are read while somebody works on them.
     pub(crate) scripts: Option<PathBuf>,
     /// The run that was read last: a page asks for many of its events, one after the other.
@@ -51,6 +53,7 @@ impl Site {
         Self {
             runs,
             file: None,
+            history: None,
             scripts: scripts(),
             last: Mutex::new(None),
             key: new_key(),
@@ -133,6 +136,9 @@ impl Site {
 
     /// Reads a run, or returns it again if it was read last.
     pub(crate) fn read(&self, path: &Path) -> Result<Arc<Kept>> {
+        if let Some(history) = self.history_in(path) {
+            return Ok(Arc::clone(history));
+        }
         let file = trace(path)?;
         let written = written(&file);
         let mut last = self.last.lock().map_err(|_| anyhow::anyhow!("the page has failed"))?;
@@ -146,11 +152,17 @@ impl Site {
         Ok(run)
     }
 
+    fn history_in(&self, path: &Path) -> Option<&Arc<Kept>> {
+        self.history.as_ref().filter(|_| self.file.as_deref() == Some(path))
+    }
+
     /// The run as a trace file.
     pub(crate) fn trace_file(&self, path: &Path) -> Result<Vec<u8>> {
-        let bytes = kept::bytes(&trace(path)?)?;
-        if bytes.starts_with(MAGIC) {
-            return Ok(bytes);
+        if self.history_in(path).is_none() {
+            let bytes = kept::bytes(&trace(path)?)?;
+            if bytes.starts_with(MAGIC) {
+                return Ok(bytes);
+            }
         }
         let run = self.read(path)?;
         let mut bytes = Vec::new();
@@ -160,6 +172,9 @@ impl Site {
 
     /// What is known about a run, without reading its events if that is possible.
     pub(crate) fn about(&self, path: &Path) -> Result<About> {
+        if let Some(history) = self.history_in(path) {
+            return Ok(history.about.clone());
+        }
         match trace_file::about(File::open(trace(path)?)?) {
             Some(about) => Ok(about),
             None if path.is_dir() => kept::about_from_verdict(path),

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
-use splitbrain_formats::{kept, picture};
+use splitbrain_formats::kept::{self, Kept};
 use splitbrain_judges::show::place::escaped;
 use splitbrain_judges::show::visible::shown;
 use splitbrain_lab::{runs, write_out};
@@ -17,17 +17,25 @@ use crate::guide::{self, document};
 use crate::lab::Lab;
 use crate::server::{self, Answer, PATIENCE, Request, Rules};
 use crate::site::Site;
-use crate::{api, web};
+use crate::{api, references, web};
 
 /// The options of `splitbrain view`.
 #[derive(Args, Debug)]
 pub struct View {
-    /// What to show: a run by its number, name or folder; a file with a run; or a chapter of the
-    /// guide, such as quorums [default: the newest run]
+    /// What to show: a run by its number, name or folder; a file with a run or a history; or a
+    /// chapter of the guide, such as quorums [default: the newest run]
     run: Option<String>,
     /// The port; if it is in use, another one is chosen
     #[arg(long, default_value_t = PORT)]
     port: u16,
+}
+
+impl View {
+    /// The file or folder and the port, if the user has named a history. It must be judged first.
+    pub fn history(&self) -> Option<(PathBuf, u16)> {
+        let found = runs::find(runs::RUNS.as_ref(), self.run.as_ref()?).ok()?;
+        kept::has_history(&found).then_some((found, self.port))
+    }
 }
 
 /// Opens the page of a run. Returns its address, and whether there is a browser.
@@ -38,7 +46,19 @@ const PORT: u16 = 4100;
 /// Serves the pages until Ctrl-C.
 pub fn view(options: &View, lab: Lab) -> Result<u8> {
     let (site, first) = chosen(options.run.as_deref())?;
-    let (listener, page) = listen(options.port, &first)?;
+    announce(site, &first, options.port, lab)
+}
+
+/// Shows the history in this file, which was made into a run, until Ctrl-C.
+pub fn show_history(file: &Path, history: Kept, port: Option<u16>, lab: Lab) -> Result<u8> {
+    let mut site = Site::new(runs::RUNS.into());
+    (site.file, site.history) = (Some(std::path::absolute(file)?), Some(history.into()));
+    let name = site.file_name().context("name the history by a path that does not end with ..")?;
+    announce(site, &format!("runs/{name}"), port.unwrap_or(PORT), lab)
+}
+
+fn announce(site: Site, first: &str, port: u16, lab: Lab) -> Result<u8> {
+    let (listener, page) = listen(port, first)?;
     write_out(&format!("The guide, and the runs of this folder: {page}\nCtrl-C ends it.\n"))?;
     open(&page);
     serve(&listener, &Site { lab, ..site })?;
@@ -144,6 +164,7 @@ fn answer(request: &Request, site: &Site) -> Answer {
         .or_else(|| Some(Answer::svg(guide::figure(part("/guide/figures/")?)?)))
         .or_else(|| Some(Answer::page(&guide::chapter(part("/guide/")?)?)))
         .or_else(|| web::file(part("/web/")?, site.scripts.as_deref()))
+        .or_else(|| references::page(part("/runs/")?, site))
         .or_else(|| run(part("/runs/")?, site))
         .unwrap_or_else(|| Answer::missing(&document("Not found", "<h1>Page not found</h1>")))
 }
@@ -160,7 +181,7 @@ fn front(site: &Site) -> String {
             _ = write!(body, "<li><a href=\"/runs/{name}\">{name}</a>");
             let about = site.about(&site.path_of(name)).unwrap_or_default();
             if let Some(finding) = about.findings.first() {
-                let id = escaped(&shown(&finding.id, 40));
+                let id = references::finding(&finding.id);
                 let sentence = escaped(&shown(&finding.sentence, 160));
                 _ = write!(body, " <span class=\"finding\">{id}</span> {sentence}");
             }
@@ -181,7 +202,7 @@ fn run(name: &str, site: &Site) -> Option<Answer> {
     let page = web::page("run.html", site).filter(|_| !is_text);
     Some(page.unwrap_or_else(|| {
         Answer::page(&match site.read(&path) {
-            Ok(kept) => document(name, &picture::body(&kept, name)),
+            Ok(kept) => document(name, &references::linked(&kept, name, site, &path)),
             Err(why) => {
                 let why = escaped(&shown(&why.root_cause().to_string(), 1_000));
                 let body = format!("<h1>{name}</h1>\n<p>This run cannot be read: {why}</p>\n");

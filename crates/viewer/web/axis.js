@@ -8,6 +8,12 @@ import {
   CRASH, DELIVER, FAULT_BEGIN, FAULT_END, INVOKE, PAUSE, RESUME, START, SYNCED, TIMER_FIRE,
 } from './trace.js';
 
+/** A step of 1, 2 or 5 and zeros. @type {(least: number) => number} */
+export function niceStep(least) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(1, least)));
+  return power * ([1, 2, 5].find(step => step * power >= least) ?? 10);
+}
+
 /** @type {(run: Run) => Axis} */
 export function timeAxis({ trace: { events: { at, count } } }) {
   const begin = at[0] ?? 0;

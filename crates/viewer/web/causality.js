@@ -17,11 +17,16 @@ export const isOfNetwork = kind =>
  * is the event itself. The past of a loss is that of the sending.
  * @type {(run: Run, event: number) => Int32Array}
  */
-export function past({ flights: { send }, flightOf, trace: { events, lanes } }, event) {
+export const past = (run, event) => pastOfAll(run, [event]);
+
+/** The same for several events together. @type {(run: Run, all: number[]) => Int32Array} */
+export function pastOfAll({ flights: { send }, flightOf, trace: { events, lanes } }, all) {
   const { kind, lane } = events, last = new Int32Array(lanes.length).fill(-1);
-  const start = isOfNetwork(kind[event]) ? send[flightOf[event]] ?? -1 : event;
-  if (start >= 0) last[lane[start]] = start;
-  for (let id = start; id >= 0; id--) {
+  for (const event of all) {
+    const start = isOfNetwork(kind[event]) ? send[flightOf[event]] ?? -1 : event;
+    if (start > last[lane[start]]) last[lane[start]] = start;
+  }
+  for (let id = last.reduce((one, other) => Math.max(one, other), -1); id >= 0; id--) {
     if (kind[id] !== DELIVER || id > last[lane[id]] || flightOf[id] < 0) continue;
     const sent = send[flightOf[id]];
     if (sent > last[lane[sent]]) last[lane[sent]] = sent;

@@ -1,8 +1,9 @@
 /** One event: its message, what led to it, and what its node had heard from the others. */
 import { causes, future, isOfNetwork, past } from './causality.js';
 import { fill, h } from './dom.js';
-import { ARRIVED, FLYING } from './links.js';
-import { DUPLICATE } from './trace.js';
+import { ARRIVED, FLYING, isHistory } from './links.js';
+import { codeLink } from './references.js';
+import { COMPLETE, DUPLICATE, INVOKE } from './trace.js';
 import {
   clock, count, laneName, reason, sentence, told, visible, visibleLines, when,
 } from './words.js';
@@ -42,12 +43,14 @@ const link = ({ run, select }, id, text) =>
 function details(state, id, bodies) {
   const { run } = state, { events, texts } = run.trace, flight = run.flightOf[id];
   const send = run.flights.send[flight] ?? -1, ahead = wrongBy(run, id);
-  const role = run.roles[events.lane[id]].findLast(({ begin }) => begin <= id);
+  const role = run.roles[events.lane[id]].findLast(({ begin, end }) => begin <= id && id <= end);
+  const source = send >= 0 && events.extra[send] >= 0 && texts.get(events.extra[send]);
   const facts = [
     ['Time', `${when(run, id)}, event ${count(id)}`],
-    ['Code', send >= 0 && events.extra[send] >= 0 && visible(texts.get(events.extra[send]))],
+    ['Code', source && codeLink(source, visible(source.split('/').at(-1) ?? ''))],
+    ['Took', [INVOKE, COMPLETE].includes(events.kind[id]) && latency(run, events.ref[id])],
     ['Fate', send === id && fate(run, flight)],
-    ['Clock', ahead !== 0 && `${clock(ahead)} ahead`],
+    ['Clock', ahead !== 0 && `${clock(Math.abs(ahead))} ${ahead > 0 ? 'ahead' : 'behind'}`],
     ['Role', role && !isOfNetwork(events.kind[id]) && visible(role.text, 60)],
   ].filter(([, value]) => value);
   const chain = causes(run, id, CAUSES);
@@ -58,9 +61,13 @@ function details(state, id, bodies) {
     ...state.actions ? [state.actions] : [],
     ...chain.length ? [h('h3', null, 'Because'), h('ol', null,
       chain.map(it => h('li', null, link(state, it, sentence(run, it)))))] : [],
-    ...isOfNetwork(events.kind[id]) ? [] : knowledge(state, id),
+    ...isOfNetwork(events.kind[id]) || isHistory(run.trace) ? [] : knowledge(state, id),
   ];
 }
+
+/** How long an operation took. @type {(run: Run, operation: number) => string | false} */
+const latency = ({ trace: { about, operations: { invoked, completed } } }, at) =>
+  about.time !== 'none' && completed[at] >= invoked[at] && clock(completed[at] - invoked[at]);
 
 /** What became of a message. @type {(run: Run, flight: number) => string} */
 function fate(run, flight) {

@@ -1,11 +1,12 @@
 /** Draws the lanes: roles, crashes and pauses of nodes, and the operations of clients. */
 import { spansOf } from './axis.js';
 import { bisect, lowerBound } from './links.js';
+import { LOOKS } from './looks.js';
 import { Places } from './places.js';
 import { addNote, clipped, isLabelled } from './scene.js';
 import { fitted, textWidth } from './text.js';
 import { CLIENT, NOTE, SYNCED, TIMER_FIRE } from './trace.js';
-import { exchange, plural, visible } from './words.js';
+import { exchange, laneName, plural, visible } from './words.js';
 
 /** The maximum number of events with marks, and of operations with texts beside them. */
 const MARKS = 1500, TEXTS = 100;
@@ -14,32 +15,35 @@ const FEW = 12;
 /** A narrower bar has no room for a name. */
 const SHORT = 48;
 
-/** Roles that mean the same have the same colour in every run. @type {[RegExp, string][]} */
-const BANDS = [
-  [/^(follower|backup|replica|secondary|idle|member|participant)\b/i, 'panel'],
-  [/^(leader|primary|head|coordinator|master|king)\b/i, 'band-0'],
-  [/^candidate\b/i, 'band-1'],
-];
+/**
+ * Roles that mean the same have the same colour in every run.
+ * @type {(run: Run, name: string) => string}
+ */
+function roleColour({ roleNames }, name) {
+  const { roles, otherRoles } = LOOKS, [word] = name.toLowerCase().split(/\W/);
+  return Object.hasOwn(roles, word) ? roles[word]
+    : otherRoles[roleNames.indexOf(name) % otherRoles.length];
+}
 
 /** @type {Draw} */
 export function addLanes(scene) {
   const { run, sheet, layout: { rows, rowOf }, left, right, first, last } = scene;
-  // Names beside many short bars would hide the messages.
-  const least = last - first > MARKS ? SHORT : 0;
+  // Names beside many short bars would hide the messages. The name of a bar that cannot be seen
+  // would seem to belong to the next one.
+  const least = !scene.axis.columns && last - first > MARKS ? SHORT : 1;
   for (const row of rows) {
     const { lane, y, half } = row;
     if (run.trace.lanes[lane].kind === CLIENT) {
       sheet.lines('back', [left, y, right, y], { stroke: 'rule' });
-      if (!row.more) addOperations(scene, row, lane);
-      else rowOf.forEach((at, lane) => { if (rows[at] === row) addOperations(scene, row, lane); });
+      rowOf.forEach((at, lane) => { if (rows[at] === row) addOperations(scene, row, lane); });
     } else {
       sheet.rect('bars', left, y - half, right - left, half * 2, { fill: 'panel', stroke: 'rule' });
       eachSpan(scene, run.roles[lane], ({ name }, x, width) => {
-        const fill = BANDS.find(([names]) => names.test(name))?.[1]
-          ?? `band-${2 + run.roleNames.indexOf(name) % 2}`;
+        const fill = roleColour(run, name);
         sheet.rect('bars', x, y - half, width, half * 2, { fill, stroke: 'rule' });
       });
-      eachSpan(scene, run.gaps[lane], (gap, x, width) => addGap(scene, row, gap, x, width));
+      eachSpan(scene, run.gaps[lane], (gap, x, width) =>
+        addGap(scene, row, gap, x, Math.max(3, width)));
       eachSpan(scene, run.roles[lane], ({ text }, x, width) => {
         if (width >= least) addName(scene, row, visible(text, 60), x, width);
       });
@@ -138,7 +142,8 @@ function addOperations(scene, row, lane) {
   const { run, sheet, wrong, at: x, left, right } = scene, { y } = row;
   const asked = run.asked[lane], spans = spansOf(run, scene.axis, lane);
   const first = Math.max(0, bisect(asked.length, at => spans[at * 2] < scene.from) - 1);
-  const end = bisect(asked.length, at => spans[at * 2] <= scene.to), isFew = end - first <= FEW;
+  const end = bisect(asked.length, at => spans[at * 2] <= scene.to);
+  const isFew = (end - first <= FEW && !row.isShared) || scene.axis.columns !== null;
   let block = 0, edge = -1;
   const finish = () => {
     if (edge > 0) sheet.rect('bars', block, y - 4, edge - block, 8, { fill: 'edge' });
@@ -183,7 +188,7 @@ function addOperation({ run, sheet, places, wrong, spots, bars }, row, operation
   spots.push({ x, y, event: run.invoked[operation] });
   if (row.more) return;
   places.take(x, y - half, width, half * 2);
-  bars.push({ operation, x, y, width, isWrong });
+  bars.push({ operation, x, y, width, isWrong, isShared: row.isShared });
 }
 
 /** Writes requests and answers into their bars, or beside them. @type {Draw} */
@@ -193,17 +198,19 @@ function addExchanges(scene) {
   const inside = { ...scene, places: new Places([]) };
   inside.places.boxes = places.boxes.slice(0, marked);
   bars.sort((a, b) => Number(b.isWrong) - Number(a.isWrong));
-  for (const { operation, x, y, width, isWrong: bold } of bars) {
+  for (const { operation, x, y, width, isWrong: bold, isShared } of bars) {
     if (isCrowded && !bold && width < 40) continue;
-    const text = exchange(run, operation);
+    const event = run.invoked[operation];
+    const client = isShared ? `${laneName(run, run.trace.events.lane[event])}: ` : '';
+    const text = client + exchange(run, operation);
     /** @type {Near} */
     const beside = [[x + width, y, 1], [x, y, -1]];
     if (addInside(inside, text, x, y, width, { bold, isWhole: true })) continue;
     if (!isCrowded && isLabelled(scene, beside, text, { bold })) continue;
     addInside(inside, text, x, y, width, { bold });
     // Where an operation only continues, its text is in the band above.
-    const event = run.invoked[operation];
-    if (bold && scene.x(event) >= scene.left) addNote(scene, beside, text, event);
+    const isNoted = bold && !isCrowded && scene.x(event) >= scene.left;
+    if (isNoted) addNote(scene, beside, text, event);
   }
 }
 
@@ -220,17 +227,20 @@ export function addMarks(scene) {
     const above = row.y - row.half - 10, below = row.y + row.half + 10;
     sheet.disc('front', at, row.y - row.half, 3, { fill, stroke: 'page' });
     /** @type {Near} */
-    const near = [[at, above, 1], [at, above, -1], [at, below, 1], [at, below, -1],
-      [right, above, -1], [left + 4, above, 1]];
+    const near = [[at, above, 1], [at, above, -1], [at, below, 1], [at, below, -1]];
+    // A text may move to an edge of the picture only if it is then still above its event.
+    if (right - at < textWidth(text)) near.push([right, above, -1]);
+    if (at - left < textWidth(text)) near.push([left + 4, above, 1]);
     if (!isLabelled(scene, near, text, { fill }) && shown) addNote(scene, near, text, id);
   };
   const broken = run.broken.filter(id => id >= first && id <= last);
   for (const id of broken.slice(0, TEXTS)) add(id, 'breaks ', 'bad');
-  if (last - first > MARKS) return;
+  for (const id of shown ?? []) if (kind[id] === NOTE) add(id, '', 'ink');
+  if (shown || last - first > MARKS) return;
   for (let id = first; id <= last; id++) {
     const what = kind[id], row = rows[rowOf[lane[id]]];
-    if (what === NOTE && (!shown || shown.has(id))) add(id, '', 'ink');
-    else if (row && !shown && (what === TIMER_FIRE || what === SYNCED) && x(id) >= left) {
+    if (what === NOTE) add(id, '', 'ink');
+    else if (row && (what === TIMER_FIRE || what === SYNCED) && x(id) >= left) {
       ticks.push(x(id), row.y + row.half, x(id), row.y + row.half - 5);
     }
   }

@@ -5,8 +5,8 @@
  * Nothing in a trace is trusted: a reference to an event that does not exist counts as missing.
  */
 import {
-  AGREE, COMPLETE, CRASH, DELIVER, DROP, DUPLICATE, FAULT_BEGIN, FAULT_END, INVOKE, PAUSE, RESUME,
-  ROLE, SEND, START, VIOLATED,
+  AGREE, CLIENT, COMPLETE, CRASH, DELIVER, DROP, DUPLICATE, FAULT_BEGIN, FAULT_END, INVOKE, NOTE,
+  PAUSE, RESUME, ROLE, SEND, START, VIOLATED,
 } from './trace.js';
 
 export const FLYING = 0, ARRIVED = 1, LOST = 2;
@@ -69,7 +69,8 @@ function flights({ events, messages }) {
     if ((isArrival ? lane[id] : peer[id]) !== peer[send]) continue;
     flightOf[id] = flight;
     if (what === DUPLICATE) continue;
-    if (all.end[flight] < 0) {
+    // A message is not lost if its second copy arrives.
+    if (all.end[flight] < 0 || (isArrival && all.fate[flight] === LOST)) {
       all.end[flight] = id;
       all.fate[flight] = what === DROP ? LOST : ARRIVED;
     } else if (what === DELIVER) all.copies.push({ flight, end: id });
@@ -82,6 +83,19 @@ function flights({ events, messages }) {
   }
   return { flights: all, flightOf };
 }
+
+/**
+ * Whether the message of this `send` event is a lie: a note directly before it says so.
+ * @type {(trace: Trace, send: number) => boolean}
+ */
+export function isLie({ events: { kind, lane, peer, ref }, texts, lanes }, send) {
+  if (kind[send - 1] !== NOTE || lane[send - 1] !== lane[send]) return false;
+  const note = texts.get(ref[send - 1]), begin = `lies to ${lanes[peer[send]]?.name}: `;
+  return note.startsWith(begin) && !note.startsWith('withholds ', begin.length);
+}
+
+/** Whether the trace was made from a history: it has no nodes. @type {(trace: Trace) => boolean} */
+export const isHistory = ({ lanes }) => lanes.every(({ kind }) => kind === CLIENT);
 
 /**
  * Calls `visit` for each flight that touches the events from `first` to `last`.

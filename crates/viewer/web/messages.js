@@ -4,7 +4,8 @@
  * receiver.
  */
 import { waysOf } from './axis.js';
-import { ARRIVED, eachFlight, LOST, lowerBound } from './links.js';
+import { ARRIVED, eachFlight, isLie, LOST, lowerBound } from './links.js';
+import { LOOKS } from './looks.js';
 import { addNote, isLabelled } from './scene.js';
 import { CLIENT } from './trace.js';
 import { label, reason } from './words.js';
@@ -55,13 +56,13 @@ function pointsOf({ run: { flights, trace: { events } }, x, layout: { rows, rowO
   return [begin, y, begin + 9, next ? (y + next.y - way * next.half) / 2 : y + 14];
 }
 
-/** The colour and the dashes of a message. @type {(scene: Scene, flight: number) => Tone} */
-function toneOf({ run: { flights, trace: { events, messages } }, tones, lit }, flight) {
-  const send = flights.send[flight], end = flights.end[flight];
+/** The colour and the dashes of a message. @type {(scene: Scene, flight: number) => Look} */
+function toneOf({ run: { flights, trace }, tones, lit }, flight) {
+  const { events, messages } = trace, send = flights.send[flight], end = flights.end[flight];
   const isLost = flights.fate[flight] === LOST;
-  const tone = tones.of(messages.label[events.ref[send]]);
+  const tone = isLie(trace, send) ? LOOKS.lie : tones.of(messages.label[events.ref[send]]);
   if (lit && !(lit(send) && (isLost || (end >= 0 && lit(end))))) return { ...tone, tone: 'rule' };
-  return isLost ? { ...tone, tone: 'bad' } : tone;
+  return isLost ? { ...tone, tone: LOOKS.lost.tone } : tone;
 }
 
 /** @type {(scene: Scene, items: Item[]) => void} */
@@ -78,8 +79,11 @@ function addArrows(scene, items) {
     const isChosen = cursor >= 0 && (send === cursor || end === cursor);
     if (points[1] === points[3]) addLoop(scene, points, stroke);
     else {
-      sheet.lines('lines', points, { stroke, width: isChosen ? 3.5 : times > 1 ? 3 : 1.75, dash });
-      if (times > 1) sheet.lines('lines', points, { stroke: 'page', width: 1 });
+      // No honest message may hide a lie.
+      const isFalse = isLie(scene.run.trace, send), layer = isFalse ? 'front' : 'lines';
+      const width = isChosen || isFalse ? 3.5 : times > 1 ? 3 : 1.75;
+      sheet.lines(layer, points, { stroke, width, dash });
+      if (times > 1) sheet.lines(layer, points, { stroke: 'page', width: 1 });
       if (fate === ARRIVED) sheet.areas('front', head(points), stroke);
     }
     const [x0, y0, x1, y1] = points;
@@ -141,9 +145,10 @@ function addLabel(scene, { flight, times, rank, points, isLost }) {
   if (!isLost && ends.some(lane => lanes[lane]?.kind === CLIENT)) return;
   // A story does not count further: see `MESSAGES`.
   const many = times > 999 ? ' ×1000+' : times > 1 ? ` ×${times}` : '';
-  const name = `${label(run, events.ref[send])}${many}`;
+  const isFalse = isLie(run.trace, send);
+  const name = `${label(run, events.ref[send])}${many}${isFalse ? ', a lie' : ''}`;
   const whole = isLost ? `${name}, ${reason(run, flights.end[flight])}` : name;
-  const style = { fill: isLost ? 'bad' : 'ink' };
+  const style = { fill: isLost || isFalse ? 'bad' : 'ink' };
   const beyond = y1 + Math.sign(y1 - y0) * 17;
   /** @type {Near} */
   const near = isLost ? [[x1 + 6, y1, 1], [x1 - 6, y1, -1], [x1, beyond, 1], [x1 + 40, beyond, -1]]

@@ -23,6 +23,8 @@ export class Places {
   /** @param {number[]} box */
   isFree([x0, y0, x1, y1]) {
     const [left, top, right, bottom] = this.area;
+    // A label may touch a box, however the positions were rounded.
+    [x0, y0, x1, y1] = [x0 + 0.01, y0 + 0.01, x1 - 0.01, y1 - 0.01];
     if (x0 < left || y0 < top || x1 > right || y1 > bottom) return false;
     return !this.boxes.some(box => x0 < box[2] && box[0] < x1 && y0 < box[3] && box[1] < y1);
   }

@@ -1,6 +1,9 @@
 /** The picture with everything that it needs to be understood alone: for SVG, PNG and paper. */
 import { moved, picture } from './bands.js';
-import { ARRIVED, LOST } from './links.js';
+import { OUTCOMES } from './charts.js';
+import { hasCharts } from './layout.js';
+import { isLie, LOST } from './links.js';
+import { LOOKS } from './looks.js';
 import { Sheet } from './sheet.js';
 import { textWidth } from './text.js';
 import { visible, when } from './words.js';
@@ -15,22 +18,26 @@ export const parts = ({ run, axis, lanes, tones, from, to, numbered, wrong, curs
   ({ run, axis, lanes, tones, from, to, numbered, wrong, cursor, mark, lit });
 
 /** The meaning of each line in the picture. @type {(state: State) => Entry[]} */
-export function legend({ axis: { columns }, tones, run: { flights, trace } }) {
+export function legend({ axis, tones, run: { flights, trace } }) {
+  if (hasCharts(trace, axis)) return OUTCOMES;
   const { events: { ref }, messages, labels } = trace;
-  const items = columns?.items.filter(({ flight }) => flight >= 0);
-  const shown = items && new Set(items.filter(({ flight }) => flights.fate[flight] === ARRIVED)
+  const items = axis.columns?.items.filter(({ flight }) => flight >= 0);
+  const honest = items?.filter(({ event }) => !isLie(trace, event));
+  const shown = honest && new Set(honest.filter(({ flight }) => flights.fate[flight] !== LOST)
     .map(({ event }) => messages.label[ref[event]]));
   const seen = tones.all.filter(({ label }) => !shown || shown.has(label));
   const own = seen.filter(({ isOfClient }) => !isOfClient).slice(0, TYPES);
   const all = own.map(({ label, tone, dash }) =>
     ({ name: visible(labels.get(label), 30), tone, dash }));
-  const asked = seen.find(({ isOfClient, dash }) => isOfClient && !dash.length);
-  const answered = seen.find(({ isOfClient, dash }) => isOfClient && dash.length);
-  if (asked) all.push({ name: 'request', tone: 'amber', dash: [] });
-  if (answered) all.push({ name: 'answer', tone: 'amber', dash: answered.dash });
+  for (const name of /** @type {const} */ (['request', 'answer'])) {
+    const isSeen = seen.some(({ isOfClient, dash }) => isOfClient && dash === LOOKS[name].dash);
+    if (isSeen) all.push({ name, ...LOOKS[name] });
+  }
   const isLost = items ? items.some(({ flight }) => flights.fate[flight] === LOST)
     : flights.lost.length > 0;
-  if (isLost) all.push({ name: 'never arrives ✗', tone: 'bad', dash: [] });
+  if (isLost) all.push({ name: 'never arrives ✗', ...LOOKS.lost });
+  const hasLies = items ? items.length !== honest?.length : tones.hasLies;
+  if (hasLies) all.push({ name: 'a lie', ...LOOKS.lie });
   return all;
 }
 
@@ -64,10 +71,14 @@ export function poster(state, width) {
   story.forEach(({ event, sentence, source }, at) => {
     sheet.number(EDGE + 9, y, at + 1);
     sheet.text('text', EDGE + 28, y, when(run, event), { fill: 'muted', size: 13 });
-    sheet.text('text', EDGE + 108, y, visible(sentence, 300), { size: 13 });
-    const file = source && visible(source.split('/').at(-1) ?? '', 60);
+    const file = visible(source?.split('/').at(-1) ?? '', 60);
     if (file) sheet.text('text', width - EDGE, y, file, { fill: 'muted', size: 13, anchor: 'end' });
-    y += 22;
+    const room = width - EDGE * 2 - 120 - textWidth(file, 13);
+    for (const line of wrapped(visible(sentence, 300), room, 13)) {
+      sheet.text('text', EDGE + 108, y, line, { size: 13 });
+      y += 18;
+    }
+    y += 4;
   });
   const drawn = picture({ ...parts(state), cursor: -1, lit: null, width: width - EDGE * 2 });
   const shapes = drawn.shapes.map(shape => moved(shape, EDGE, y + 8));

@@ -5,6 +5,7 @@ import { grid } from './grid.js';
 import { inspector } from './inspector.js';
 import { help, listen } from './keys.js';
 import { linked } from './links.js';
+import { loadLinks } from './references.js';
 import { saveMenu } from './save.js';
 import { State } from './state.js';
 import { strip } from './overview.js';
@@ -34,6 +35,7 @@ async function source() {
     return { name, replay, file, hasBodies: true, canChange: false };
   }
   const { name, replay, counts, can_change: canChange } = await (await get(api())).json();
+  await loadLinks(api());
   const hasBodies = !(counts?.messages > MESSAGES);
   const file = await get(`${api()}/trace${hasBodies ? '' : '?bodies=no'}`);
   return { name, replay, file: await file.arrayBuffer(), hasBodies, canChange };
@@ -54,7 +56,7 @@ function facts({ run: { trace: { about, lanes, events } } }) {
   return [
     visible(about.program, 40), visible(about.workload, 40),
     about.seed !== null && `seed ${about.seed}`,
-    plural(of(NODE), 'node'), of(CLIENT) > 0 && plural(of(CLIENT), 'client'),
+    of(NODE) > 0 && plural(of(NODE), 'node'), of(CLIENT) > 0 && plural(of(CLIENT), 'client'),
     about.time !== 'none' && clock(events.at[events.count - 1] ?? 0),
   ].filter(Boolean).join(' · ');
 }

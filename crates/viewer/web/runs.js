@@ -1,6 +1,7 @@
 /** The list of kept runs, the newest first. */
 import { get, make, refusal } from './api.js';
 import { fill, h } from './dom.js';
+import { findingLink, loadLinks } from './references.js';
 import { plural, visible } from './words.js';
 
 /**
@@ -20,7 +21,7 @@ function row({ name, kept_ms, program, workload, seed, verdict, finding, counts 
   const facts = [program, workload, seed !== null && `seed ${seed}`,
     counts && plural(counts.nodes, 'node'), counts && plural(counts.events, 'event')];
   const shown = facts.filter(Boolean).map(fact => visible(String(fact), 60)).join(' · ');
-  const mark = finding ? `✗ ${visible(finding.id, 60)}` : MARKS[verdict];
+  const mark = finding ? ['✗ ', findingLink(finding.id, visible(finding.id, 60))] : MARKS[verdict];
   return h('li', null,
     h('a', { href: `/runs/${encodeURIComponent(name)}` }, visible(name, 80)),
     h('div', null, h('b', { className: verdict }, mark), ' ',
@@ -94,7 +95,8 @@ function show(all) {
         ' shows one.')));
 }
 
-get('/api/v1/runs').then(answer => answer.json()).then(({ runs }) => show(runs)).catch(why => {
+const listed = loadLinks().then(() => get('/api/v1/runs')).then(answer => answer.json());
+listed.then(({ runs }) => show(runs)).catch(why => {
   console.error(why);
   fill(document.body, h('main', null, h('h1', null, 'The runs cannot be listed'),
     h('p', null, visible(String(why.message ?? why), 1000))));

@@ -4,9 +4,11 @@
  * Time goes from left to right, and each lane is a bar. Messages pass behind the bars, from the
  * edge of one to the edge of another. Labels are placed last, the most important first.
  */
+import { niceStep } from './axis.js';
 import { isOfNetwork } from './causality.js';
+import { addCharts, CHARTS } from './charts.js';
 import { addInside, addLanes, addMarks, hatch } from './lanes.js';
-import { layout } from './layout.js';
+import { layout, SECOND_LINE } from './layout.js';
 import { addMessages } from './messages.js';
 import { Places } from './places.js';
 import { Sheet } from './sheet.js';
@@ -17,7 +19,7 @@ import { instant, visible, when } from './words.js';
 /** @type {(view: View) => Drawn} */
 export function scene(view) {
   const { run, axis, from, to, width } = view;
-  const rows = layout(run, view.lanes, axis.columns);
+  const rows = layout(run, view.lanes, axis);
   const { left, top, height } = rows, right = width - 2;
   /** @type {(place: number) => number} */
   const at = place => left + (place - from) / (to - from) * (right - left);
@@ -25,7 +27,7 @@ export function scene(view) {
   const scene = {
     ...view,
     sheet: new Sheet(),
-    places: new Places([left + 2, top - 6, right, height]),
+    places: new Places([left + 2, rows.hasCharts ? top + CHARTS : top - 6, right, height]),
     layout: rows,
     left,
     right,
@@ -46,6 +48,7 @@ export function scene(view) {
   const messages = addMessages(scene);
   addMarks(scene);
   addGutter(scene);
+  addCharts(scene);
   addCursor(scene);
   const { sheet, spots, notes } = scene;
   const isShaded = sheet.layers.lines.some(({ op }) => op === 'shades');
@@ -96,11 +99,14 @@ function addAxis(scene) {
   /** @type {[number, string][]} */
   const ticks = [];
   if (axis.columns) {
-    for (const { place, event } of axis.columns.stops) ticks.push([at(place), when(run, event)]);
+    for (const { place, event, last } of axis.columns.stops) {
+      ticks.push([at(place), period(when(run, event), when(run, last))]);
+    }
   } else if (axis.kind === 'time') {
     const begin = events.at[0] ?? 0, step = Math.max(time === 'none' ? 1e6 : 1e3, niceStep(least));
     for (let now = Math.ceil((from + begin) / step) * step; now <= to + begin; now += step) {
-      ticks.push([at(now - begin), instant(time, now)]);
+      // The usual form of a time drops the digits in which close ticks differ.
+      ticks.push([at(now - begin), step < 1e6 ? `${now / 1e6}ms` : instant(time, now)]);
     }
   } else {
     const step = Math.max(1, Math.ceil(least));
@@ -108,24 +114,25 @@ function addAxis(scene) {
       ticks.push([at(place), when(run, axis.event(place))]);
     }
   }
-  let free = left - 8, last = '';
-  const lines = [];
+  let last = '';
+  const lines = [], free = Array(axis.columns ? 2 : 1).fill(left - 8);
   for (const [x, text] of ticks) {
     if (x < left || x > right) continue;
     lines.push(x, top - 6, x, height - 6);
     const half = textWidth(text) / 2, middle = Math.min(Math.max(x, left + half), right - half);
-    // Steps at the same time share a label.
-    if (text === last || middle - half < free) continue;
-    sheet.text('text', middle, 10, text, { fill: 'muted', anchor: 'middle' });
-    [free, last] = [middle + half + 10, text];
+    // Steps at the same time share a label, so another time must not lack its own.
+    const line = free.findIndex(edge => middle - half >= edge), y = top - 16 - line * SECOND_LINE;
+    if (text === last || line < 0) continue;
+    sheet.text('text', middle, y, text, { fill: 'muted', anchor: 'middle' });
+    [free[line], last] = [middle + half + 10, text];
   }
   sheet.lines('back', lines, { stroke: 'grid' });
 }
 
-/** A step of 1, 2 or 5 and zeros. @type {(least: number) => number} */
-export function niceStep(least) {
-  const power = 10 ** Math.floor(Math.log10(Math.max(1, least)));
-  return power * ([1, 2, 5].find(step => step * power >= least) ?? 10);
+/** The times of a column: `620–622ms`, `step 7–8`. @type {(...ends: string[]) => string} */
+function period(from, to) {
+  if (from === to) return from;
+  return `${to.endsWith('ms') ? from.replace('ms', '') : from}–${to.replace('step ', '')}`;
 }
 
 /**
@@ -137,25 +144,49 @@ function barOf({ run, layout: { rows, rowOf, faults } }, event) {
   return faults[fault] ?? rows[rowOf[run.trace.events.lane[event]]]?.y ?? 0;
 }
 
-/** How far from its event a number may stand, in pixels, the best place first. */
-const NUMBER_SHIFTS = [0, 24, 48, 72, 96, -24, -48, -72, -96, -120, -144, -168, -192];
+/**
+ * Numbers that stand together: `5`, `5,6`, `2,5–7`.
+ * @type {(numbers: number[]) => string}
+ */
+function together(numbers) {
+  return numbers.map((number, at) => {
+    const isInside = numbers[at - 1] === number - 1 && numbers[at + 1] === number + 1;
+    return isInside ? '–' : `,${number}`;
+  }).join('').slice(1).replace(/–+,/g, '–');
+}
 
 /**
- * The numbers of the story. Those of the same moment stand side by side. The chosen event keeps its
- * place, too.
+ * The numbers of the story. Each covers the place of its event, so those that would cover one
+ * another share a mark. The chosen event keeps its place, too.
  * @type {Draw}
  */
 function addNumbers(scene) {
   const { numbered, sheet, x, places, left, right, spots, cursor } = scene;
-  numbered.forEach((event, index) => {
-    const y = barOf(scene, event), wanted = x(event);
-    if (wanted < left || wanted > right || !y) return;
-    const at = NUMBER_SHIFTS.map(away => wanted + away)
-      .find(at => places.isFree([at - 8, y - 8, at + 8, y + 8])) ?? wanted;
-    sheet.number(at, y, index + 1);
-    places.take(at - 10, y - 10, 20, 20);
-    spots.push({ x: at, y, event });
-  });
+  const all = numbered.map((event, at) => ({ x: x(event), y: barOf(scene, event), event, at }))
+    .filter(({ x, y }) => x >= left && x <= right && y).sort((a, b) => a.y - b.y || a.x - b.x);
+  /** @type {(own: typeof all) => { own: typeof all, text: string, x: number, half: number }} */
+  const mark = own => {
+    const text = together(own.map(({ at }) => at + 1).sort((a, b) => a - b));
+    const from = own[0].x, to = own[own.length - 1].x;
+    const half = own.length > 1 ? Math.max(textWidth(text, 12, true), to - from) / 2 + 6 : 9;
+    return { own, text, half, x: Math.min(Math.max((from + to) / 2, left + half), right - half) };
+  };
+  /** @type {ReturnType<typeof mark>[]} */
+  const marks = [];
+  for (const one of all) {
+    let next = mark([one]), last = marks.at(-1);
+    while (last?.own[0].y === one.y && last.x + last.half > next.x - next.half) {
+      next = mark([...last.own, ...next.own]);
+      marks.pop();
+      last = marks.at(-1);
+    }
+    marks.push(next);
+    spots.push({ x: one.x, y: one.y, event: one.event });
+  }
+  for (const { own: [{ y }], text, x, half } of marks) {
+    sheet.number(x, y, text, half);
+    places.take(x - half - 1, y - 10, half * 2 + 2, 20);
+  }
   const at = cursor < 0 || numbered.includes(cursor) ? -1 : x(cursor);
   if (at >= left) places.take(at - 8, barOf(scene, cursor) - 8, 16, 16);
   scene.marked = places.boxes.length;
@@ -174,10 +205,11 @@ function addDifference({ run, mark, axis, at: to, left, right, sheet, places, la
 
 /** The faults, and walls between the nodes that a partition separates. @type {Draw} */
 function addFaults(scene) {
-  const { run, sheet, layout: { rows, faults }, places } = scene, outside = [];
+  const { run, axis, sheet, layout: { rows, faults }, places } = scene, outside = [];
   for (const [index, fault] of run.troubles.entries()) {
     const span = clipped(scene, fault.begin, fault.end);
-    if (!span || span[1] - span[0] < 1 || fault.begin > scene.last) continue;
+    // In a story, a fault without width lies between two columns.
+    if (!span || (axis.columns && span[1] - span[0] < 1) || fault.begin > scene.last) continue;
     const x = span[0], width = Math.max(3, span[1] - x), y = faults[index];
     sheet.rect('bars', x, y - 9, width, 18, { fill: 'panel', stroke: 'rule', r: 3 });
     hatch(sheet, x, y - 9, width, 18, 'grid');
@@ -201,9 +233,11 @@ function addFaults(scene) {
 }
 
 /** The names of the lanes, on top of what passes behind them. @type {Draw} */
-function addGutter({ run, sheet, layout: { rows, height, faults, left } }) {
+function addGutter({ run, sheet, right, layout: { rows, height, faults, left } }) {
   const anchor = 'end', x = left - 12;
-  sheet.rect('gutter', 0, 0, left - 1, height, { fill: 'page' });
+  // A saved picture has a margin on both sides, into which no line may reach.
+  sheet.rect('gutter', -20, 0, left + 19, height, { fill: 'page' });
+  sheet.rect('gutter', right + 2, 0, 20, height, { fill: 'page' });
   if (faults.length) {
     sheet.text('gutter', x, Math.min(...faults), 'faults', { fill: 'muted', anchor });
   }

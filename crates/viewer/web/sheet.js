@@ -58,9 +58,14 @@ export class Sheet {
     this.text('text', x, y, text, { fill, bold, anchor: 'middle' });
   }
 
-  /** A number of the story. @type {(x: number, y: number, number: number) => void} */
-  number(x, y, number) {
-    this.disc('text', x, y, 9, { fill: 'ink', stroke: 'page', width: 1.5 });
+  /**
+   * A number of the story, or several. `half` is half the width of the mark.
+   * @type {(x: number, y: number, number: number | string, half?: number) => void}
+   */
+  number(x, y, number, half = 9) {
+    const style = { fill: 'ink', stroke: 'page', width: 1.5 };
+    if (half > 9) this.rect('text', x - half, y - 9, half * 2, 18, { ...style, r: 9 });
+    else this.disc('text', x, y, 9, style);
     this.text('text', x, y, String(number), { fill: 'page', bold: true, anchor: 'middle' });
   }
 

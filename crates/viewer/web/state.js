@@ -4,7 +4,7 @@
  */
 import { future, isOfNetwork, past } from './causality.js';
 import { COLUMN, orderAxis, storyAxis, timeAxis } from './axis.js';
-import { lowerBound } from './links.js';
+import { isHistory, lowerBound } from './links.js';
 import { lanesOf, named } from './story.js';
 import { search } from './search.js';
 import { tones } from './tones.js';
@@ -74,7 +74,8 @@ export class State {
     this.finding = 0;
     this.story = lines(run, 0);
     this.wrong = new Set(run.trace.about.findings[0]?.operations);
-    this.axis = run.trace.about.time === 'none' ? orderAxis(run) : timeAxis(run);
+    const hasSteps = run.trace.about.time === 'none' && !isHistory(run.trace);
+    this.axis = hasSteps ? orderAxis(run) : timeAxis(run);
     this.fit();
   }
 
@@ -123,7 +124,8 @@ export class State {
     if (width === this.width) return;
     const isFirst = !this.width;
     this.width = width;
-    if (isFirst || this.axis.kind === 'story') this.use('story');
+    // A history is shown as a whole at first.
+    if (isFirst ? !isHistory(this.run.trace) : this.axis.kind === 'story') this.use('story');
     this.changed();
   }
 

@@ -7,8 +7,8 @@
  * the nodes on the way: roles, crashes, faults, lost messages. Fold repeats into one.
  * Then give each step a column of its own, in order of time.
  */
-import { ARRIVED, LOST } from './links.js';
-import { causes, isOfNetwork, past } from './causality.js';
+import { ARRIVED, isLie, LOST } from './links.js';
+import { causes, isOfNetwork, pastOfAll } from './causality.js';
 import {
   COMPLETE, CRASH, DELIVER, DROP, FAULT_BEGIN, FAULT_END, INVOKE, NODE, NOTE, PAUSE, RESUME, ROLE,
   START, VIOLATED,
@@ -101,13 +101,11 @@ function marks({ trace: { events: { kind, lane, at } }, troubles }, ranks, lanes
  * @type {(run: Run, ranks: Map<number, number>, lanes: Set<number>, end: number) => Item[]}
  */
 function messages(run, ranks, lanes, end) {
-  const { flights, flightOf, trace: { events: { lane, peer } } } = run, before = past(run, end);
+  const { flights, flightOf, trace: { events: { lane, peer } } } = run;
+  const seeds = [...ranks.keys()].filter(id => ranks.get(id) === NAMED);
+  const before = pastOfAll(run, [...seeds, end]);
   /** @type {Item[]} */
   const items = [];
-  for (const [id, rank] of ranks) {
-    if (rank !== NAMED) continue;
-    past(run, id).forEach((last, at) => { before[at] = Math.max(before[at], last); });
-  }
   /** @type {(flight: number) => void} */
   const add = flight => {
     const event = flights.send[flight], arrival = flights.end[flight], fate = flights.fate[flight];
@@ -132,17 +130,22 @@ function messages(run, ranks, lanes, end) {
  * in between.
  * @type {(run: Run, items: Item[]) => Item[]}
  */
-function folded({ flights, trace: { events, messages: { label } } }, items) {
-  const { lane, peer, ref, kind } = events;
+function folded({ flights, trace }, items) {
+  const { events: { lane, peer, ref, kind, extra }, messages: { label }, bodies } = trace;
+  /** Equal messages have the same body and the same fate. @type {(item: Item) => string} */
+  const content = ({ event, flight }) => {
+    const fate = flights.fate[flight], why = fate === LOST && extra[flights.end[flight]];
+    return `${fate} ${why} ${isLie(trace, event)} ${bodies.get(ref[event]) ?? event}`;
+  };
   items.sort((a, b) => a.event - b.event || b.flight - a.flight);
-  /** @type {Map<string, Item>} */
+  /** The latest message of each type between two lanes. @type {Map<string, [Item, string]>} */
   const open = new Map(), kept = [];
   for (const item of items) {
     const { event, flight, rank } = item, from = lane[event], to = flight < 0 ? from : peer[event];
     const isPlain = rank >= MISSED && flight >= 0;
-    const key = `${from} ${to} ${label[ref[event]]} ${flights.fate[flight]}`;
-    const first = isPlain ? open.get(key) : undefined;
-    if (first) {
+    const key = `${from} ${to} ${label[ref[event]]}`, says = flight < 0 ? '' : content(item);
+    const [first, said] = open.get(key) ?? [];
+    if (first && isPlain && said === says) {
       first.times++;
       first.rank = Math.min(first.rank, rank);
       continue;
@@ -152,7 +155,7 @@ function folded({ flights, trace: { events, messages: { label } } }, items) {
       const ends = other.split(' ', 2).map(Number);
       if (isOfNetwork(kind[event]) || ends.includes(from) || ends.includes(to)) open.delete(other);
     }
-    if (flight >= 0) open.set(key, item);
+    if (flight >= 0) open.set(key, [item, says]);
   }
   return kept;
 }
@@ -191,8 +194,9 @@ export function columns(run, items, numbered) {
     if (!isSameStep && isLater) {
       begin += first < 0 ? 0 : 1 + width;
       [posts, width, first, isAlone] = [new Map(), 0, id, isFault];
-      out.stops.push({ place: begin, event: id });
+      out.stops.push({ place: begin, event: id, last: id });
     }
+    out.stops[out.stops.length - 1].last = id;
     const place = post(run, posts, id, numbered) * NEXT;
     width = Math.max(width, place);
     out.places.push(begin + place);

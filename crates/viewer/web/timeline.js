@@ -3,8 +3,8 @@ import { h, fill, swatch } from './dom.js';
 import { bandAt, picture } from './bands.js';
 import { paint } from './canvas.js';
 import { legend, parts } from './poster.js';
-import { plural, sentence, when } from './words.js';
-import { lowerBound } from './links.js';
+import { clock, count, plural, sentence, when } from './words.js';
+import { isHistory, lowerBound } from './links.js';
 
 /** How near the pointer must be, in pixels. */
 const NEAR = 14;
@@ -43,7 +43,8 @@ export function timeline(state, colours, name = 'run') {
     const context = canvas.getContext('2d', { alpha: false });
     context?.setTransform(scale, 0, 0, scale, 0, 0);
     if (context) paint(context, drawn, colours());
-    canvas.ariaLabel = `Picture of the ${name}, ${plural(drawn.messages, 'message')}`;
+    canvas.ariaLabel = isHistory(state.run.trace) ? 'Picture of the history'
+      : `Picture of the ${name}, ${plural(drawn.messages, 'message')}`;
     summary.textContent = told(state, drawn);
     const now = JSON.stringify([state.axis.kind, state.finding, drawn.notes, drawn.isShaded]);
     if (now === named) return;
@@ -52,7 +53,7 @@ export function timeline(state, colours, name = 'run') {
       button.ariaPressed = String(AXES[at][0] === state.axis.kind);
     });
     axes[0].hidden = !state.story.length;
-    axes[2].hidden = state.run.trace.about.time === 'none';
+    axes[2].hidden = state.run.trace.about.time === 'none' && !isHistory(state.run.trace);
     fill(notes, drawn.notes.map(({ number, text, event }) => {
       const onclick = () => state.select(event);
       return h('li', null, h('b', null, number),
@@ -82,11 +83,26 @@ export function timeline(state, colours, name = 'run') {
 /** @type {(state: State, picture: Drawn) => string} */
 function told({ axis, run }, { messages, isShaded }) {
   const { count } = run.trace.events;
+  if (!axis.columns && isHistory(run.trace)) return outcomes(run.trace);
   const more = isShaded ? ': the darker, the more. Red ones never arrive' : '';
   if (!axis.columns) return `${plural(messages, 'message')} in view${more}.`;
   const hidden = count - axis.columns.events.length;
   return `The events that explain the finding; equal messages are one arrow. `
     + `${plural(hidden, 'other event')}: see Steps and Time.`;
+}
+
+/** The numbers of a whole history. @type {(trace: Trace) => string} */
+function outcomes({ about, operations: { count: all, end, invoked, completed } }) {
+  const [ok, failed, unknown] = [0, 1, 2].map(kind => end.filter(it => it === kind).length);
+  const counts = `${plural(all, 'operation')}: ${count(ok)} ok, ${count(failed)} failed, `
+    + `${count(unknown)} unknown.`;
+  if (about.time === 'none') {
+    return `${counts} The file lacks times in nanoseconds, so the picture has only their order.`;
+  }
+  const lasts = completed.map((to, at) => to - invoked[at]).filter((_, at) => !end[at]).sort();
+  const [median, slow, most] = [0.5, 0.99, 1].map(part => clock(lasts[Math.ceil(ok * part) - 1]));
+  return ok ? `${counts} Latency of those that are ok: median ${median}, 99th percentile ${slow}, `
+    + `maximum ${most}.` : counts;
 }
 
 /**

@@ -2,17 +2,16 @@
  * One style for each type of message: its colour and its dashes. Messages of clients have a colour
  * of their own, and answers to them are dashed.
  */
+import { isLie } from './links.js';
+import { LOOKS } from './looks.js';
 import { CLIENT } from './trace.js';
-
-const COLOURS = ['blue', 'green', 'plum', 'cyan'];
-const DASHES = [[], [7, 4], [2, 3], [9, 3, 2, 3]];
 
 /**
  * The style of each type, the most frequent types first. `of` finds it by the number of the type.
- * @type {(run: Run) => { all: Tone[], of: (label: number) => Tone }}
+ * @type {(run: Run) => Tones}
  */
-export function tones({ flights, trace: { events, messages, lanes, labels } }) {
-  const { lane, peer, ref } = events;
+export function tones({ flights, trace }) {
+  const { events: { lane, peer, ref }, messages, lanes, labels } = trace;
   const isClient = Uint8Array.from(lanes, ({ kind }) => Number(kind === CLIENT));
   const counts = new Int32Array(labels.count * 3);
   for (let flight = 0; flight < flights.count; flight++) {
@@ -27,15 +26,16 @@ export function tones({ flights, trace: { events, messages, lanes, labels } }) {
     const count = own + asked + answered;
     if (!count) continue;
     const isOfClient = asked + answered > own;
-    all.push({ label, tone: 'amber', dash: answered > asked ? DASHES[1] : [], count, isOfClient });
+    all.push({ label, ...answered > asked ? LOOKS.answer : LOOKS.request, count, isOfClient });
   }
   all.sort((a, b) => Number(a.isOfClient) - Number(b.isOfClient) || b.count - a.count);
   all.forEach((style, at) => {
     if (style.isOfClient) return;
-    style.tone = COLOURS[at % COLOURS.length];
-    style.dash = DASHES[Math.floor(at / COLOURS.length) % DASHES.length];
+    style.tone = LOOKS.tones[at % LOOKS.tones.length];
+    style.dash = LOOKS.dashes[Math.floor(at / LOOKS.tones.length) % LOOKS.dashes.length];
   });
   const byLabel = new Map(all.map(style => [style.label, style]));
   const unknown = { label: -1, tone: 'edge', dash: [], count: 0, isOfClient: false };
-  return { all, of: label => byLabel.get(label) ?? unknown };
+  const hasLies = flights.send.some(send => isLie(trace, send));
+  return { all, hasLies, of: label => byLabel.get(label) ?? unknown };
 }

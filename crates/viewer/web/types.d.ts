@@ -207,8 +207,8 @@ interface Columns {
   size: number;
   events: number[];
   places: number[];
-  /** The beginning of each column. */
-  stops: { place: number; event: number }[];
+  /** The beginning of each column, and its first and last event. */
+  stops: { place: number; event: number; last: number }[];
 }
 
 interface Axis {
@@ -229,11 +229,30 @@ interface Axis {
   ways: Float64Array | null;
 }
 
-/** The style of a type of message. */
-interface Tone {
-  label: number;
+/** The colour and the dashes of a line. */
+interface Look {
   tone: string;
   dash: number[];
+}
+
+interface Looks extends Record<'request' | 'answer' | 'lost' | 'lie', Look> {
+  /** The colour of a role, by the first word of its name. Other roles take turns. */
+  roles: Record<string, string>;
+  otherRoles: string[];
+  /** The types of messages between nodes take these colours in turn, then with the next dashes. */
+  tones: string[];
+  dashes: number[][];
+}
+
+interface Tones {
+  all: Tone[];
+  of: (label: number) => Tone;
+  hasLies: boolean;
+}
+
+/** The style of a type of message. */
+interface Tone extends Look {
+  label: number;
   count: number;
   isOfClient: boolean;
 }
@@ -247,6 +266,8 @@ interface Row {
   clock: string;
   /** Whether it stands for all clients without a row. */
   more: boolean;
+  /** Whether it has several clients, one after another. */
+  isShared: boolean;
 }
 
 interface Layout {
@@ -260,6 +281,8 @@ interface Layout {
   left: number;
   top: number;
   height: number;
+  /** Whether latency and throughput stand above the rows. */
+  hasCharts: boolean;
 }
 
 /** Where a run begins to differ from another one: the event, and the time in both runs. */
@@ -273,7 +296,7 @@ interface View {
   run: Run;
   axis: Axis;
   lanes: number[];
-  tones: { all: Tone[]; of: (label: number) => Tone };
+  tones: Tones;
   /** The part of the axis. */
   from: number;
   to: number;
@@ -332,6 +355,7 @@ interface Bar {
   y: number;
   width: number;
   isWrong: boolean;
+  isShared: boolean;
 }
 
 /** A message on the screen: from its sender to its arrival, or to the end of its stub. */

@@ -1,5 +1,6 @@
 /** What is wrong, and the story: each sentence leads to its event. */
 import { fill, h } from './dom.js';
+import { codeLink, findingLink } from './references.js';
 import { AGREE, VIOLATED } from './trace.js';
 import { exchange, plural, sentence, visible, when } from './words.js';
 
@@ -37,21 +38,22 @@ function found(state) {
     findings.map(({ id }, at) =>
       h('option', { selected: at === state.finding }, `${at + 1}. ${visible(id, 60)}`)));
   return [
-    h('h2', { className: 'invalid' }, `✗ ${visible(found.id, 60)}`),
+    h('h2', { className: 'invalid' }, '✗ ', findingLink(found.id, visible(found.id, 60))),
     h('p', { className: 'sentence' }, visible(found.sentence, 1000)),
     findings.length > 1
       && h('label', { className: 'quiet' }, plural(findings.length, 'finding'), ': ', choice),
   ];
 }
 
-/** @type {(state: State, line: StoryLine, number: number) => HTMLElement} */
-const told = ({ run, select }, { event, sentence, source }, number) =>
+/** @type {(state: State, line: StoryLine, number: number) => any[]} */
+const told = ({ run, select }, { event, sentence, source }, number) => [
   h('button', { type: 'button', className: 'line', onclick: () => select(event) },
     h('span', { className: 'number' }, number),
     h('span', { className: 'time' }, when(run, event)),
-    h('span', null, visible(sentence, 300)),
-    source && h('span', { className: 'source', title: visible(source) },
-      visible(source.split('/').at(-1) ?? '', 60)));
+    h('span', null, visible(sentence, 300))),
+  source && h('span', { className: 'source' },
+    codeLink(source, visible(source.split('/').at(-1) ?? '', 60))),
+];
 
 /**
  * Why the judge is certain. Each sentence leads to its events.

@@ -7,6 +7,7 @@ import { changes } from './changes.js';
 import { difference } from './compare.js';
 import { h, fill } from './dom.js';
 import { linked } from './links.js';
+import { findingLink } from './references.js';
 import { State } from './state.js';
 import { timeline } from './timeline.js';
 import { readTrace } from './trace.js';
@@ -21,7 +22,8 @@ import { plural, visible } from './words.js';
 
 /** ✓ or ✗, with the finding. @type {(run: Branch) => HTMLElement} */
 const mark = ({ finding, verdict }) => h('b', { className: finding ? 'invalid' : '' },
-  finding ? `✗ ${visible(finding.id, 60)}` : verdict === 'valid' ? '✓ passes' : '? no verdict');
+  finding ? ['✗ ', findingLink(finding.id, visible(finding.id, 60))]
+    : verdict === 'valid' ? '✓ passes' : '? no verdict');
 
 /** @type {(run: Branch) => HTMLElement} */
 const link = ({ name, change, parent }) =>

@@ -8,7 +8,7 @@ import {
   AGREE, COMPLETE, CRASH, DELIVER, DROP, DUPLICATE, FAULT_BEGIN, FAULT_END, INVOKE, NOTE, PAUSE,
   REACHED, RESUME, ROLE, SEND, START, SYNC, SYNCED, TIMER_FIRE, TIMER_SET, VIOLATED,
 } from './trace.js';
-import { LOST } from './links.js';
+import { isLie, LOST } from './links.js';
 
 const HIDDEN = new RegExp('[\\0-\\x1f\\x7f-\\x9f\\xad\\u0300-\\u036f\\u0483-\\u0489\\u0591-\\u05bd'
   + '\\u0610-\\u061c\\u064b-\\u065f\\u115f\\u1160\\u17b4\\u17b5\\u180b-\\u180f\\u1ab0-\\u1aff'
@@ -101,15 +101,17 @@ export function told(run, id) {
       const flight = flightOf[id];
       const isLost = flight >= 0 && flights.fate[flight] === LOST;
       const why = isLost ? `: ${reason(run, flights.end[flight])}` : '';
-      return `sends ${label(run, ref)} to ${peer}${why}`;
+      return `sends ${label(run, ref)} to ${peer}${isLie(run.trace, id) ? ', a lie' : ''}${why}`;
     }
     case DELIVER: return `receives ${label(run, ref)} from ${peer}`;
     case DROP: return `${label(run, ref)} never reaches ${peer}: ${reason(run, id)}`;
     case DUPLICATE: return `${label(run, ref)} to ${peer} is duplicated by the network`;
     case TIMER_SET: return `sets timer ${text()} to ${clock(extra)}`;
     case TIMER_FIRE: return `timer ${text()} expires`;
-    case INVOKE: return `asks ${laneName(run, operations.node[ref])}: `
-      + visible(operations.request.get(ref), 300);
+    case INVOKE: {
+      const node = operations.node[ref], whom = run.trace.lanes[node] ? laneName(run, node) : '';
+      return `asks${whom && ` ${whom}`}: ${visible(operations.request.get(ref), 300)}`;
+    }
     case COMPLETE: return `${operations.end[ref] === 2 ? 'gives up' : 'is answered'}: `
       + exchange(run, ref);
     case SYNC: return `syncs ${plural(extra, 'write')}`;

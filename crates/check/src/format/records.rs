@@ -46,10 +46,28 @@ pub struct Records<P> {
     timed: Vec<Timed>,
     sorted: Option<std::vec::IntoIter<Record>>,
     caveats: Caveats,
+    nemesis: Vec<Nemesis>,
     /// Whether there are no more steps, because of the end of the file or an error.
     done: bool,
     kept_bytes: u64,
 }
+
+/// An event of the nemesis, which injects the faults in Jepsen.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Nemesis {
+    /// The function, such as `start-partition`.
+    pub function: String,
+    /// The value, in at most 100 characters; empty for nil.
+    pub value: String,
+    /// The time in nanoseconds, if it is known.
+    pub at_ns: Option<u64>,
+    /// The line of the file, from 1.
+    pub line: u64,
+}
+
+/// The maximum number of events of the nemesis that are kept.
+const NEMESIS_MAX: usize = 20_000;
 
 /// The next step of a history.
 #[derive(Debug)]
@@ -87,6 +105,7 @@ impl<P: Iterator<Item = Portion>> Records<P> {
             timed: Vec::new(),
             sorted: None,
             caveats: Caveats::default(),
+            nemesis: Vec::new(),
             done: false,
             kept_bytes: 0,
         }
@@ -117,6 +136,11 @@ impl<P: Iterator<Item = Portion>> Records<P> {
     #[doc(hidden)]
     pub const fn caveats(&self) -> &Caveats {
         &self.caveats
+    }
+
+    /// The events of the nemesis so far, at most 20,000. No judge depends on them.
+    pub fn nemesis(&self) -> &[Nemesis] {
+        &self.nemesis
     }
 
     /// Returns the next step, or `None` at the end of the file. Operations that are open then never
@@ -199,7 +223,18 @@ impl<P: Iterator<Item = Portion>> Records<P> {
 
     fn event(&mut self, mut event: Event) -> Result<Option<Paired>, FileError> {
         self.is_announced |= event.is_announced;
-        if event.process == Who::Nemesis || !self.is_of_the_run(&event)? {
+        if event.process == Who::Nemesis {
+            let run = self.run.max(1) + u32::from(self.is_announced && self.run > 0);
+            if self.nemesis.len() < NEMESIS_MAX && self.options.run.is_none_or(|it| it == run) {
+                let Event { function, value, at_ns, line, .. } = event;
+                let function = function.as_deref().unwrap_or("fault").into();
+                let value = if value.is_nil() { String::new() } else { value.to_string() };
+                let value = value.chars().take(100).collect();
+                self.nemesis.push(Nemesis { function, value, at_ns, line });
+            }
+            return Ok(None);
+        }
+        if !self.is_of_the_run(&event)? {
             return Ok(None);
         }
         if self.options.order.is_none() {

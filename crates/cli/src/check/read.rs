@@ -10,7 +10,9 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use splitbrain_check::format::{Caveats, EventOrder, Portion, Portions, ReadOptions, Step};
+use splitbrain_check::format::{
+    Caveats, EventOrder, Nemesis, Portion, Portions, ReadOptions, Step,
+};
 use splitbrain_check::object::{Object, Question, Stream, shown};
 use splitbrain_check::show::Shown;
 use splitbrain_check::show::visible::count;
@@ -28,6 +30,7 @@ pub(super) struct Whole {
     /// Whether its events do not name their processes.
     pub(super) is_unnamed: bool,
     pub(super) caveats: Caveats,
+    pub(super) nemesis: Vec<Nemesis>,
     /// Why the file was not read to its end, if it was not.
     pub(super) stopped: Option<Stopped>,
 }
@@ -97,6 +100,8 @@ pub(super) enum Keep {
     /// Only what the judge of this object needs. `None` if the object must be recognised from the
     /// operations.
     ForJudge(Option<&'static Object>),
+    /// The same operations, but with their records.
+    ForPicture(Option<&'static Object>),
 }
 
 /// The history file in a folder of Jepsen or of a kept run. A file stays as it is, and so does
@@ -144,7 +149,9 @@ fn options(reading: &Reading, keep: Keep) -> ReadOptions {
     options = reading.skip.iter().fold(options, |all, function| all.skip(function));
     options = reading.rename.iter().fold(options, |all, (old, new)| all.rename(old, new));
     options = reading.run.into_iter().fold(options, ReadOptions::run);
-    if matches!(keep, Keep::ForJudge(Some(object)) if !matches!(object.name, "etcd" | "kafka")) {
+    if let Keep::ForJudge(Some(object)) | Keep::ForPicture(Some(object)) = keep
+        && !matches!(object.name, "etcd" | "kafka")
+    {
         options = options.skip_idle();
     }
     match reading.order.as_deref() {
@@ -204,7 +211,8 @@ pub(super) fn read(file: &Path, keep: Keep, reading: &Reading) -> Result<Whole> 
     let is_full = matches!(stopped, Some(Stopped::Memory(_)));
     let open = from.by_ref().filter_map(Result::ok).filter(|_| !is_full);
     let held = kept.into_held(open);
-    Ok(Whole { format, workload, held, is_unnamed, caveats: from.caveats().clone(), stopped })
+    let (caveats, nemesis) = (from.caveats().clone(), from.nemesis().into());
+    Ok(Whole { format, workload, held, is_unnamed, caveats, nemesis, stopped })
 }
 
 /// Reads the portions of a file in a thread of its own, because parsing the bytes takes as long as
@@ -255,7 +263,7 @@ enum Kept {
 impl Kept {
     fn new(keep: Keep) -> Self {
         match keep {
-            Keep::Records => Self::Records(InOrder::default()),
+            Keep::Records | Keep::ForPicture(_) => Self::Records(InOrder::default()),
             Keep::ForJudge(None) => Self::Undecided(Vec::new()),
             Keep::ForJudge(Some(object)) => match Stream::new(object) {
                 Some(stream) => Self::Stream(Box::new(stream), object),

@@ -52,6 +52,12 @@ pub(crate) struct Check {
     /// Write the verdict as an HTML page, or the first finding as a picture (.svg)
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
+    /// Show the history and its verdict in a browser
+    #[arg(long, conflicts_with_all = ["all", "json", "out", "explain"])]
+    pub(crate) view: bool,
+    /// The port of `splitbrain view`, if that command has named the history.
+    #[arg(skip)]
+    pub(crate) port: Option<u16>,
 }
 
 #[derive(Args, Debug)]

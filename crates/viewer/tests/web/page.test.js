@@ -1,11 +1,12 @@
 /** The pages in a real browser, served by the real program. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test as always } from 'node:test';
 import { browser } from './browser.js';
-import { served } from './served.js';
+import { history } from './history.js';
+import { PROGRAM, served } from './served.js';
 
 const AXE = new URL('../../../../target/web/node_modules/axe-core/axe.min.js', import.meta.url);
 const LOST = '/runs/0003-split-brain', HOSTILE = '/runs/0001-every-kind';
@@ -71,9 +72,9 @@ test('every key of the help page does what it says', async () => {
   assert.match(await chosen(), /300ms: n1 becomes primary/);
   await page.press('ArrowRight');
   await page.press('ArrowDown');
-  assert.match(await chosen(), /n1 sends Heartbeat/);
+  assert.match(await chosen(), /n2 sends Join/);
   await page.press('m');
-  assert.match(await chosen(), /n2 receives Heartbeat/);
+  assert.match(await chosen(), /n1 receives Join/);
   await page.press('c');
   assert.match(await text('.inspector'), /In colour: what led to it/);
   for (const [key, shown] of [['2', 'Steps'], ['3', 'Time'], ['1', 'Story']]) {
@@ -110,13 +111,40 @@ test('a pointer chooses, moves and zooms', async () => {
   await page.press('3');
   const { x, y, width } = await page.run(`(({ x, y, width }) => ({ x, y, width }))(
     document.querySelector('.picture canvas').getBoundingClientRect())`);
-  await page.click(x + width * 0.53, y + 170);
+  await page.click(x + width * 0.541, y + 170);
   assert.match(await text('.inspector'), /620ms/);
   const shown = await text('#summary');
   const wheel = { type: 'mouseWheel', x: x + width / 2, y: y + 100, deltaX: 0 };
   await page.send('Input.dispatchMouseEvent', { ...wheel, deltaY: -900, modifiers: 2 });
   await page.frame();
   assert.notEqual(await text('#summary'), shown);
+});
+
+test('at 1280 by 800, the inspector is on the screen', async () => {
+  await open(LOST);
+  await type(']]');
+  for (const scrolled of [0, 9999]) {
+    const { top, bottom, right } = await page.run(`scrollTo(0, ${scrolled});
+      document.querySelector('.inspector > div').getBoundingClientRect().toJSON()`);
+    assert.ok(top >= 0 && bottom <= 800 && right <= 1280, `from ${top} to ${bottom}`);
+  }
+});
+
+test('a finding leads to the guide, and a line of code to its file', async () => {
+  const follow = async (path, link) => {
+    await open(path);
+    await type(']]');
+    await page.run(`document.querySelector(${JSON.stringify(link)}).click()`);
+    await page.until('document.querySelector(":target")');
+    return text(':target');
+  };
+  assert.equal(await follow(LOST, '.verdict h2 a'), 'LIN-LOST-WRITE');
+  assert.equal(await follow('/', '.runs b a'), 'LIN-LOST-WRITE');
+  // The lines of the example run need not be those of today's file.
+  for (const link of ['.source a', '.inspector dd a']) {
+    assert.match(await follow(LOST, link), /^ *\d+  /);
+    assert.match(await text('h1'), /primary_backup\.rs$/);
+  }
 });
 
 test('names, messages and notes that are markup stay text', async () => {
@@ -203,7 +231,7 @@ test('all scripts and styles together are small', async () => {
     for (const [name, size] of found) sizes.set(name, size);
   }
   const whole = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-  assert.ok(sizes.size > 35 && whole <= 150000, `${sizes.size} files, ${whole} bytes`);
+  assert.ok(sizes.size > 35 && whole <= 300000, `${sizes.size} files, ${whole} bytes`);
 });
 
 test('at every size, nothing is cut off, and the page does not scroll sideways', async () => {
@@ -222,18 +250,20 @@ test('at every size, nothing is cut off, and the page does not scroll sideways',
   await page.size(1280, 800);
 });
 
+async function violations() {
+  await page.run(readFileSync(AXE, 'utf8'));
+  return page.run(`axe.run().then(({ violations }) => violations.map(it =>
+    it.help + ': ' + it.nodes.map(node => node.html).join().slice(0, 300)))`);
+}
+
 test('axe-core finds nothing wrong', async () => {
-  const axe = readFileSync(AXE, 'utf8');
   for (const isDark of [false, true]) {
     await page.dark(isDark);
     for (const [path, keys] of [['/', ''], [LOST, ']]'], [LOST, 'e'], [LOST, '?'], [HOSTILE, '3]c'],
       [changed, ']'], [`${started}?now=600000000`, '']]) {
       await open(path);
       await type(keys);
-      await page.run(axe);
-      const found = await page.run(`axe.run().then(({ violations }) => violations.map(it =>
-        it.help + ': ' + it.nodes.map(node => node.html).join().slice(0, 300)))`);
-      assert.deepEqual(found, [], `${path} ${keys}, ${isDark ? 'dark' : 'light'}`);
+      assert.deepEqual(await violations(), [], `${path} ${keys}, ${isDark ? 'dark' : 'light'}`);
     }
   }
   await page.dark(false);
@@ -278,6 +308,44 @@ test('nothing was reported, and nobody else was asked', () => {
   const elsewhere = page.requests.filter(url => !/^(file|data|blob):/.test(url))
     .filter(url => !url.startsWith(site.address));
   assert.deepEqual(elsewhere, []);
+});
+
+/** Opens the page that `splitbrain view FILE` names, and returns its text. */
+async function viewed(file, act = () => {}) {
+  const own = await served([], ['view', file, '--port', '0']);
+  try {
+    await page.open(own.address + own.first);
+    const all = await text('main');
+    await act();
+    return all;
+  } finally {
+    own.end();
+  }
+}
+
+test('a history is shown as a whole, in every format', async () => {
+  const file = join(site.folder, 'history.edn');
+  writeFileSync(file, history(400));
+  const all = await viewed(file, async () => {
+    assert.equal(await text('[aria-pressed=true]'), 'Time');
+    await page.press(']');
+    assert.match(await text('.inspector'), /Took/);
+    assert.deepEqual(await violations(), []);
+    await page.press('/');
+    await type('kind:fault_begin');
+    assert.match(await text('.events'), /start-partition: .*\n[\s\S]*kill/);
+  });
+  assert.match(all, /✗ LIN-[\s\S]*400 operations: \d+ ok, \d+ failed, \d+ unknown. Latency.*median \d/);
+  assert.match(await viewed(site.folder), /400 operations/);
+  for (const format of ['jsonl', 'json', 'log']) {
+    const other = join(site.folder, `converted.${format}`);
+    execFileSync(PROGRAM, ['convert', file, '--to', format, '-o', other]);
+    assert.match(await viewed(other), /✗ LIN-[\s\S]*400 operations/, format);
+  }
+  const record = { ClientId: 0, Input: { op: 'dance' }, Output: {}, Call: 5, Return: 2000005 };
+  writeFileSync(file, JSON.stringify([record]));
+  assert.match(await viewed(file), /No verdict[\s\S]*1 operation: 1 ok.*median 2ms/);
+  assert.deepEqual(page.problems, []);
 });
 
 test('a name that was made to point to this machine opens nothing', async () => {

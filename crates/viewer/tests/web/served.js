@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
-const PROGRAM = process.env.SPLITBRAIN_PROGRAM
+export const PROGRAM = process.env.SPLITBRAIN_PROGRAM
   ?? join(ROOT, 'target/debug/examples/splitbrain-nodes');
 
 /** Each run with its trace file. */
@@ -16,25 +16,25 @@ export const RUNS = [
   ['0003-split-brain', join(ROOT, 'crates/viewer/tests/traces/split-brain.sbt')],
 ];
 
-/** The address of the pages, and how to end the program. */
-export async function served(runs = RUNS) {
+/** The address of the pages, and how to end the program. `words` are its arguments. */
+export async function served(runs = RUNS, words = ['view', '--port', '0']) {
   const folder = mkdtempSync(join(tmpdir(), 'splitbrain-view-'));
   for (const [name, file] of runs) {
     mkdirSync(join(folder, '.splitbrain/runs', name), { recursive: true });
     copyFileSync(file, join(folder, '.splitbrain/runs', name, 'trace.sbt'));
   }
   const environment = { ...process.env, DISPLAY: '', WAYLAND_DISPLAY: '' };
-  const child = spawn(PROGRAM, ['view', '--port', '0'],
+  const child = spawn(PROGRAM, words,
     { cwd: folder, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
   process.on('exit', () => child.kill());
-  const address = await new Promise((resolve, reject) => {
+  const [address, first] = await new Promise((resolve, reject) => {
     child.on('error', reject);
     child.on('exit', status => reject(new Error(`${PROGRAM} ended with ${status}`)));
     let text = '';
     child.stdout.setEncoding('utf8').on('data', part => {
       text += part;
-      const found = /http:\/\/[\d.]+:\d+/.exec(text);
-      if (found) resolve(found[0]);
+      const found = /(http:\/\/[\d.]+:\d+)(.*)\n/.exec(text);
+      if (found) resolve(found.slice(1));
     });
   });
   const end = () => {
@@ -42,5 +42,5 @@ export async function served(runs = RUNS) {
     child.kill();
     rmSync(folder, { recursive: true });
   };
-  return { address, end, folder };
+  return { address, first, end, folder };
 }
