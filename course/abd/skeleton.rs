@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain::workload::key_name;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait for answers before asking the silent replicas again.
 const RETRY: Duration = ms(200);
@@ -119,6 +120,12 @@ impl Node for Abd {
             }
             cx.set_timer(Timer::Retry(phase), RETRY);
         }
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        let words = |it: &Version| format!("{} @{:?}", it.value, it.stamp);
+        shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
     }
 }
 

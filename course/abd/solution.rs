@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain::workload::key_name;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait for a majority before asking the silent replicas again.
 const RETRY: Duration = ms(200);
@@ -158,6 +159,12 @@ impl Node for Abd {
             }
             cx.set_timer(Timer::Retry(phase), RETRY);
         }
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        let words =
+            |it: &Version| format!("{} @{},{}", it.value, it.stamp.counter, it.stamp.writer);
+        shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two comparisons. It is random, so that nodes do not send at the same moment.
 const PERIOD: RangeInclusive<Duration> = ms(500)..=ms(700);
@@ -92,6 +92,10 @@ impl Node for Broadcast {
             cx.send(peer, self.compare());
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }
 

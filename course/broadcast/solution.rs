@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait for a peer's confirmation before sending again: some round trips.
 const RETRY: Duration = ms(400);
@@ -85,6 +85,10 @@ impl Node for Broadcast {
             }
         }
         cx.set_timer(Timer::Retry, RETRY);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }
 

@@ -10,7 +10,7 @@ use splitbrain::workload::contracts::{
     Contracts, Holding, Outcome, Receipt, Request, Response, Transaction,
 };
 use splitbrain::workload::ledger::hash;
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that puts the transactions in order.
 const SEQUENCER: NodeId = NodeId(0);
@@ -366,6 +366,11 @@ impl Node for Ledger {
         if cx.id() != SEQUENCER {
             cx.send(SEQUENCER, Message::Missing(self.receipts.len()));
         }
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("executed", self.receipts.len());
+        shapes.table("coins", &self.state.coins);
     }
 }
 

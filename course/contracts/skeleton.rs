@@ -11,7 +11,7 @@ use splitbrain::workload::contracts::{
     Contracts, Holding, Outcome, Receipt, Request, Response, Transaction,
 };
 use splitbrain::workload::ledger::hash;
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that puts the transactions in order.
 const SEQUENCER: NodeId = NodeId(0);
@@ -330,6 +330,12 @@ impl Node for Ledger {
             // TODO 5: this is the whole log, every time.
             cx.send(SEQUENCER, Message::Missing(0));
         }
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("executed", self.receipts.len());
+        shapes.table("coins", &self.state.coins);
     }
 }
 

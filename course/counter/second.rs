@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::pn_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two comparisons. It is random, so that nodes do not send at the same moment.
 const PERIOD: RangeInclusive<Duration> = ms(400)..=ms(500);
@@ -100,6 +100,10 @@ impl Node for Comparing {
             cx.send(peer, Message::Compare(self.known()));
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("sums", self.sums.iter().map(|(node, sum)| (node, sum.value)));
     }
 }
 

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::pn_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Counter {
@@ -49,6 +49,12 @@ impl Node for Counter {
 
     fn on_timer(&mut self, _cx: &mut Context<Self>, timer: Timer) {
         match timer {}
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        // Once you have a map, show it with `shapes.table("name", rows)`.
+        shapes.value("value", self.value);
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::pn_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The time between two messages. It is random, so that nodes do not send at the same moment.
 const PERIOD: RangeInclusive<Duration> = ms(300)..=ms(400);
@@ -76,6 +76,11 @@ impl Node for Counter {
             cx.send(*peer, Message(self.tallies.clone()));
         }
         cx.set_timer(Timer::Round, PERIOD);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        let words = |tally: &Tally| format!("+{} -{}", tally.ups, tally.downs);
+        shapes.table("tallies", self.tallies.iter().map(|(node, it)| (node, words(it))));
     }
 }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The first node. It asks no other node, and usually the others ask this one.
 const FIRST: NodeId = NodeId(0);
@@ -123,6 +123,10 @@ impl Node for Comparing {
         let news = cx.disk.log()[self.shown..].to_vec();
         cx.send(self.asked, Message::Ask { from: self.shown, news, there: self.seen });
         cx.set_timer(Timer::Ask, if self.silent == 1 { RETRY..=RETRY } else { ROUND });
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
 /// All nodes send to the hub, and the hub sends to all. TODO 3: what if the hub is silent?
 const HUB: NodeId = NodeId(0);
@@ -71,6 +71,11 @@ impl Node for Broadcast {
 
     fn on_timer(&mut self, _cx: &mut Context<Self>, timer: Timer) {
         match timer {}
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }
 

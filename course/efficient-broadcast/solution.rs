@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long a node collects values before it sends them. The time is random, so that nodes do not
 /// send at the same moment.
@@ -94,6 +94,10 @@ impl Node for Broadcast {
             }
         }
         cx.set_timer(Timer::Round, ROUND);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }
 

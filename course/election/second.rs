@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::unique_ids::{Request, Response, UniqueIds};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 const HEARTBEAT: Duration = ms(100);
 const PATIENCE: RangeInclusive<Duration> = ms(300)..=ms(600);
@@ -95,6 +95,10 @@ impl Node for Ranked {
             (Timer::Heartbeat, Role::Leader(_)) => self.beat(cx),
             _ => {}
         }
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("ballot", self.promised);
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::unique_ids::{Request, Response, UniqueIds};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
 /// How often a leader sends a heartbeat.
 const HEARTBEAT: Duration = ms(100);
@@ -83,6 +83,12 @@ impl Node for Election {
             Timer::Silence => self.campaign(cx),
             Timer::Heartbeat => self.beat(cx),
         }
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        // Show the fields that you add in the same way.
+        shapes.value("term", self.term);
     }
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::unique_ids::{Request, Response, UniqueIds};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How often a leader sends a heartbeat.
 const HEARTBEAT: Duration = ms(100);
@@ -103,6 +103,11 @@ impl Node for Election {
             Timer::Silence => self.campaign(cx),
             Timer::Heartbeat => self.beat(cx),
         }
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("term", self.term);
+        shapes.value("vote", self.vote.map_or("none".into(), |node| node.to_string()));
     }
 }
 

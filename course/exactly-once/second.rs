@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::g_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that has the counter.
 const SERVER: NodeId = NodeId(0);
@@ -117,6 +117,11 @@ impl Node for OneByOne {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
         self.ask(cx);
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("total", disk.get().total);
+        shapes.value("open calls", self.asked.len());
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::g_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes};
 
 /// The node that has the counter.
 const SERVER: NodeId = NodeId(0);
@@ -72,6 +72,12 @@ impl Node for ExactlyOnce {
 
     fn on_timer(&mut self, _cx: &mut Context<Self>, timer: Timer) {
         match timer {}
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("total", self.total);
+        shapes.value("open calls", self.open.len());
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::g_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that has the counter.
 const SERVER: NodeId = NodeId(0);
@@ -93,6 +93,11 @@ impl Node for ExactlyOnce {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(name): Timer) {
         self.ask(cx, name);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("total", self.total);
+        shapes.value("open calls", self.open.len());
     }
 }
 

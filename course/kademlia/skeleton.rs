@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::dht::{self, Dht, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, ms};
 
 /// The number of nodes that keep a value, and of contacts in a bucket.
 const COPIES: usize = 3;
@@ -134,6 +134,13 @@ impl Node for Kademlia {
         let Message::Found { key, .. } = *message else { return Vec::new() };
         let found = |value, closest| Message::Found { key, value, closest };
         vec![found(Some(1_000_000), vec![self.me]), found(None, vec![self.me])]
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        let contacts = self.buckets.values().flatten().map(|node| u64::from(id(*node)));
+        shapes.ring("contacts", 32, u64::from(id(self.me)), contacts, None);
+        shapes.table("values", &self.values);
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::chat::{self, Relation, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait for a peer's confirmation before sending again.
 const RETRY: Duration = ms(400);
@@ -94,6 +94,12 @@ impl Node for Chat {
             }
         }
         cx.set_timer(Timer::Retry, RETRY);
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        // Once you have a clock, show it with `shapes.clock("clock", [its value])`.
+        shapes.table("times", self.posts.iter().map(|post| (post.message, post.time)));
     }
 }
 

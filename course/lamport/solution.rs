@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::chat::{self, Relation, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait for a peer's confirmation before sending again.
 const RETRY: Duration = ms(400);
@@ -97,6 +97,11 @@ impl Node for Chat {
             }
         }
         cx.set_timer(Timer::Retry, RETRY);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.clock("clock", [self.clock]);
+        shapes.table("times", self.posts.iter().map(|post| (post.message, post.time)));
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::g_counter::{self, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that lends the lock, and the node that stores the counter. Both are workers, too.
 const LENDER: NodeId = NodeId(0);
@@ -137,6 +137,16 @@ impl Node for Worker {
             Timer::Retry => self.ask(cx),
             Timer::Look(client) => Self::look(cx, client),
             Timer::Over => self.lender.lend(cx),
+        }
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        if let Some(token) = self.lender.lent {
+            shapes.value("token", token);
+        }
+        if disk.get().sum > 0 {
+            shapes.value("sum", disk.get().sum);
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
 /// The time after which a node repeats what it has said.
 const ROUND: Duration = ms(100);
@@ -252,6 +252,14 @@ impl Node for Pbft {
             }
             Message::Ask(_) | Message::Missing { .. } => Vec::new(),
         }
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("view", self.view);
+        // A block is named by the first digits of its hash.
+        let entry = |it: &Proof| (it.vote.view, format!("{:.4}", it.vote.digest.to_string()));
+        shapes.log("log", 0, self.log.iter().map(entry), self.log.len() as u64);
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::ledger::{self, Ledger, Payment, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// In each slot, one node may add a block.
 const SLOT: Duration = ms(100);
@@ -225,6 +225,15 @@ impl Node for ProofOfStake {
             }
             Message::Pay(_) => Vec::new(),
         }
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        let chain = disk.log();
+        let block = |id: u64, parent| (id, parent, format!("#{}", id % 10_000));
+        let blocks = chain.iter().map(|it| block(ledger::hash(it), it.parent));
+        let settled = checkpoint(chain, self.finality.finalized);
+        shapes.tree("chain", blocks, last(chain), settled);
+        shapes.value("justified", self.finality.justified);
     }
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::ledger::{self, Ledger, Payment, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The average time between two blocks of the whole network.
 const INTERVAL: Duration = ms(500);
@@ -130,6 +130,15 @@ impl Node for Branches {
         self.learn(cx, block.clone());
         cx.broadcast(Message::Blocks { blocks: vec![block] });
         mine(cx);
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        let mut blocks: Vec<_> = self.blocks.iter().collect();
+        blocks.sort_by_key(|(_, (length, _))| *length);
+        let blocks =
+            blocks.iter().map(|(id, (_, it))| (**id, it.parent, format!("by {}", it.miner)));
+        let confirmed = self.chain.iter().rev().nth(CONFIRMATIONS - 1).copied();
+        shapes.tree("chain", blocks, self.chain.last().copied().unwrap_or(0), confirmed);
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::ledger::{self, Ledger, Payment, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The average time between two blocks of the whole network. Do not change it: nobody can make
 /// computers faster.
@@ -101,6 +101,14 @@ impl Node for ProofOfWork {
         self.append(cx, block.clone());
         cx.broadcast(Message::Found { length: cx.disk.log().len(), block });
         mine(cx);
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        let chain = disk.log();
+        let confirmed = &chain[..(chain.len() + 1).saturating_sub(CONFIRMATIONS)];
+        let block = |it: &Block| (ledger::hash(it), it.parent, format!("by {}", it.miner));
+        shapes.tree("chain", chain.iter().map(block), last(chain), Some(last(confirmed)));
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::ledger::{self, Ledger, Payment, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The average time between two blocks of the whole network. Do not change it: nobody can make
 /// computers faster.
@@ -111,6 +111,13 @@ impl Node for ProofOfWork {
         self.append(cx, block.clone());
         cx.broadcast(Message::Found { length: cx.disk.log().len(), block });
         mine(cx);
+    }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        let chain = disk.log();
+        let confirmed = &chain[..(chain.len() + 1).saturating_sub(CONFIRMATIONS)];
+        let block = |it: &Block| (ledger::hash(it), it.parent, format!("by {}", it.miner));
+        shapes.tree("chain", chain.iter().map(block), last(chain), Some(last(confirmed)));
     }
 }
 

@@ -10,8 +10,9 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain::workload::key_name;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How often a leader sends a heartbeat, with all entries that are not confirmed.
 const HEARTBEAT: Duration = ms(100);
@@ -139,6 +140,12 @@ impl Node for Replication {
             Timer::Heartbeat => self.send_all(cx),
         }
     }
+
+    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("term", self.term);
+        let entries = disk.log().iter().map(|entry| (entry.term, words(&entry.command)));
+        shapes.log("log", 1, entries, self.committed as u64);
+    }
 }
 
 /// The leader's log, and its copies on the followers.
@@ -208,7 +215,8 @@ impl Replication {
         while self.committed < length {
             let Entry { term, command } = cx.disk.log()[self.committed].clone();
             // The place and the term identify the command. All nodes must execute the same one.
-            cx.agree("one command in each place", self.committed as u64, term);
+            let index = self.committed as u64 + 1; // as in the paper, the first entry is entry 1
+            cx.agree("one command in each place: entry {subject} has term {value}", index, term);
             let answer = self.carry_out(&command);
             if let Role::Leader(leader) = &mut self.role
                 && let Some(client) = leader.waiting.remove(&self.committed)
@@ -307,6 +315,16 @@ fn end(cx: &Context<Replication>) -> Mark {
 fn mark(cx: &Context<Replication>, length: usize) -> Mark {
     let last = length.checked_sub(1).and_then(|last| cx.disk.log().get(last));
     Mark { term: last.map_or(0, |entry| entry.term), length }
+}
+
+/// A command in pictures: `x?` reads, `x=1` writes, and `x→2` is a compare-and-set.
+fn words(command: &Request) -> String {
+    let key = key_name(command.key());
+    match command {
+        Request::Read { .. } => format!("{key}?"),
+        Request::Write { value, .. } => format!("{key}={value}"),
+        Request::Cas { to, .. } => format!("{key}→{to}"),
+    }
 }
 
 fn main() -> std::process::ExitCode {

@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::bank::{Bank, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::workload::key_name;
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait before asking again.
 const RETRY: Duration = ms(200);
@@ -166,6 +167,12 @@ impl Node for Teller {
         if in_doubt || self.led.contains_key(&name) {
             cx.set_timer(name, RETRY);
         }
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
+        let prepared = self.parts.values().filter(|part| matches!(part, Part::Yes(_)));
+        shapes.value("prepared", prepared.count());
     }
 }
 

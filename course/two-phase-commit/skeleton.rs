@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::bank::{Bank, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, ms};
+use splitbrain::workload::key_name;
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
 /// How long to wait before asking again.
 const PATIENCE: Duration = ms(100);
@@ -114,6 +115,12 @@ impl Node for TwoPhase {
             // TODO 4: this node has not received the decision, and so it aborts. May it?
             Timer::Doubt(transfer) => self.finish(cx, transfer, false),
         }
+    }
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
+        shapes.value("prepared", self.prepared.len());
     }
 }
 

@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::bank::{Bank, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
+use splitbrain::workload::key_name;
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// How long to wait before asking again.
 const PATIENCE: Duration = ms(100);
@@ -149,6 +150,11 @@ impl Node for TwoPhase {
                 }
             }
         }
+    }
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
+        shapes.value("prepared", self.prepared.len());
     }
 }
 

@@ -3,7 +3,7 @@
 //! Read README.md in this folder first. There are two TODOs.
 
 use splitbrain::workload::unique_ids::{self, Id, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes};
 
 /// The state of a node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -31,6 +31,11 @@ impl Node for UniqueIds {
     }
 
     fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, _message: ()) {}
+
+    /// The state that verdicts and pictures show. It has no effect on the run.
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("given", self.given);
+    }
 }
 
 fn main() -> std::process::ExitCode {

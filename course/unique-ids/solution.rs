@@ -1,7 +1,7 @@
 //! Unique ids: node, boot and counter. Two ids differ in one of the three.
 
 use splitbrain::workload::unique_ids::{self, Id, Request, Response};
-use splitbrain::{Context, Node, NodeId, RequestId, Wal};
+use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
 /// The state of a node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -34,6 +34,11 @@ impl Node for UniqueIds {
     }
 
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
+
+    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("boot", self.boot);
+        shapes.value("given", self.given);
+    }
 }
 
 fn main() -> std::process::ExitCode {

@@ -51,12 +51,14 @@ const NOTHING_DONE: [&str; 9] = [
     "cx.sometimes(",
 ];
 
-/// All slips in the nodes of a program. Its `main` is not changed.
+/// All slips in the nodes of a program. Its `show` and its `main` are not changed.
 pub(super) fn slips(program: &str) -> Vec<Slip> {
     let lines: Vec<&str> = program.lines().collect();
     let end = lines.iter().position(|line| line.starts_with("fn main()")).unwrap_or(lines.len());
     let mut slips = Vec::new();
-    for at in 0..end {
+    let show = lines.iter().position(|line| line.starts_with("    fn show(")).unwrap_or(end);
+    let show = show..show + lines[show..].iter().take_while(|line| **line != "    }").count();
+    for at in (0..end).filter(|at| !show.contains(at)) {
         let source = lines[at].trim();
         if NOTHING_DONE.iter().any(|start| source.starts_with(start)) {
             continue;
@@ -167,6 +169,9 @@ fn on(&mut self) {
     }
     self.last()
 }
+    fn show(&self) {
+        if a < b {}
+    }
 fn main() { if a < b {} }
 "#;
 
