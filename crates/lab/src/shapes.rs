@@ -111,6 +111,9 @@ impl Snapshot {
         let timeline = Timeline::of(evidence.trace);
         let Some(moment) = moment::find(evidence, &timeline) else { return Self::default() };
         let mut figures = timeline.figures(|_| moment.event);
+        if let Some(finding) = evidence.findings.first() {
+            figures.iter_mut().for_each(|figure| figure.finding = shown(&finding.sentence, 400));
+        }
         let mut remark = String::new();
         if let Some(loss) = moment.loss
             && let Some(figure) = figures.iter_mut().find(|figure| figure.name == loss.name)

@@ -68,7 +68,7 @@ fn lost_entry(changes: &[&Change], end: EventId, breaking: Option<EventId>) -> O
     let mut logs: BTreeMap<(&str, NodeId), Log<'_>> = BTreeMap::new();
     for change in changes.iter().copied() {
         let Some(log) = change.shape.as_ref().and_then(Log::of) else { continue };
-        logs.insert((&change.name, change.node), log);
+        let before = logs.insert((&change.name, change.node), log);
         for (index, entry) in log.entries().filter(|(index, _)| *index <= log.committed) {
             let commit = Commit { change, index, entry };
             let first = *commits.entry((&change.name, index)).or_insert(commit);
@@ -76,10 +76,12 @@ fn lost_entry(changes: &[&Change], end: EventId, breaking: Option<EventId>) -> O
             if first.entry.1 != entry.1
                 || first.entry.0 != entry.0 && Some(change.event) == breaking
             {
-                let (one, other) = (first.change.node, change.node);
-                let sentence =
-                    format!("{one} has committed entry {index}; {other} commits another one");
-                return Some(last_seen(changes, first, Some(entry), change.event, sentence));
+                let had_it = |log: Log<'_>| index <= log.committed && log.get(index).is_some();
+                let fate = match before.is_some_and(had_it) {
+                    true => format!("{} replaces it later", change.node),
+                    false => format!("{} commits another one", change.node),
+                };
+                return Some(last_seen(changes, first, Some(entry), change.event, &fate));
             }
         }
     }
@@ -91,9 +93,7 @@ fn lost_entry(changes: &[&Change], end: EventId, breaking: Option<EventId>) -> O
         })
     };
     let lost = commits.into_values().find(is_lost)?;
-    let Commit { change: Change { node, .. }, index, .. } = lost;
-    let sentence = format!("{node} has committed entry {index}; later, no log has it");
-    Some(last_seen(changes, lost, None, end, sentence))
+    Some(last_seen(changes, lost, None, end, "later, no log has it"))
 }
 
 /// The last moment up to `end` at which a log has the entry. Better is a moment at which another
@@ -103,21 +103,24 @@ fn last_seen(
     commit: Commit<'_>,
     rival: Option<&Entry>,
     end: EventId,
-    sentence: String,
+    fate: &str,
 ) -> Moment {
-    let Commit { change: Change { name, event: committed, .. }, index, entry } = commit;
+    let Commit { change: Change { name, event: committed, node, .. }, index, entry } = commit;
     let mut logs: BTreeMap<NodeId, Log<'_>> = BTreeMap::new();
-    let mut best = (0, *committed);
+    let mut best = (0, *committed, *node);
     for change in changes.iter().filter(|it| it.name == *name && it.event <= end) {
         let Some(log) = change.shape.as_ref().and_then(Log::of) else { continue };
         logs.insert(change.node, log);
         let has = |log: &Log<'_>| log.get(index) == Some(entry);
         if change.event >= *committed && logs.values().any(has) {
             let has_rival = rival.is_some() && logs.values().any(|log| log.get(index) == rival);
-            let is_marked = logs.values().any(|log| has(log) && index <= log.committed);
-            best = best.max((2 * u8::from(has_rival) + u8::from(is_marked), change.event));
+            let marked = logs.iter().filter(|(_, log)| has(log) && index <= log.committed);
+            let marked = marked.map(|(it, _)| *it).min_by_key(|it| it != node);
+            let worth = 2 * u8::from(has_rival) + u8::from(marked.is_some());
+            best = best.max((worth, change.event, marked.unwrap_or(*node)));
         }
     }
+    let sentence = format!("{} has committed entry {index}; {fate}", best.2);
     Moment { event: best.1, loss: Some(Loss { name: name.clone(), index: Some(index), sentence }) }
 }
 

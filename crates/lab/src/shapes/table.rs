@@ -1,7 +1,8 @@
 //! Tables side by side: a row for each key, and a column for each group of equal nodes.
 //!
 //! RULES       If the rows are too few, those with a change stay first, then those in which the
-//!             nodes differ. `–` stands for a missing key, and `…` for a part that is cut.
+//!             nodes differ, and of these the ones that the finding names. `–` stands for a missing
+//!             key, and `…` for a part that is cut.
 
 use splitbrain_core::{Shape, SharedSort};
 use splitbrain_judges::show::visible::{plural, shown, width};
@@ -31,10 +32,11 @@ pub(super) fn draw(figure: &Figure, columns: usize, rows: usize) -> Vec<Line> {
         (keys[at], groups.iter().map(|held| held.cell(|it| value(it, &keys, at))).collect())
     };
     let mut table: Vec<_> = (0..keys.len()).map(row).collect();
-    let rank = |at: usize, (_, cells): &(&str, Vec<(Ink, String)>)| {
+    let rank = |at: usize, (key, cells): &(&str, Vec<(Ink, String)>)| {
         let mut known = cells.iter().filter(|(_, text)| text != "…");
         let is_equal = known.next().is_none_or(|first| known.all(|cell| cell == first));
-        (cells.iter().all(|(ink, _)| *ink == Ink::Plain), is_equal, usize::MAX - at)
+        let is_named = figure.finding.split(|it: char| !it.is_alphanumeric()).any(|it| it == *key);
+        (cells.iter().all(|(ink, _)| *ink == Ink::Plain), is_equal, !is_named, usize::MAX - at)
     };
     let left_out = keep_best(&mut table, rows.saturating_sub(1).max(1), rank).len() as u64;
     notes.extend((left_out > 0).then(|| plural(left_out, "more row")));
@@ -71,7 +73,8 @@ fn keys(groups: &[Held]) -> Vec<&str> {
     let before = groups.iter().filter(|held| held.is_changed).filter_map(|it| it.before.as_ref());
     let mut keys: Vec<&str> = Vec::new();
     for shape in groups.iter().map(|held| &held.shape).chain(before) {
-        let mut next = 0;
+        let is_new = rows_of(shape).iter().all(|(key, _)| !keys.contains(&&**key));
+        let mut next = if is_new { keys.len() } else { 0 };
         for (key, _) in rows_of(shape) {
             match keys.iter().position(|known| known == key) {
                 Some(at) => next = at + 1,

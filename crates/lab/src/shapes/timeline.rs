@@ -91,7 +91,8 @@ impl Timeline {
                 Some(Held { nodes: vec![node], state, shape, before: None, is_changed: false })
             });
             let (name, nodes) = (name.into(), self.nodes.into());
-            Some(Figure { name, held: held.collect(), nodes, has_loss: false, focus: None })
+            let (held, finding) = (held.collect(), String::new());
+            Some(Figure { name, held, nodes, has_loss: false, focus: None, finding })
         };
         named.into_iter().filter_map(figure).collect()
     }

@@ -229,7 +229,7 @@ fn marked_steps(evidence: &Evidence<'_>, style: Style) -> (String, Vec<RunStep>)
     let (head, mut marked) = steps(&Evidence { trace: &trace, ..*evidence }, STEPS, style);
     for step in &mut marked {
         if let Some(plain) = plain.iter().find(|plain| plain.event == step.event)
-            && plain.frame.is_decisive != step.frame.is_decisive
+            && (plain.frame.is_decisive || step.frame.is_decisive)
         {
             step.frame.is_decisive = plain.frame.is_decisive;
             step.frame.sentence.clone_from(&plain.frame.sentence);
