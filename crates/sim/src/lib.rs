@@ -39,6 +39,6 @@ pub use recipe::{Config, Planned, Recipe, RecipeError, Variety};
 pub use shrink::{Effort, Shrunk, alike, shrink, shrink_until, without_node};
 pub use world::{
     CUT_OFF, ClockError, Detail, GONE, LEADS, RUNAWAY, Recorded, Run, Staging, Subject,
-    add_state_changes, provoked, run, run_afresh, staged,
+    add_state_changes, provoked, run, run_afresh, run_with_states, staged,
 };
 pub use worlds::{Tolerance, draw_world};

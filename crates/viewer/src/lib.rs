@@ -15,6 +15,7 @@ mod guide;
 mod lab;
 #[doc(hidden)]
 pub mod pieces;
+mod references;
 mod rust_test;
 mod server;
 mod site;
@@ -23,5 +24,5 @@ mod view;
 mod web;
 
 pub use lab::Lab;
-pub use view::{OpenPage, View, beside, show, view};
+pub use view::{OpenPage, View, beside, show, show_history, view};
 pub use web::files_of_a_site;
