@@ -120,7 +120,7 @@ impl Node for Comparing {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let words = |it: &Version| format!("{} @{},{}", it.value, it.counter, it.writer);
         shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
     }

@@ -123,7 +123,7 @@ impl Node for Abd {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let words = |it: &Version| format!("{} @{:?}", it.value, it.stamp);
         shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
     }

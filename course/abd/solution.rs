@@ -161,7 +161,7 @@ impl Node for Abd {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let words =
             |it: &Version| format!("{} @{},{}", it.value, it.stamp.counter, it.stamp.writer);
         shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));

@@ -94,7 +94,7 @@ impl Node for Broadcast {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }

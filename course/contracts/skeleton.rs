@@ -333,7 +333,7 @@ impl Node for Ledger {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("executed", self.receipts.len());
         shapes.table("coins", &self.state.coins);
     }

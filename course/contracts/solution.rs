@@ -337,7 +337,7 @@ impl Node for Ledger {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("executed", self.receipts.len());
         shapes.table("coins", &self.state.coins);
     }

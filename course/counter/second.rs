@@ -102,7 +102,7 @@ impl Node for Comparing {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("sums", self.sums.iter().map(|(node, sum)| (node, sum.value)));
     }
 }

@@ -52,7 +52,7 @@ impl Node for Counter {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         // Once you have a map, show it with `shapes.table("name", rows)`.
         shapes.value("value", self.value);
     }

@@ -78,7 +78,7 @@ impl Node for Counter {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let words = |tally: &Tally| format!("+{} -{}", tally.ups, tally.downs);
         shapes.table("tallies", self.tallies.iter().map(|(node, it)| (node, words(it))));
     }

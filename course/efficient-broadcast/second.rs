@@ -125,7 +125,7 @@ impl Node for Comparing {
         cx.set_timer(Timer::Ask, if self.silent == 1 { RETRY..=RETRY } else { ROUND });
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }

@@ -74,7 +74,7 @@ impl Node for Broadcast {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }

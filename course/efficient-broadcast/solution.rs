@@ -96,7 +96,7 @@ impl Node for Broadcast {
         cx.set_timer(Timer::Round, ROUND);
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
 }

@@ -97,7 +97,7 @@ impl Node for Ranked {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("ballot", self.promised);
     }
 }

@@ -86,7 +86,7 @@ impl Node for Election {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         // Show the fields that you add in the same way.
         shapes.value("term", self.term);
     }

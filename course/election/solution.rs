@@ -105,7 +105,7 @@ impl Node for Election {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("term", self.term);
         shapes.value("vote", self.vote.map_or("none".into(), |node| node.to_string()));
     }

@@ -119,7 +119,7 @@ impl Node for OneByOne {
         self.ask(cx);
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("total", disk.get().total);
         shapes.value("open calls", self.asked.len());
     }

@@ -75,7 +75,7 @@ impl Node for ExactlyOnce {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("total", self.total);
         shapes.value("open calls", self.open.len());
     }

@@ -95,7 +95,7 @@ impl Node for ExactlyOnce {
         self.ask(cx, name);
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("total", self.total);
         shapes.value("open calls", self.open.len());
     }

@@ -137,7 +137,7 @@ impl Node for Kademlia {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let contacts = self.buckets.values().flatten().map(|node| u64::from(id(*node)));
         shapes.ring("contacts", 32, u64::from(id(self.me)), contacts, None);
         shapes.table("values", &self.values);

@@ -136,7 +136,7 @@ impl Node for Kademlia {
         vec![found(Some(1_000_000), vec![self.me]), found(None, vec![self.me])]
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let contacts = self.buckets.values().flatten().map(|node| u64::from(id(*node)));
         shapes.ring("contacts", 32, u64::from(id(self.me)), contacts, None);
         shapes.table("values", self.values.iter().map(|(key, (value, _))| (key, value)));

@@ -108,7 +108,7 @@ impl Node for Chat {
         cx.set_timer(Timer::Retry, RETRY);
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("clock", &self.clock);
         shapes.table("times", self.posts.iter().map(|post| (post.message, post.time)));
     }

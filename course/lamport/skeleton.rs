@@ -97,7 +97,7 @@ impl Node for Chat {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         // Once you have a clock, show it with `shapes.clock("clock", [its value])`.
         shapes.table("times", self.posts.iter().map(|post| (post.message, post.time)));
     }

@@ -154,7 +154,7 @@ impl Node for Worker {
         }
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         if let Some(token) = self.lender.lent {
             shapes.value("token", token);
         }

@@ -141,7 +141,7 @@ impl Node for Worker {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         if let Some(token) = self.lender.lent {
             shapes.value("token", token);
         }

@@ -255,7 +255,7 @@ impl Node for Pbft {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("view", self.view);
         // A block is named by the first digits of its hash.
         let entry = |it: &Proof| (it.vote.view, format!("{:.4}", it.vote.digest.to_string()));

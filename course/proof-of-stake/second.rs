@@ -230,7 +230,7 @@ impl Node for ProofOfStake {
         }
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let chain = disk.log();
         let block = |id: u64, parent| (id, parent, format!("#{}", id % 10_000));
         let blocks = chain.iter().map(|it| block(ledger::hash(it), it.parent));

@@ -226,7 +226,7 @@ impl Node for ProofOfStake {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let chain = disk.log();
         let block = |id: u64, parent| (id, parent, format!("#{}", id % 10_000));
         let blocks = chain.iter().map(|it| block(ledger::hash(it), it.parent));

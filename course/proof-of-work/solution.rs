@@ -113,7 +113,7 @@ impl Node for ProofOfWork {
         mine(cx);
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let chain = disk.log();
         let confirmed = &chain[..(chain.len() + 1).saturating_sub(CONFIRMATIONS)];
         let block = |it: &Block| (ledger::hash(it), it.parent, format!("by {}", it.miner));

@@ -128,7 +128,7 @@ impl Node for Replication {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("term", self.term);
         let entries = disk.log().iter().map(|entry| (entry.term, words(&entry.command)));
         shapes.log("log", 1, entries, self.committed as u64);

@@ -169,7 +169,7 @@ impl Node for Teller {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
         let prepared = self.parts.values().filter(|part| matches!(part, Part::Yes(_)));
         shapes.value("prepared", prepared.count());

@@ -118,7 +118,7 @@ impl Node for TwoPhase {
     }
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
         shapes.value("prepared", self.prepared.len());
     }

@@ -152,7 +152,7 @@ impl Node for TwoPhase {
         }
     }
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
         shapes.value("prepared", self.prepared.len());
     }

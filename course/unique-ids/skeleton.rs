@@ -33,7 +33,7 @@ impl Node for UniqueIds {
     fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, _message: ()) {}
 
     /// The state that verdicts and pictures show. It has no effect on the run.
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("given", self.given);
     }
 }

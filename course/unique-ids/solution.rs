@@ -35,7 +35,7 @@ impl Node for UniqueIds {
 
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
 
-    fn show(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("boot", self.boot);
         shapes.value("given", self.given);
     }

@@ -159,7 +159,7 @@ impl Node for RaftBasic {
         }
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let entries = disk.log().iter().map(|entry| (entry.term, words(&entry.command)));
         shapes.value("term", self.term);
         shapes.value("voted for", self.voted_for.map_or("nobody".into(), |node| node.to_string()));

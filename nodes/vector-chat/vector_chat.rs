@@ -80,7 +80,7 @@ impl Process for TwoClocks {
         self.posts.insert((post.lamport, from), post);
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.clock("Lamport", [self.lamport]);
         shapes.clock("vector", self.vector.iter().copied());
     }

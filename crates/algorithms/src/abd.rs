@@ -193,7 +193,7 @@ impl Node for Abd {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let copy = |(key, Version { stamp, value }): (&u64, &Version)| {
             (key_name(*key), format!("{value} ({}, {})", stamp.counter, stamp.writer))
         };

@@ -112,7 +112,7 @@ impl Node for AlternatingBit {
         self.repeat(cx);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("bit", u8::from(self.bit));
         shapes.value("count", self.count);
     }

@@ -164,7 +164,7 @@ impl Node for Dynamo {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let siblings: Vec<String> = self.cart.read().0.iter().map(|it| format!("{it:?}")).collect();
         shapes.value("cart", siblings.join(" "));
         if !self.hints.is_empty() {

@@ -97,7 +97,7 @@ impl Node for GCounter {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("slots", &self.slots);
         shapes.value("sum", self.slots.values().copied().fold(0, u64::saturating_add));
     }

@@ -96,7 +96,7 @@ impl Node for GSet {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("set", format_args!("{:?}", self.elements));
     }
 }

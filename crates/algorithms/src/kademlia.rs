@@ -246,7 +246,7 @@ impl Node for Kademlia {
         ]
     }
 
-    fn show(&self, (): &(), shapes: &mut Shapes) {
+    fn show_shapes(&self, (): &(), shapes: &mut Shapes) {
         let me = self.me.id.into();
         if let Some((key, trail)) = &self.trail {
             let asked = || trail.iter().map(|node| Contact::of(*node));

@@ -114,7 +114,7 @@ impl Node for Lease {
         }
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         if let (token, Some(value)) = self.stored {
             shapes.value("stored", format_args!("{value}, token {token}"));
         }

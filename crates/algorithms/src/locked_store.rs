@@ -238,7 +238,7 @@ impl Node for LockedStore {
         cx.set_timer(Timer::Retry, RETRY);
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let Kept { token, values } = disk.get();
         if *token > 0 {
             shapes.value("largest token", token);

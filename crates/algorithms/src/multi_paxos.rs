@@ -230,7 +230,7 @@ impl Agreement for MultiPaxos {
         Some(entry)
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         let last = self.accepted.keys().next_back().map_or(0, |index| index.0);
         let entries = (1..=last).map(|index| match self.accepted.get(&Index(index)) {
             Some((number, entry)) => (u64::from(number.round), entry.words()),

@@ -215,7 +215,7 @@ impl Node for PartitionedLog {
         self.ask(cx, call);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("logs", self.logs.iter().map(|(name, log)| (name, format!("{log:?}"))));
         shapes.table("committed offsets", &self.committed);
     }

@@ -199,7 +199,7 @@ impl Node for Paxos {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let name = |number: Number| format!("{}.{}", number.round, number.proposer);
         let words = |accepted: Option<Accepted>| match accepted {
             Some((number, proposal)) => format!("x={} in {}", proposal.value, name(number)),

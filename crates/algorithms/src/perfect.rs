@@ -74,8 +74,8 @@ pub trait Process: Clone + Eq + Hash + Debug + Sized + 'static {
         let _ = (turn, choice);
     }
 
-    /// Names the parts of the state that pictures show, as [`Node::show`] does.
-    fn show(&self, shapes: &mut Shapes) {
+    /// Names the parts of the state that pictures show, as [`Node::show_shapes`] does.
+    fn show_shapes(&self, shapes: &mut Shapes) {
         let _ = shapes;
     }
 }
@@ -203,8 +203,8 @@ impl<P: Process> Node for Perfect<P> {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        self.process.show(shapes);
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.process.show_shapes(shapes);
     }
 }
 

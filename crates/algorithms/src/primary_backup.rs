@@ -154,7 +154,7 @@ impl Node for PrimaryBackup {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("data", self.table.iter().map(|(key, value)| (key_name(*key), value)));
     }
 }

@@ -175,7 +175,7 @@ impl Node for ProofOfWork {
         mine(cx);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let mut blocks: Vec<_> = self.blocks.iter().collect();
         blocks.sort_by_key(|(_, (length, _))| *length);
         let blocks = blocks.into_iter().map(|(id, (_, it))| (*id, it.parent, words(it)));

@@ -132,7 +132,7 @@ impl Node for ReadCommitted {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("copy", self.values.iter().map(|(key, it)| (key_name(*key), it.value)));
     }
 }

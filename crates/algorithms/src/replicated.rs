@@ -70,8 +70,8 @@ pub trait Agreement: Clone + Eq + Hash + Debug + Sized + 'static {
     /// The entry at `index`, if neither it nor any entry before it can change any more.
     fn decided(&self, index: Index) -> Option<&Entry>;
 
-    /// Names the state that pictures draw, as [`Node::show`] does.
-    fn show(&self, shapes: &mut Shapes) {
+    /// Names the state that pictures draw, as [`Node::show_shapes`] does.
+    fn show_shapes(&self, shapes: &mut Shapes) {
         let _ = shapes;
     }
 }
@@ -228,8 +228,8 @@ impl<A: Agreement> Node for Replicated<A> {
         self.apply(cx);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        self.agreement.show(shapes);
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.agreement.show_shapes(shapes);
     }
 }
 

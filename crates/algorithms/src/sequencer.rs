@@ -138,7 +138,7 @@ impl Node for Sequencer {
         self.ask(cx, call);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let rows = self.lists.iter().map(|(key, list)| (key_name(*key), format!("{list:?}")));
         shapes.table("lists", rows);
     }

@@ -71,7 +71,7 @@ impl Node for SingleCopy {
         }
     }
 
-    fn show(&self, (): &(), shapes: &mut Shapes) {
+    fn show_shapes(&self, (): &(), shapes: &mut Shapes) {
         shapes.table("copy", self.value.map(|value| ("x", value)));
     }
 }

@@ -166,7 +166,7 @@ impl Node for TwoPhaseCommit {
         }
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let state = match self.state {
             State::Idle => "idle".to_owned(),
             State::Prepared(value) => format!("prepared x={value}"),

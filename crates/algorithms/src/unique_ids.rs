@@ -50,7 +50,7 @@ impl Node for UniqueIds {
 
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("boot", self.boot);
         shapes.value("counter", self.given);
     }

@@ -312,7 +312,7 @@ impl Agreement for Viewstamped {
         self.log[..place(self.commit).min(self.log.len())].get(place(index) - 1)
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         // An entry has no view of its own: the whole log is that of the last normal view.
         let entries = self.log.iter().map(|entry| (self.normal, entry.words()));
         shapes.value("view", self.view);

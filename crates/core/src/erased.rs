@@ -211,7 +211,7 @@ trait AnyNode<A: Api>: Any + Send + fmt::Debug {
     fn feed(&self, hasher: &mut dyn Hasher);
     fn handle(&mut self, cx: &mut Context<Erased<A>>, call: Call<A>);
     fn lies(&self, message: &ErasedData) -> Vec<ErasedData>;
-    fn show(&self, disk: &ErasedDisk, shapes: &mut Shapes);
+    fn show_shapes(&self, disk: &ErasedDisk, shapes: &mut Shapes);
 }
 
 impl<N: Erasable> AnyNode<N::Api> for N {
@@ -243,9 +243,9 @@ impl<N: Erasable> AnyNode<N::Api> for N {
         lies.into_iter().map(ErasedData::new).collect()
     }
 
-    fn show(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
         let typed = disk.0.as_deref().and_then(|disk| (disk as &dyn Any).downcast_ref());
-        Node::show(self, typed.unwrap_or(&N::Disk::default()), shapes);
+        Node::show_shapes(self, typed.unwrap_or(&N::Disk::default()), shapes);
     }
 }
 
@@ -369,7 +369,7 @@ impl<A: Api> Node for Erased<A> {
         self.0.lies(message)
     }
 
-    fn show(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
-        self.0.show(disk, shapes);
+    fn show_shapes(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
+        self.0.show_shapes(disk, shapes);
     }
 }

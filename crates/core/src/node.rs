@@ -101,13 +101,13 @@ pub trait Node: Clone + Eq + Hash + Debug + Sized + 'static {
     /// # use splitbrain_core::Shapes;
     /// # struct Server { term: u64, log: Vec<(u64, String)>, commit_index: u64 }
     /// # impl Server {
-    /// fn show(&self, _disk: &(), shapes: &mut Shapes) {
+    /// fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
     ///     shapes.value("term", self.term);
     ///     shapes.log("log", 1, self.log.clone(), self.commit_index);
     /// }
     /// # }
     /// ```
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let _ = (disk, shapes);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! PROBLEM     `Debug` prints everything that a node knows. A reader wants to see five logs side by
 //!             side, and where they differ.
-//! IDEA        In [`Node::show`](crate::Node::show), a node says which of its fields is a log, a
+//! IDEA        In [`Node::show_shapes`](crate::Node::show_shapes), a node says which of its fields is a log, a
 //!             tree of blocks, or a clock. Shapes with the same name are drawn together.
 //! RULES       Shapes have no effect on a run. A long shape is cut, so that a trace grows no faster
 //!             than its run.
@@ -18,7 +18,7 @@ const ITEMS_MAX: usize = 64;
 /// The maximum length of a text, in characters.
 const TEXT_MAX: usize = 60;
 
-/// Collects the shapes of one node: see [`Node::show`](crate::Node::show).
+/// Collects the shapes of one node: see [`Node::show_shapes`](crate::Node::show_shapes).
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Shapes {
     pub(crate) all: Vec<(String, Shape)>,

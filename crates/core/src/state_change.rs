@@ -77,7 +77,7 @@ impl Printed {
         printed
     }
 
-    /// Adds the shapes of a node, and its timers. If [`Node::show`] panics, the shapes are those
+    /// Adds the shapes of a node, and its timers. If [`Node::show_shapes`] panics, the shapes are those
     /// before the panic, and a value with its message.
     #[must_use]
     pub fn showing<'a, N: Node>(
@@ -88,7 +88,7 @@ impl Printed {
     ) -> Self {
         let shown = caught(|| {
             self.timers.extend(timers.into_iter().map(|timer| format!("{timer:?}")));
-            node.show(disk, &mut self.shapes);
+            node.show_shapes(disk, &mut self.shapes);
         });
         if let Err(why) = shown {
             self.shapes.value("show panics", why);

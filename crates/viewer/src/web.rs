@@ -6,6 +6,9 @@
 use std::borrow::Cow;
 use std::path::Path;
 
+use serde_json::json;
+
+use crate::references;
 use crate::server::Answer;
 use crate::site::Site;
 
@@ -31,7 +34,12 @@ pub fn files_of_a_site() -> impl Iterator<Item = (String, Cow<'static, str>)> {
     // A page without a key knows that it has no server.
     let page = text("stage/stage.html", None).unwrap_or_default();
     let page = page.replace("<meta name=\"key\" content=\"KEY\">", "");
-    scripts.chain([("stage.html".into(), page.into()), ("icon.svg".into(), ICON.into())])
+    let mut findings = references::findings();
+    findings.values_mut().for_each(|it| *it = it.replace("/guide/", "").replace('#', ".html#"));
+    let findings = json!(findings).to_string();
+    let others =
+        [("stage.html", page), ("icon.svg", ICON.into()), ("stage/findings.json", findings)];
+    scripts.chain(others.map(|(path, text)| (path.into(), text.into())))
 }
 
 /// The page with this name, with the key of the site.

@@ -41,7 +41,7 @@ const fresh = (sheet, x, y, w) =>
 
 /** @type {(shape: any, nodes: number) => number} */
 const widthOf = (shape, nodes) => !shape ? 0
-  : shape.kind === 'votes' ? nodes * DOT + 40 : Math.min(textWidth(visible(shape.text)), CELL_MAX);
+  : shape.kind === 'votes' ? nodes * DOT + 72 : Math.min(textWidth(visible(shape.text)), CELL_MAX);
 
 /** As many blocks as the columns need. @type {(columns: Column[], width: number) => Block[]} */
 export function cells(columns, width) {
@@ -87,7 +87,7 @@ function cell(sheet, x, y, { parts, room }, node, { event, since, isDown }) {
   const isEnough = shape.voters.length >= shape.needed, tone = isEnough ? 'green' : fill;
   parts.forEach((_, voter) => sheet.disc('front', x + voter * DOT + 5, y, 4.5,
     shape.voters.includes(`n${voter + 1}`) ? { fill: tone, stroke: tone } : { stroke: 'edge' }));
-  sheet.text('text', x + parts.length * DOT + 4, y, `${shape.voters.length}/${shape.needed}`, { fill });
+  sheet.text('text', x + parts.length * DOT + 4, y, `${shape.voters.length}, needs ${shape.needed}`, { fill });
 }
 
 /** @type {(column: Column, width: number) => Block} */

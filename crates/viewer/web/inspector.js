@@ -13,8 +13,8 @@ import {
 /** How much of a message is shown, and how many causes. */
 const BODY = 20000, CAUSES = 8;
 
-/** @type {(state: State, bodies: Bodies) => HTMLElement} */
-export function inspector(state, bodies) {
+/** @type {(state: State, bodies: Bodies, panel: HTMLElement) => HTMLElement} */
+export function inspector(state, bodies, panel) {
   const content = h('div'), status = h('p', { role: 'status', className: 'unseen' });
   let shown = '';
   state.listeners.push(() => {
@@ -24,11 +24,11 @@ export function inspector(state, bodies) {
     shown = now;
     if (cursor >= 0) {
       status.textContent = `${when(run, cursor)}: ${sentence(run, cursor)}`;
-      fill(content, details(state, cursor, bodies));
+      fill(content, details(state, cursor, bodies, panel));
     } else {
       fill(content, h('h2', null, 'Event'), h('p', { className: 'quiet' },
         'Choose an event in the picture or in the list, with the pointer or with ← and →.'),
-      state.actions);
+      state.actions, panel);
     }
   });
   return h('aside', { className: 'inspector', 'aria-label': 'Event' }, content, status);
@@ -39,8 +39,8 @@ const link = ({ run, select }, id, text) =>
   h('button', { type: 'button', className: 'link', onclick: () => select(id) },
     h('span', { className: 'time' }, when(run, id)), ' ', text);
 
-/** @type {(state: State, id: number, bodies: Bodies) => HTMLElement[]} */
-function details(state, id, bodies) {
+/** @type {(state: State, id: number, bodies: Bodies, panel: HTMLElement) => HTMLElement[]} */
+function details(state, id, bodies, panel) {
   const { run } = state, { events, texts } = run.trace, flight = run.flightOf[id];
   const send = run.flights.send[flight] ?? -1, ahead = wrongBy(run, id);
   const role = run.roles[events.lane[id]].findLast(({ begin, end }) => begin <= id && id <= end);
@@ -59,6 +59,7 @@ function details(state, id, bodies) {
     h('dl', null, facts.map(([name, value]) => [h('dt', null, name), h('dd', null, value)])),
     ...events.kind[id] <= DUPLICATE ? [body(events.ref[id], id, bodies)] : [],
     ...state.actions ? [state.actions] : [],
+    panel,
     ...chain.length ? [h('h3', null, 'Because'), h('ol', null,
       chain.map(it => h('li', null, link(state, it, sentence(run, it)))))] : [],
     ...isOfNetwork(events.kind[id]) || isHistory(run.trace) ? [] : knowledge(state, id),

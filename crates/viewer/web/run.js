@@ -8,6 +8,7 @@ import { linked } from './links.js';
 import { loadLinks } from './references.js';
 import { saveMenu } from './save.js';
 import { State } from './state.js';
+import { statePanel } from './state-panel.js';
 import { strip } from './overview.js';
 import { colours } from './theme.js';
 import { timeline } from './timeline.js';
@@ -26,6 +27,9 @@ const MESSAGES = 200000;
 /** Whether this page is an exported file. */
 const isAlone = () => document.getElementById('run-file') !== null;
 
+/** @type {(name: string) => string} */
+const stageOf = name => `/stage.html#piece=run/${name}`;
+
 /** @type {() => Promise<Source>} */
 async function source() {
   const own = document.getElementById('run-file');
@@ -35,6 +39,8 @@ async function source() {
     return { name, replay, file, hasBodies: true, canChange: false };
   }
   const { name, replay, counts, can_change: canChange } = await (await get(api())).json();
+  const now = new URLSearchParams(location.search).get('now');
+  if (now) location.replace(`${stageOf(name)}&at=${Number(now)}`);
   await loadLinks(api());
   const hasBodies = !(counts?.messages > MESSAGES);
   const file = await get(`${api()}/trace${hasBodies ? '' : '?bodies=no'}`);
@@ -81,6 +87,7 @@ async function show({ name, replay, file, hasBodies, canChange }) {
     : (await (await get(`${api()}/events/${event}`)).json()).message?.body ?? null;
   const whole = async () => hasBodies ? file : (await get(`${api()}/trace`)).arrayBuffer();
   const menu = saveMenu(state, { name, replay, file: whole }, isAlone() ? null : api(), colours);
+  const panel = statePanel(state, colours, isAlone() ? null : stageOf(name));
   const dialog = help(), find = searchField(state), title = visible(name, 80);
   const page = {
     theme, find: () => find.focus(), help: () => dialog.showModal(),
@@ -98,7 +105,7 @@ async function show({ name, replay, file, hasBodies, canChange }) {
         tool('?', 'Keys and help (?)', page.help))),
     h('main', null, !trace.complete && h('p', { className: 'warning' }, cut),
       verdict(state, replay), timeline(state, colours), strip(state, colours),
-      h('div', { className: 'details' }, grid(state), inspector(state, bodies))),
+      h('div', { className: 'details' }, grid(state), inspector(state, bodies, panel))),
     dialog, document.getElementById('run-file'));
   listen(state, page);
   state.changed();

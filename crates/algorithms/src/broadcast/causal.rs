@@ -82,7 +82,7 @@ impl Process for Causal {
         }
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.value("delivered", format_args!("{:?}", self.delivered));
         shapes.value("held back", self.early.len());
     }

@@ -112,7 +112,7 @@ impl Node for Flooding {
         cx.set_timer(Timer::Retry, RETRY);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("known", format_args!("{:?}", self.known));
         let owed = self.owed.iter().filter(|(_, owed)| !owed.is_empty());
         shapes.table("owed", owed.map(|(neighbor, owed)| (neighbor, format!("{owed:?}"))));

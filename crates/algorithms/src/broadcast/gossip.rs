@@ -112,7 +112,7 @@ impl Node for Gossip {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("known", format_args!("{:?}", self.known));
     }
 }

@@ -138,7 +138,7 @@ impl Node for Merkle {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let known: BTreeSet<u64> = self.tree.messages.iter().map(|(_, value)| *value).collect();
         shapes.value("known", format_args!("{known:?}"));
     }

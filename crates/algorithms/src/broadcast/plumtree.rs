@@ -124,7 +124,7 @@ impl Node for Plumtree {
         cx.set_timer(Timer::Names, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("known", format_args!("{:?}", self.known));
         let eager: Vec<String> = self.eager.iter().map(NodeId::to_string).collect();
         shapes.value("eager", eager.join(" "));

@@ -140,7 +140,7 @@ impl Process for TotalOrder {
         }
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.value("delivered", self.delivered);
         shapes.value("held back", self.pending.len());
     }

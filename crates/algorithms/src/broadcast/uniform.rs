@@ -154,7 +154,7 @@ impl Node for UniformBroadcast {
         cx.set_timer(Timer::Retry, RETRY);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("stored", self.kept.len());
         shapes.value("delivered", format_args!("{:?}", self.messages));
     }

@@ -162,7 +162,7 @@ impl Node for Replica {
         self.settle(cx);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let (log, accounts) = (self.raft.log(), &self.state.accounts);
         let first = log.base().index.next();
         let entries = log.tail(first).map(|(_, entry)| (entry.term.0, words(entry)));

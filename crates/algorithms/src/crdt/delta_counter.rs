@@ -148,7 +148,7 @@ impl Node for DeltaCounter {
         cx.set_timer(Timer::Round, PERIOD);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let text = |tally: &Tally| format!("+{} -{}", tally.ups, tally.downs);
         shapes.table("slots", self.tallies.iter().map(|(node, tally)| (node, text(tally))));
         shapes.value("deltas", self.deltas.len());

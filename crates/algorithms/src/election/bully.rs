@@ -155,7 +155,7 @@ impl Node for Bully {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("leader", self.leader.map_or_else(|| "?".into(), |node| node.to_string()));
     }
 }

@@ -106,7 +106,7 @@ impl Process for Candidate {
         }
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.value("leader", self.leader.map_or_else(|| "?".into(), |node| node.to_string()));
     }
 }

@@ -219,7 +219,7 @@ impl Node for Swim {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let text =
             |claim: &Claim| format!("{:?} {}", claim.state, claim.incarnation).to_lowercase();
         shapes.table("members", self.members.iter().map(|(node, claim)| (node, text(claim))));

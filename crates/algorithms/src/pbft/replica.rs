@@ -218,7 +218,7 @@ impl Node for Pbft {
         self.false_messages(message)
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let Kept { view, low, slots, service, .. } = &self.kept;
         shapes.value("view", view);
         let places = low + 1..=slots.keys().last().copied().unwrap_or(0);

@@ -167,7 +167,7 @@ impl Node for ProofOfStake {
         self.false_messages(message)
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let (finality, (guilty, total)) = (&self.finality, self.evidence());
         shapes.tree(
             "chain",

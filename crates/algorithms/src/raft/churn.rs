@@ -48,7 +48,7 @@ impl Node for RaftChurn {
         self.0.handle_timer(cx, timer);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         self.0.show_server(shapes);
         self.0.show_members(shapes);
     }

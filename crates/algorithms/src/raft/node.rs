@@ -141,7 +141,7 @@ impl Node for RaftKv {
         self.handle_timer(cx, timer);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         self.show_server(shapes);
     }
 }

@@ -83,7 +83,7 @@ impl Process for Conversation {
         self.posts.insert(Stamp { time: post.time, node: from }, post.message); // rule 1
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.clock("Lamport", [self.clock.now()]);
         shapes.table("time of post", self.posts.iter().map(|(stamp, post)| (post, stamp.time)));
     }

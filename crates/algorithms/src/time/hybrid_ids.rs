@@ -102,7 +102,7 @@ impl Node for HybridIds {
         self.compare(cx, from, given);
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let HybridStamp { wall_ms, count } = self.clock.now();
         shapes.value("clock", format_args!("{wall_ms}.{count}"));
         shapes.value("ceiling", self.ceiling.wall_ms);

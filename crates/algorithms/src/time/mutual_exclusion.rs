@@ -147,7 +147,7 @@ impl Process for MutualExclusion {
         self.enter(turn);
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.clock("Lamport", [self.clock.now()]);
         shapes.table("queue", self.queue.iter().map(|request| (request.node, request.time)));
     }

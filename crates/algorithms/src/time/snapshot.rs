@@ -142,7 +142,7 @@ impl Process for Snapshot {
         }
     }
 
-    fn show(&self, shapes: &mut Shapes) {
+    fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.value("balance", self.balance);
         shapes.table("recorded", self.recording.iter().map(|(name, part)| (name.by, part.total)));
     }

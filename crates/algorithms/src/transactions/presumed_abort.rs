@@ -219,8 +219,8 @@ impl Node for PresumedAbort {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        self.shard.show(shapes);
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.shard.show_shapes(shapes);
     }
 }
 

@@ -223,7 +223,7 @@ impl Node for PresumedCommit {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", &self.balances);
         shapes.value("in doubt", self.prepared.len());
     }

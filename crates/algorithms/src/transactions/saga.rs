@@ -220,7 +220,7 @@ impl Node for Saga {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("seats", self.seats.len());
         shapes.value("counter", self.counted.values().sum::<i64>());
         shapes.value("open sagas", self.open.len());

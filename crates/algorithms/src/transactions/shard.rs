@@ -88,7 +88,7 @@ impl Shard {
     }
 
     /// Names the lists, and the number of prepared transactions, for pictures.
-    pub fn show(&self, shapes: &mut Shapes) {
+    pub fn show_shapes(&self, shapes: &mut Shapes) {
         let rows = self.lists.iter().map(|(key, list)| (key_name(*key), format!("{list:?}")));
         shapes.table("lists", rows);
         shapes.value("in doubt", self.prepared.len());

@@ -249,8 +249,8 @@ impl Node for ThreePhaseCommit {
         }
     }
 
-    fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        self.shard.show(shapes);
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        self.shard.show_shapes(shapes);
     }
 }
 

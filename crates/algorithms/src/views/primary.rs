@@ -203,9 +203,9 @@ impl Node for Primary {
         }
     }
 
-    fn show(&self, disk: &Self::Disk, shapes: &mut Shapes) {
+    fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("view", disk.get().view.number);
-        self.table.show(shapes);
+        self.table.show_shapes(shapes);
     }
 }
 

@@ -96,8 +96,8 @@ impl Table {
         Ok(Response::ReadOk { value })
     }
 
-    /// Names the keys and their values, for [`Node::show`](splitbrain_core::Node::show).
-    pub fn show(&self, shapes: &mut Shapes) {
+    /// Names the keys and their values, for [`Node::show_shapes`](splitbrain_core::Node::show_shapes).
+    pub fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.table("store", self.values.iter().map(|(key, value)| (key_name(*key), value)));
     }
 }

@@ -174,33 +174,20 @@ const ready = path => page.until(
 /** The paths of a run that was started, and of the same run without one of its messages. */
 let started, changed;
 
-test('a node is started, gone through, cut off and asked', async () => {
+test('a node is started, and each event of its run shows its state', async () => {
   await open('/');
   await click('Start a node');
   await click('Start', 'form');
+  await ready('stage.html');
+  await click('The saved run');
   await ready('branch-0001');
   started = await page.run('location.pathname');
-  assert.match(await text('.stepper'), /^Start[\s\S]*\n0ms/);
-  const shown = async () => Number.parseInt(await text('.events h2'), 10);
-  const first = await shown();
-  for (let step = 0; step < 12; step++) await click('Step', '.stepper');
-  const then = await shown();
-  assert.ok(then > first);
-  await click('Back', '.stepper');
-  assert.ok(await shown() < then);
-  await click('Cut off', '.stepper');
-  await ready('branch-0002');
-  assert.match(await text('.stepper'), /End: partition n1/);
-  await click('End: partition', '.stepper');
-  await ready('branch-0003');
-  assert.doesNotMatch(await text('.stepper'), /End: partition/);
-  await click('Ask', '.stepper');
-  await ready('branch-0004');
-  await click('End', '.stepper .group');
-  assert.match(await text('.stepper'), /the end/);
-  await click('The whole run');
-  await ready('branch-0004');
-  assert.match(await text('.branches'), /^4 runs[\s\S]*n1 is cut off[\s\S]*a fault ends[\s\S]*asks n1/);
+  await page.press('/');
+  await type('kind:deliver type:put');
+  await page.press('Enter');
+  assert.match(await text('.state .fields'), /^n\d\n[\s\S]*table/);
+  assert.match(await text('.state mark'), /^\{\d+: \d+/);
+  assert.match(await page.run('document.querySelector(".state a").hash'), /branch-0001.*&at=[1-9]/);
 });
 
 test('a message is lost, and the page shows both runs', async () => {
@@ -209,7 +196,7 @@ test('a message is lost, and the page shows both runs', async () => {
   await type('kind:send type:heartbeat');
   await page.press('Enter');
   await click('is lost', '.what-if');
-  await ready('branch-0005');
+  await ready('branch-0002');
   changed = await page.run('location.pathname');
   assert.match(await text('.branches [aria-current]'), /but the message is lost ✓ passes/);
   assert.match(await text('.before'), /Before the change: branch-0001-primary-backup ✓ passes/);
@@ -224,7 +211,7 @@ test('a message is lost, and the page shows both runs', async () => {
 
 test('all scripts and styles together are small', async () => {
   const sizes = new Map();
-  for (const path of ['/', LOST, changed, `${started}?now=0`]) {
+  for (const path of ['/', LOST, changed, '/stage.html#piece=run/0003-split-brain']) {
     await open(path);
     const found = await page.run(`performance.getEntriesByType('resource')
       .filter(({ name }) => name.includes('/web/')).map(it => [it.name, it.encodedBodySize])`);
@@ -238,7 +225,7 @@ test('at every size, nothing is cut off, and the page does not scroll sideways',
   // 640 pixels are half of 1280: the page at 200 %.
   for (const [width, height] of [[390, 844], [640, 400], [1280, 800], [1920, 1080]]) {
     await page.size(width, height);
-    for (const path of ['/', LOST, HOSTILE, changed, `${started}?now=600000000`]) {
+    for (const path of ['/', LOST, HOSTILE, changed]) {
       await open(path);
       await page.press(']');
       const wide = await page.run(`[document.documentElement, ...document.querySelectorAll(
@@ -260,7 +247,7 @@ test('axe-core finds nothing wrong', async () => {
   for (const isDark of [false, true]) {
     await page.dark(isDark);
     for (const [path, keys] of [['/', ''], [LOST, ']]'], [LOST, 'e'], [LOST, '?'], [HOSTILE, '3]c'],
-      [changed, ']'], [`${started}?now=600000000`, '']]) {
+      [changed, ']'], ['/stage.html#piece=run/0003-split-brain&at=1300000000', '']]) {
       await open(path);
       await type(keys);
       assert.deepEqual(await violations(), [], `${path} ${keys}, ${isDark ? 'dark' : 'light'}`);

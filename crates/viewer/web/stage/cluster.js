@@ -1,12 +1,12 @@
 /** The cluster: nodes in a circle with their roles and timers, links, and moving messages. */
 import { EPOCHS } from '../board.js';
+import { LOOKS } from '../looks.js';
 import { partsOf } from '../states.js';
 import { fitted, textWidth } from '../text.js';
 import { visible } from '../words.js';
 import { STEP, cuts, eventAt, firstWord, flying, status, timers } from './film.js';
 
 export const HEIGHT = 330;
-const LEADS = /^(leader|primary|coordinator|head|sequencer|proposer|holder)/;
 
 /** The places of the nodes. @type {(count: number, width: number) => Target[]} */
 export function places(count, width) {
@@ -60,7 +60,7 @@ export function cluster(sheet, film, nodes, { time, chosen, signs, rings }) {
     const next = new Map(timers(film, node, time).reverse().map(it => [firstWord(it.name), it.left]));
     [...rings].filter(([name]) => next.has(name)).slice(0, 2).forEach(([name, tone], nth) =>
       arc(sheet, place.x, place.y, place.r + 4 + nth * 4, film.isStepped ? 0 : next.get(name) ?? 0, tone));
-    if (chosen.includes(node)) sheet.disc('back', place.x, place.y, place.r + 12, { fill: 'band-0' });
+    if (chosen.includes(node)) sheet.disc('back', place.x, place.y, place.r + 12, { fill: 'grid', stroke: 'ink' });
     drawNode(sheet, film, place, node, eventAt(film, time));
   });
   return flying(film, time).slice(-200).map(flight => {
@@ -88,10 +88,11 @@ function progress({ isStepped, beat }, { sent, ends, isLost }, time) {
 /** @type {(sheet: Sheet, film: Film, place: Target, node: number, event: number) => void} */
 function drawNode(sheet, film, { x, y, r }, node, event) {
   const { isDown, isPaused, isLying, skew, role } = status(film, node, event);
-  const leads = LEADS.test(role), isSmall = r < 20, isStill = isDown || isPaused;
+  const band = Object.hasOwn(LOOKS.roles, role) ? LOOKS.roles[role] : 'panel';
+  const leads = band === LOOKS.roles.leader, isSmall = r < 20, isStill = isDown || isPaused;
   sheet.disc('front', x, y, r, isStill ? { fill: 'grid', stroke: isDown ? 'bad' : 'edge', width: 2, dash: [4, 3] }
-    : leads ? { fill: 'ink', stroke: isLying ? 'bad' : 'ink', width: isLying ? 4 : 1 }
-      : { fill: isLying ? 'bad-band' : /candidate/.test(role) ? 'band-1' : 'panel', stroke: isLying ? 'bad' : 'edge', width: 2 });
+    : leads ? { fill: 'blue', stroke: isLying ? 'bad' : 'blue', width: isLying ? 4 : 1 }
+      : { fill: isLying ? 'bad-band' : band, stroke: isLying ? 'bad' : 'edge', width: 2 });
   const fill = isStill ? 'muted' : leads ? 'page' : 'ink';
   const epoch = !isSmall && event < film.states.end && partsOf(film.states.shape, node, event)
     .find(({ name, value }) => EPOCHS.includes(name) && value.kind === 'value');

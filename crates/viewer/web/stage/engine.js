@@ -20,6 +20,7 @@ const served = {
   film: async ({ id }, bug, play) =>
     (await post('/api/v1/stage', { piece: id, bug, play })).arrayBuffer(),
   chapter: name => `/guide/${name}`,
+  findings: () => json('api/v1/findings'),
 };
 
 /** @type {Map<string, Promise<WebAssembly.Module>>} */
@@ -76,6 +77,7 @@ const inPage = {
     module.catch(() => modules.delete(name));
     return filmed(await module, { node: bug ?? node, source, play });
   },
+  findings: () => json('stage/findings.json'),
   chapter: name => new URL(`${name}.html`, ROOT).href,
 };
 

@@ -129,6 +129,6 @@ export const flying = ({ flights }, time) =>
 /** How much of the film's time passes in a millisecond. @type {(film: Film, time: number) => number} */
 export function pace(film, time) {
   const { header: { quiet = [], calm_from: calm = Infinity }, beat, isStepped } = film;
-  if (isStepped) return STEP / (quiet.some(([from, to]) => from <= time && time < to) ? 25 : 220);
+  if (isStepped) return STEP / (quiet.some(([from, to]) => from <= time && time < to) ? 12 : 220);
   return beat / 600 * (time > calm + beat * 15 ? 40 : flying(film, time).length ? 1 : 5);
 }

@@ -74,10 +74,18 @@ function verdict(player) {
     if (words === shown) return;
     shown = words;
     box.className = error || found ? 'verdict bad' : 'verdict';
-    fill(box, !error && found && ['✗ ', h('a', { href: `${engine().chapter('findings')}#${found.id.toLowerCase()}` }, visible(found.id, 60)), ' '],
-      visible(words, 600));
+    fill(box, !error && found && ['✗ ', findingLink(found.id), ' '], visible(words, 600));
   });
   return box;
+}
+
+/** @type {(id: string) => HTMLElement} */
+function findingLink(id) {
+  const link = h('a', null, visible(id, 60));
+  void engine().findings().then(pages => {
+    if (Object.hasOwn(pages, id)) link.href = new URL(pages[id], ROOT).href;
+  });
+  return link;
 }
 
 /** All fields of the chosen node. The engine records them only if they are wanted. @type {(player: Player, choice: Choice) => HTMLElement} */

@@ -32,6 +32,8 @@ interface Engine {
   list: () => Promise<[id: string, title: string][]>;
   piece: (id: string) => Promise<Piece>;
   film: (piece: Piece, bug: string | null, play: Play) => Promise<ArrayBuffer>;
+  /** The address of the page on each finding, from the root of the site. */
+  findings: () => Promise<Record<string, string>>;
   /** The address of a page of the guide. */
   chapter: (name: string) => string;
 }

@@ -51,12 +51,12 @@ const NOTHING_DONE: [&str; 9] = [
     "cx.sometimes(",
 ];
 
-/// All slips in the nodes of a program. Its `show` and its `main` are not changed.
+/// All slips in the nodes of a program. Its `show_shapes` and its `main` are not changed.
 pub(super) fn slips(program: &str) -> Vec<Slip> {
     let lines: Vec<&str> = program.lines().collect();
     let end = lines.iter().position(|line| line.starts_with("fn main()")).unwrap_or(lines.len());
     let mut slips = Vec::new();
-    let show = lines.iter().position(|line| line.starts_with("    fn show(")).unwrap_or(end);
+    let show = lines.iter().position(|line| line.starts_with("    fn show_shapes(")).unwrap_or(end);
     let show = show..show + lines[show..].iter().take_while(|line| **line != "    }").count();
     for at in (0..end).filter(|at| !show.contains(at)) {
         let source = lines[at].trim();
@@ -169,7 +169,7 @@ fn on(&mut self) {
     }
     self.last()
 }
-    fn show(&self) {
+    fn show_shapes(&self) {
         if a < b {}
     }
 fn main() { if a < b {} }

@@ -1,0 +1,113 @@
+/** The stage under `splitbrain view`, where the nodes' own programs make the films. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test as always } from 'node:test';
+import { browser } from './browser.js';
+import { PROGRAM, RUNS, served } from './served.js';
+
+const hasBrowser = spawnSync('chromium', ['--version']).status === 0;
+const skip = !hasBrowser && !process.env.SPLITBRAIN_REQUIRE_TOOLS && 'Chromium is not installed';
+const test = (name, act) => always(name, { skip }, act);
+
+let page, site;
+before(async () => {
+  if (skip) return;
+  [site, page] = [await served(RUNS, ['demo', 'stale-read', '--view']), await browser()];
+  await page.size(1280, 800);
+});
+after(async () => {
+  await page?.close();
+  site?.end();
+});
+
+const PLAYER = 'document.querySelector(".stage").player';
+const text = selector => page.run(`document.querySelector(${JSON.stringify(selector)}).innerText`);
+
+/** Waits for the stage, whose node may have to be compiled first. */
+const staged = () => page.run(`new Promise(done => { const look = () => document.querySelector('.stage')?.ariaBusy === 'false'
+  || document.body.textContent.includes('Not possible') ? done() : setTimeout(look, 20); look(); })`);
+
+async function open(path) {
+  await page.send('Page.navigate', { url: 'about:blank' });
+  await page.until('location.href === "about:blank"');
+  await page.send('Page.navigate', { url: site.address + path });
+  await page.until('document.querySelector("main")');
+}
+
+/** Presses a button, and pauses the stage where the move has left it. */
+async function press(name) {
+  await page.run(`(async () => {
+    [...document.querySelectorAll('button')].find(it => (it.ariaLabel ?? it.textContent).startsWith('${name}')).click();
+    await document.querySelector('.stage')?.player.queue; await 0; await 0; document.querySelector('.stage')?.player.pause(); })()`);
+  await staged();
+}
+
+const toEnd = () => page.run(`${PLAYER}.seek(Infinity)`);
+const make = (...words) => spawnSync(PROGRAM, words, { cwd: site.folder }).status;
+const latest = () => spawnSync('readlink', [join(site.folder, '.splitbrain/runs/latest')]).stdout.toString().trim();
+
+test('a demo keeps its narration, and the reader takes over', async () => {
+  await open(site.first);
+  await staged();
+  assert.match(await text('.narration > :not(.later)'), /^1\/\d /);
+  await toEnd();
+  assert.match(await text('.verdict'), /^✗ LIN-STALE-READ/);
+  await page.run(`${PLAYER}.seek(${PLAYER}.film.paragraphs[0].to)`);
+  await press('n1');
+  await press('Crash');
+  await toEnd();
+  assert.equal(await text('.narration > :not(.later)'), 'Your run: crash n1');
+  assert.match(await text('.verdict'), /nothing wrong/);
+  await press('Undo');
+  await toEnd();
+  assert.match(await text('.verdict'), /^✗ LIN-STALE-READ/);
+});
+
+test('a counterexample plays to its finding, and can be changed', async () => {
+  assert.equal(make('explore', 'abd/no-write-back', '--threads', '1'), 1);
+  await open(`/stage.html#piece=run/${latest()}`);
+  await staged();
+  await toEnd();
+  assert.match(await text('.verdict'), /^✗ LIN-/);
+  await page.run(`${PLAYER}.seek(3e6)`);
+  await press('n2');
+  await press('Crash');
+  await toEnd();
+  assert.equal(await page.run('document.querySelectorAll(".node")[1].ariaLabel'), 'n2, down');
+  assert.match(await text('.verdict'), /nothing wrong/);
+});
+
+test('a figure plays in its chapter: a message is dropped, a link and a group are cut', async () => {
+  await open('/guide/raft');
+  await page.until('document.querySelector(".offer")');
+  await press('Play this figure');
+  const flight = await page.run(`(it => (${PLAYER}.seek(it.sent + 1e6), it))(${PLAYER}.film.flights[0])`);
+  await press(`n${flight.to + 1}`);
+  await press('Drop');
+  assert.ok(await page.run(`${PLAYER}.film.flights[0].isLost`));
+  for (const name of ['Cut link', `n${flight.from + 1}`, 'Heal', 'Cut off with', `n${flight.from + 1}`, 'Cut off n']) await press(name);
+  const cuts = await page.run(`${PLAYER}.film.run.troubles.map(it => it.cut.size)`);
+  assert.deepEqual(cuts, [1, 1, 12]);
+  await page.run('document.querySelector(".stage summary").click()');
+  await page.until('document.querySelector(".fields")?.textContent.includes("voted_for")');
+});
+
+test('a run without a recipe is a recording, and its texts stay texts', async () => {
+  await open('/stage.html#piece=run/0001-every-kind&at=999000000');
+  await staged();
+  assert.match(await text('.actions'), /a recording/);
+  assert.equal(await page.run('document.querySelectorAll("main img, main script").length'), 0);
+});
+
+test('a saved run cannot make the stage start another program', async () => {
+  assert.equal(make('sim', 'primary-backup', '--seed', '0'), 1);
+  const recipe = join(site.folder, '.splitbrain/runs/latest/recipe.json');
+  writeFileSync(recipe, JSON.stringify({ ...JSON.parse(readFileSync(recipe, 'utf8')), program: './other' }));
+  const film = wanted => page.run(`import('/web/api.js').then(({ post }) => post('/api/v1/stage', ${JSON.stringify(wanted)}))
+    .then(it => it.text()).then(it => /"node":"([^"]*)"/.exec(it)[1], why => why.message)`);
+  assert.equal(await film({ piece: `run/${latest()}`, play: {} }), 'primary-backup');
+  assert.match(await film({ piece: 'figure/raft-election', bug: './other', play: {} }), /cannot be planted/);
+  assert.match(await film({ piece: 'figure/../../x', play: {} }), /^no /);
+});

@@ -1,0 +1,14 @@
+// mdBook opens its contents with a label, which a keyboard cannot reach. A button takes its place.
+{
+  const label = document.getElementById('mdbook-sidebar-toggle');
+  const box = document.getElementById('mdbook-sidebar-toggle-anchor');
+  const button = document.createElement('button');
+  const tell = () => button.setAttribute('aria-expanded', String(box.checked));
+  Object.assign(button, { className: label.className, title: label.title, onclick: () => box.click() });
+  button.setAttribute('aria-label', label.title);
+  button.append(...label.childNodes);
+  label.replaceWith(button);
+  box.addEventListener('change', tell);
+  tell();
+  document.getElementById('mdbook-menu-bar').setAttribute('role', 'banner');
+}
