@@ -251,8 +251,8 @@ impl Node for Kademlia {
         if let Some((key, trail)) = &self.trail {
             let asked = || trail.iter().map(|node| Contact::of(*node));
             shapes.ring("ids", Key::BITS, me, asked().map(|it| it.id.into()), Some((*key).into()));
-            // Of a distance, the first ten bits.
-            let distance = |it: Contact| format!("{:010b}", (it.id ^ key) >> (Key::BITS - 10));
+            // Of a distance, the first four bits.
+            let distance = |it: Contact| format!("{:04b}", (it.id ^ key) >> (Key::BITS - 4));
             shapes.table("distance", asked().map(|it| (it.node, distance(it))));
         } else {
             shapes.ring("ids", Key::BITS, me, self.contacts().map(|it| it.id.into()), None);

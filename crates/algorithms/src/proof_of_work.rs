@@ -179,17 +179,16 @@ impl Node for ProofOfWork {
         let mut blocks: Vec<_> = self.blocks.iter().collect();
         blocks.sort_by_key(|(_, (length, _))| *length);
         let blocks = blocks.into_iter().map(|(id, (_, it))| (*id, it.parent, words(it)));
-        let confirmed = self.chain.iter().rev().nth(CONFIRMATIONS - 1);
-        shapes.tree("chain", blocks, self.tip(), confirmed.copied());
+        shapes.tree("chain", blocks, self.tip(), None); // no block is ever final
     }
 }
 
-/// A block in a picture: its miner, and what it pays.
+/// A block in a picture: what it pays, or else its miner.
 fn words(block: &Block) -> String {
     match block.payments[..] {
         [] => block.miner.to_string(),
-        [Payment { coin, to }] => format!("{} {coin}→{to}", block.miner),
-        ref many => format!("{} {} pay", block.miner, many.len()),
+        [Payment { coin, to }] => format!("{coin}→{to}"),
+        ref many => format!("{} pay", many.len()),
     }
 }
 

@@ -34,7 +34,7 @@ impl fmt::Debug for Vote {
 }
 
 impl Vote {
-    /// Whether the two votes prove that their validator has broken rule 4.
+    /// Whether the two votes are evidence against their validator: a double or a surround vote.
     pub fn contradicts(&self, other: &Self) -> bool {
         let (one, two) = (self.link, other.link);
         let surrounds = |outer: Link, inner: Link| {
