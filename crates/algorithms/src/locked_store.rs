@@ -243,13 +243,13 @@ impl Node for LockedStore {
         if *token > 0 {
             shapes.value("largest token", token);
         }
-        if let Some(lent) = self.lent {
-            shapes.value("lent to", lent.to);
-        }
         if let Work::Loading { token, .. } | Work::Saving { token, .. } = self.work {
             shapes.value("holds token", token);
         }
-        shapes.table("store", values.iter().map(|(key, value)| (key_name(*key), value)));
+        if !values.is_empty() {
+            let pair = |(key, value): (&u64, &u64)| format!("{}={value}", key_name(*key));
+            shapes.value("store", values.iter().map(pair).collect::<Vec<_>>().join(" "));
+        }
     }
 }
 

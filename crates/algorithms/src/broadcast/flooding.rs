@@ -114,8 +114,7 @@ impl Node for Flooding {
 
     fn show(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("known", format_args!("{:?}", self.known));
-        let owed = self.owed.iter().filter(|(_, owed)| !owed.is_empty());
-        shapes.table("owed", owed.map(|(neighbor, owed)| (neighbor, format!("{owed:?}"))));
+        shapes.table("owed to", self.owed.iter().map(|(node, owed)| (node, format!("{owed:?}"))));
     }
 }
 

@@ -86,12 +86,19 @@ pub enum State {
 }
 
 /// A message between nodes, with the claims of its sender.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Message {
     /// The claim about each node.
     pub claims: BTreeMap<NodeId, Claim>,
     /// The content.
     pub body: Body,
+}
+
+/// The content comes first, because diagrams name a message by its first word.
+impl std::fmt::Debug for Message {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:?} with {:?}", self.body, self.claims)
+    }
 }
 
 /// The content of a message.
