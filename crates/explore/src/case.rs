@@ -15,6 +15,7 @@ use crate::play::stage::{Opening, Staged, widened};
 use crate::replay::Replay;
 use crate::scenario::{Scenario, ScenarioError};
 use crate::search::System;
+use crate::state::Care;
 
 /// A model that can be explored, whatever its types are.
 pub trait Case: Send + Sync {
@@ -77,7 +78,12 @@ pub trait Case: Send + Sync {
 
     /// Plays the first steps of a run on the stage, and then a reader's moves.
     #[doc(hidden)]
-    fn stage(&self, _opening: Opening<'_>, _moves: &Moves) -> Result<Staged, ScenarioError> {
+    fn stage(
+        &self,
+        _opening: Opening<'_>,
+        _moves: &Moves,
+        _has_fields: bool,
+    ) -> Result<Staged, ScenarioError> {
         Err(ScenarioError { line: 1, why: format!("{} is not made for the stage", self.name()) })
     }
 }
@@ -156,8 +162,9 @@ where
         Ok(Model { nodes: scenario.nodes, clients, bounds: scenario.bounds(), ..(self.build)() })
     }
 
-    fn player(&self, model: Model<N>) -> Result<System, ScenarioError> {
-        System::new(model, self.start).map_err(|it| ScenarioError { line: 1, why: it.to_string() })
+    fn player(&self, model: Model<N>, care: Care) -> Result<System, ScenarioError> {
+        System::with_care(model, self.start, care)
+            .map_err(|it| ScenarioError { line: 1, why: it.to_string() })
     }
 }
 
@@ -226,10 +233,15 @@ where
     }
 
     fn play(&self, scenario: &Scenario) -> Result<Played, ScenarioError> {
-        self.player(self.model_of(scenario)?)?.play(scenario)
+        self.player(self.model_of(scenario)?, Care::FULL)?.play(scenario)
     }
 
-    fn stage(&self, opening: Opening<'_>, moves: &Moves) -> Result<Staged, ScenarioError> {
+    fn stage(
+        &self,
+        opening: Opening<'_>,
+        moves: &Moves,
+        has_fields: bool,
+    ) -> Result<Staged, ScenarioError> {
         let mut model = match opening {
             Opening::Scenario(scenario) => self.model_of(scenario)?,
             Opening::Steps(bounds, _) => Model { bounds: bounds.clone(), ..(self.build)() },
@@ -242,6 +254,7 @@ where
             }
         }
         model.bounds = widened(model.bounds, moves);
-        self.player(model)?.stage(opening, moves, first_client)
+        let care = Care { crashes_in_handlers: opening.crashes_in_handlers(), has_fields };
+        self.player(model, care)?.stage(opening, moves, first_client)
     }
 }

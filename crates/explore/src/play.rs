@@ -71,9 +71,7 @@ impl Scenario {
             if_any(&|step| matches!(step.action, Action::Message { kind, .. } if kind == wanted))
         };
         let crashes = |step: &ScenarioStep| {
-            let in_handler =
-                step.outcome.as_deref().is_some_and(|outcome| outcome.contains("crash"));
-            in_handler || matches!(step.action, Action::Crash(_))
+            step.crashes_in_handler() || matches!(step.action, Action::Crash(_))
         };
         Bounds {
             expiries: Budget::UNLIMITED,
@@ -202,7 +200,8 @@ impl<'a> Player<'a> {
             if self.has_stopped() {
                 break;
             }
-            let successors = self.successors(described.line)?;
+            let successors =
+                self.successors(described.line, &|it| may_be(&described.action, it))?;
             let matching: Vec<&Successor> = successors
                 .iter()
                 .filter(|(step, _)| self.matches(&described.action, step))
@@ -216,7 +215,10 @@ impl<'a> Player<'a> {
                 (Some(oldest), _) => *oldest,
                 (None, [input]) => *input,
                 (None, []) if described.is_optional || round > 0 => return Ok(()),
-                (None, []) => return Err(self.impossible(described, &successors)),
+                (None, []) => {
+                    let all = self.successors(described.line, &|_| true)?;
+                    return Err(self.impossible(described, &all));
+                }
                 (None, _) => return Err(self.ambiguous(described, &matching)),
             };
             let outcomes = matching.into_iter().filter(|(step, _)| step.input == input);
@@ -238,9 +240,8 @@ impl<'a> Player<'a> {
                 is_between(from) && is_between(to)
             });
             let Some(next) = next.filter(|_| !self.has_stopped()) else { return Ok(()) };
-            let arrives =
-                |(step, _): &Successor| step.kind == StepKind::Deliver && step.input == next;
-            let Some(successor) = self.successors(line)?.into_iter().find(arrives) else {
+            let arrives = |step: &Step| step.kind == StepKind::Deliver && step.input == next;
+            let Some(successor) = self.successors(line, &arrives)?.into_iter().next() else {
                 return Ok(());
             };
             self.take(line, successor)?;
@@ -249,9 +250,13 @@ impl<'a> Player<'a> {
         Err(ScenarioError { line, why })
     }
 
-    /// All steps that are possible now.
-    fn successors(&mut self, line: usize) -> Result<Vec<Successor>, ScenarioError> {
-        let successors = self.expander.successors(&self.state);
+    /// The wanted steps that are possible now.
+    fn successors(
+        &mut self,
+        line: usize,
+        is_wanted: &dyn Fn(&Step) -> bool,
+    ) -> Result<Vec<Successor>, ScenarioError> {
+        let successors = self.expander.wanted(&self.state, is_wanted);
         match self.expander.cache.error.take() {
             Some(error) => Err(ScenarioError { line, why: error.to_string() }),
             None => Ok(successors),
@@ -266,11 +271,13 @@ impl<'a> Player<'a> {
 
     fn expire_at_once(&mut self, line: usize) -> Result<(), ScenarioError> {
         while !self.is_over && !self.at_once.is_empty() {
-            let successors = self.successors(line)?;
-            let expires_at_once = |(step, _): &Successor| {
-                step.kind == StepKind::Expire && self.at_once.contains(&self.timer(step))
+            let Self { system, at_once, .. } = *self;
+            let expires_at_once = |step: &Step| {
+                let timer = || system.shared().cluster.timer(step.input);
+                step.kind == StepKind::Expire && at_once.contains(&timer())
             };
-            let Some(successor) = successors.into_iter().find(expires_at_once) else {
+            let Some(successor) = self.successors(line, &expires_at_once)?.into_iter().next()
+            else {
                 return Ok(());
             };
             self.step(successor);
@@ -363,29 +370,18 @@ impl<'a> Player<'a> {
         names.collect()
     }
 
-    /// Whether an action of the scenario describes this step.
+    /// Whether an action describes a step that it [`may_be`].
     fn matches(&self, action: &Action, step: &Step) -> bool {
-        let is = |kind: StepKind, actor: u16| step.kind == kind && step.actor == actor;
         match action {
-            Action::Ask { client, .. } => is(StepKind::Ask, number(*client)),
-            Action::GiveUp { client } => is(StepKind::GiveUp, number(*client)),
-            Action::Message { kind, filter, .. } => {
-                step.kind == *kind && self.matches_message(filter, step)
-            }
-            Action::Expire { node, timer } => {
+            Action::Message { filter, .. } => self.matches_message(filter, step),
+            Action::Expire { timer, .. } => {
                 let name = self.timer(step);
-                is(StepKind::Expire, node.0) && (name == *timer || name_of(&name) == *timer)
+                name == *timer || name_of(&name) == *timer
             }
-            Action::Tick { node, .. } => is(StepKind::Tick, node.0),
             Action::Cut { side, one_way } => {
-                let partitions = &self.system.layout.partitions;
-                step.kind == StepKind::Partition
-                    && partitions[step.input as usize] == self.cut(side, *one_way)
+                self.system.layout.partitions[step.input as usize] == self.cut(side, *one_way)
             }
-            Action::Heal => step.kind == StepKind::Heal,
-            Action::Crash(node) => is(StepKind::Crash, node.0),
-            Action::Start(node) => is(StepKind::Start, node.0),
-            Action::Settle(_) | Action::Show(_) => false,
+            _ => true,
         }
     }
 
@@ -497,6 +493,25 @@ impl Player<'_> {
         names.sort();
         names.dedup();
         names
+    }
+}
+
+/// Whether an action may describe this step, as far as its kind and its nodes tell.
+fn may_be(action: &Action, step: &Step) -> bool {
+    let is = |kind: StepKind, actor: u16| step.kind == kind && step.actor == actor;
+    match action {
+        Action::Ask { client, .. } => is(StepKind::Ask, number(*client)),
+        Action::GiveUp { client } => is(StepKind::GiveUp, number(*client)),
+        Action::Message { kind, filter, .. } => {
+            step.kind == *kind && filter.from.is_none_or(|from| from.0 == step.sender)
+        }
+        Action::Expire { node, .. } => is(StepKind::Expire, node.0),
+        Action::Tick { node, .. } => is(StepKind::Tick, node.0),
+        Action::Cut { .. } => step.kind == StepKind::Partition,
+        Action::Heal => step.kind == StepKind::Heal,
+        Action::Crash(node) => is(StepKind::Crash, node.0),
+        Action::Start(node) => is(StepKind::Start, node.0),
+        Action::Settle(_) | Action::Show(_) => false,
     }
 }
 

@@ -340,6 +340,10 @@ const STEPS: &str = "a step is 'c1 asks n1: ...', 'c1 gives up', or begins with 
                      double, lose, expire, tick, cut, heal, crash, start or show";
 
 impl ScenarioStep {
+    pub(crate) fn crashes_in_handler(&self) -> bool {
+        self.outcome.as_deref().is_some_and(|outcome| outcome.contains("crash"))
+    }
+
     /// Reads a step. The result has one step for each node that the text names.
     fn parse(line: usize, text: &str, nodes: u16) -> Result<Vec<Self>, String> {
         let (text, is_optional) = match text.strip_prefix("perhaps ") {

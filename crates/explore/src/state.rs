@@ -30,4 +30,4 @@ pub(crate) use step::{NOBODY, Step, StepKind, input, parts};
 pub(crate) use summary::{Link, RecordSummary, SeatSummary, Summaries};
 pub(crate) use table::{Memo, NONE, Numbers, Slots, hash_words, tag};
 pub(crate) use text::{AnswerText, ClientOperation, EffectText, ReactionText};
-pub(crate) use values::{Content, Values};
+pub(crate) use values::{Care, Content, Values};

@@ -77,7 +77,8 @@ pub fn film(program: &Program, order: &str) -> Result<Vec<u8>> {
     let (mut header, trace) = if let Some(text) = &source.scenario {
         let scenario = Scenario::parse(text)?;
         let moves = play.moves(scenario.nodes)?;
-        let (mut header, trace) = stepped(program.case()?, Opening::Scenario(&scenario), &moves)?;
+        let (mut header, trace) =
+            stepped(program.case()?, Opening::Scenario(&scenario), &moves, &play)?;
         header["has_clocks"] = json!(scenario.tick.is_some());
         header["finds"] = json!(scenario.finds);
         header["hidden"] = json!(scenario.at_once);
@@ -85,7 +86,7 @@ pub fn film(program: &Program, order: &str) -> Result<Vec<u8>> {
     } else if let Some(text) = &source.schedule {
         let schedule = Schedule::parse(text)?;
         let moves = play.moves(NODES_MAX)?;
-        schedule.with_case(program, |case| stepped(case, schedule.opening(), &moves))?
+        schedule.with_case(program, |case| stepped(case, schedule.opening(), &moves, &play))?
     } else if let Some(text) = &source.recipe {
         let recipe = Recipe::from_json(text)?;
         let moves = play.moves(recipe.config.nodes)?;
@@ -190,8 +191,13 @@ fn timed(subject: &dyn Subject, recipe: Recipe, staging: Staging<'_>) -> Result<
 }
 
 /// The header and the trace file of a run of the explorer.
-fn stepped(case: &dyn Case, opening: Opening<'_>, moves: &Moves) -> Result<(Value, Vec<u8>)> {
-    let staged = case.stage(opening, moves)?;
+fn stepped(
+    case: &dyn Case,
+    opening: Opening<'_>,
+    moves: &Moves,
+    play: &Play,
+) -> Result<(Value, Vec<u8>)> {
+    let staged = case.stage(opening, moves, play.fields)?;
     let time = |steps: usize| Time::ZERO + ms(steps as u64);
     let paragraphs = staged.paragraphs.iter().map(|(at, text)| (time(*at), text));
     let quiet = staged.quiet.iter().map(|steps| [time(steps.start), time(steps.end)]);

@@ -27,6 +27,8 @@ pub struct Piece {
     pub plant: Option<String>,
     /// The texts with which the run begins: see [`splitbrain_runner::stage`].
     pub source: Value,
+    /// Whether the node is only a model, which need not answer every request.
+    pub is_model: bool,
     /// Whether the node is the learner's.
     pub is_exercise: bool,
 }
@@ -108,10 +110,19 @@ impl Piece {
 
     /// A piece with this node, which may have a planted bug, or be an exercise.
     fn new(name: &str, source: Value) -> Result<Self> {
-        let node = splitbrain_builder::find(name)?.map_or_else(|| name.into(), |it| it.original);
+        let found = splitbrain_builder::find(name)?;
+        let is_model = found.as_ref().is_some_and(|node| !node.is_simulated());
+        let node = found.map_or_else(|| name.into(), |it| it.original);
         let plant = (node != name).then(|| name.to_owned());
-        let mut piece =
-            Self { title: name.into(), node, bugs: Vec::new(), plant, source, is_exercise: false };
+        let mut piece = Self {
+            title: name.into(),
+            node,
+            bugs: Vec::new(),
+            plant,
+            source,
+            is_model,
+            is_exercise: false,
+        };
         piece.plant.clone().map_or(Ok(()), |bug| piece.offer(&bug))?;
         Ok(piece)
     }

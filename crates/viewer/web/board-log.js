@@ -53,6 +53,11 @@ function fit(logs, room, words) {
   const plain = Math.max(textWidth(`${term}`, 12, true) + 14, textWidth(`${end}`) + 8);
   const wide = plain + words + 2;
   if (words && each.length * wide <= room) return { cells: each, size: wide, hasWords: true };
+  // If all entries have the same term, only their words tell something.
+  const isOneTerm = known.every(it => it.entries.every(entry => Number(entry?.[0]) === term));
+  if (words && isOneTerm && each.length * wide <= room * 2) {
+    return { cells: each.slice(-Math.floor(room / wide)), size: wide, hasWords: true };
+  }
   if (each.length * plain <= room) return { cells: each, size: plain, hasWords: false };
   /** @type {(index: number) => string} */
   const look = index => logs.map(it => `${entry(it, index)?.[0]} ${index <= (it?.committed ?? 0)}`).join();

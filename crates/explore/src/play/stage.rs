@@ -12,7 +12,7 @@ use std::ops::Range;
 use splitbrain_core::moves::{Move, Moves};
 use splitbrain_core::{NodeId, Time};
 
-use super::{Played, Player, Successor};
+use super::{Played, Player};
 use crate::bounds::{Bounds, Budget, Cuts, Timers};
 use crate::describe::{CYCLE, first_state, step_text};
 use crate::scenario::{Action, Line, Scenario, ScenarioError, ScenarioStep};
@@ -30,6 +30,16 @@ pub enum Opening<'a> {
     Scenario(&'a Scenario),
     /// The steps of a counterexample, and the bounds of its search.
     Steps(&'a Bounds, &'a [String]),
+}
+
+impl Opening<'_> {
+    /// Whether these steps count crashes within a handler among its outcomes.
+    pub(crate) fn crashes_in_handlers(self) -> bool {
+        match self {
+            Self::Scenario(scenario) => scenario.has_step(ScenarioStep::crashes_in_handler),
+            Self::Steps(bounds, _) => bounds.crashes.is_left(),
+        }
+    }
 }
 
 /// A run on the stage. Times are numbers of steps.
@@ -81,7 +91,7 @@ impl System {
         player.limit = moves.first().map_or(usize::MAX, |(at, _)| steps_before(*at));
         match opening {
             Opening::Scenario(it) => player.tell(&it.lines, &mut paragraphs, &mut quiet)?,
-            Opening::Steps(bounds, steps) => player.repeat(bounds, steps)?,
+            Opening::Steps(_, steps) => player.repeat(steps)?,
         }
         let (mut client, mut moved) = (first_client, 0);
         for (nth, (_, made)) in moves.iter().enumerate() {
@@ -126,18 +136,16 @@ impl Player<'_> {
     }
 
     /// Takes the steps of a counterexample, as long as they are possible.
-    fn repeat(&mut self, bounds: &Bounds, lines: &[String]) -> Result<(), ScenarioError> {
+    fn repeat(&mut self, lines: &[String]) -> Result<(), ScenarioError> {
         let System { layout, first, .. } = self.system;
         let is_first = |line: &String| (0..first.len()).any(|at| *line == first_state(at));
         for line in lines.iter().filter(|line| *line != CYCLE && !is_first(line)) {
             let (wanted, way) = without_outcome(line);
-            let mut successors = self.successors(0)?;
+            let mut successors = self.successors(0, &|_| true)?;
             successors.retain(|(step, _)| {
-                let cluster = &mut *self.system.shared().cluster;
-                let text = step_text(cluster, layout, &self.state, *step);
-                // If the search had no crashes, it has not counted them among the outcomes.
-                let counts = bounds.crashes.is_left() || !text.contains(" [crash after effect ");
-                counts && without_outcome(&text).0 == wanted
+                let text =
+                    step_text(&mut *self.system.shared().cluster, layout, &self.state, *step);
+                without_outcome(&text).0 == wanted
             });
             match successors.into_iter().nth(way) {
                 Some(successor) if !self.has_stopped() => self.step(successor),
@@ -178,10 +186,8 @@ impl Player<'_> {
         let link = Link { from: from.0, to: to.0 };
         let mut on_link = self.under_way.iter().filter(|it| self.expander.cache.link(**it) == link);
         let Some(&message) = on_link.nth(older) else { return Ok(()) };
-        let loses = |(Step { kind, input, .. }, _): &Successor| {
-            *kind == StepKind::Lose && *input == message
-        };
-        match self.successors(0)?.into_iter().find(loses) {
+        let loses = |step: &Step| step.kind == StepKind::Lose && step.input == message;
+        match self.successors(0, &loses)?.into_iter().next() {
             Some(successor) if !self.is_over => self.take(0, successor),
             _ => Ok(()),
         }

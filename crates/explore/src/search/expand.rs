@@ -22,6 +22,27 @@ pub(crate) struct Expander<'a> {
 /// Receives each step and the state after it.
 pub(crate) trait Sink {
     fn step(&mut self, step: Step, after: &[u32]);
+
+    /// Whether the outcomes of this step are wanted. If not, its handler need not run.
+    #[inline]
+    fn wants(&self, _: &Step) -> bool {
+        true
+    }
+}
+
+/// Collects some steps, each with the state after it.
+struct Wanted<'a>(&'a dyn Fn(&Step) -> bool, Vec<(Step, Vec<u32>)>);
+
+impl Sink for Wanted<'_> {
+    fn step(&mut self, step: Step, after: &[u32]) {
+        if self.wants(&step) {
+            self.1.push((step, after.to_vec()));
+        }
+    }
+
+    fn wants(&self, step: &Step) -> bool {
+        self.0(step)
+    }
 }
 
 impl<F: FnMut(Step, &[u32])> Sink for F {
@@ -67,11 +88,18 @@ impl<'a> Expander<'a> {
 
     /// All steps, each with the state after it.
     pub(crate) fn successors(&mut self, state: &[u32]) -> Vec<(Step, Vec<u32>)> {
-        let mut successors = Vec::new();
-        self.expand(state, &mut |step: Step, after: &[u32]| {
-            successors.push((step, after.to_vec()));
-        });
-        successors
+        self.wanted(state, &|_| true)
+    }
+
+    /// The same, but only the wanted steps. Their outcomes play no part in this choice.
+    pub(crate) fn wanted(
+        &mut self,
+        state: &[u32],
+        is_wanted: &dyn Fn(&Step) -> bool,
+    ) -> Vec<(Step, Vec<u32>)> {
+        let mut wanted = Wanted(is_wanted, Vec::new());
+        self.expand(state, &mut wanted);
+        wanted.1
     }
 
     /// Whether a timer is armed but the budget for expirations is used up, or a clock cannot tick
@@ -201,6 +229,9 @@ impl<'a> Expander<'a> {
     fn ask(&mut self, state: &[u32], client: usize, sink: &mut impl Sink) {
         let record = state[self.layout.record()];
         let client = index(client);
+        if !sink.wants(&Step::new(StepKind::Ask, client, 0)) {
+            return;
+        }
         let after = self.cache.record_after(record, record_event::ASK | u32::from(client));
         let Some((record, Some(request))) = after else { return };
         let to = self.cache.link(request).to;
@@ -292,6 +323,9 @@ impl<'a> Expander<'a> {
         source: Source,
         sink: &mut impl Sink,
     ) {
+        if !sink.wants(&step) {
+            return;
+        }
         let seat = usize::from(node);
         for (outcome, at) in (0..).zip(self.cache.reactions(state[seat], input)) {
             let reaction = self.cache.reaction(at);

@@ -10,7 +10,7 @@ use super::transition_cache::{Cache, Shared, lock};
 use crate::ExploreError;
 use crate::model::{Model, Says, Shareable};
 use crate::plan::{Control, Limits};
-use crate::state::{Cluster, Cost, Layout, Values, Violation, input};
+use crate::state::{Care, Cluster, Cost, Layout, Values, Violation, input};
 
 /// A model in numbers, ready for a search.
 pub(crate) struct System {
@@ -48,12 +48,26 @@ impl System {
         Request<N>: Send + Sync,
         Response<N>: Send,
     {
+        Self::with_care(model, start, Care::FULL)
+    }
+
+    /// The same, with less work for each handler.
+    pub(crate) fn with_care<N>(
+        model: Model<N>,
+        start: Start<N>,
+        care: Care,
+    ) -> Result<Self, ExploreError>
+    where
+        N: Shareable,
+        Request<N>: Send + Sync,
+        Response<N>: Send,
+    {
         model.check_size()?;
         let layout = Layout::new(model.nodes, model.clients.len(), model.bounds.clone());
         let checks = Checks::new(&model);
         let goals = model.goals();
         let liveness = model.names(Says::is_live);
-        let mut values = Values::new(model, start);
+        let mut values = Values::new(model, start, care);
         let (first, start_error) = first_states(&mut values, &layout)?;
         let shared = Mutex::new(Shared::new(Box::new(values), &layout));
         Ok(Self { shared, layout, checks, goals, liveness, first, start_error })

@@ -105,7 +105,7 @@ impl<N: Node> Values<N> {
             let is_wrong = complete.error.is_some();
             all.push(complete);
             all.extend(lies);
-            if self.model.bounds.crashes.is_left() && !is_wrong {
+            if self.model.bounds.crashes.is_left() && self.care.crashes_in_handlers && !is_wrong {
                 let moments = 0..returned.effects.len();
                 all.extend(self.crashes(&seat, &returned.effects, &returned.disk, moments));
             }

@@ -90,13 +90,13 @@ fn answer_text<Response: Debug>(answer: &Result<Response, (ErrorCode, String)>) 
 impl<N: Node> Values<N> {
     /// The text of a reaction. `of` is the number of possible reactions to the same input.
     pub(crate) fn text_of(&mut self, reaction: &Reaction<N>, of: usize) -> ReactionText {
-        let node = reaction.seat.id;
+        let (node, has_fields) = (reaction.seat.id, self.care.has_fields);
         let texts = reaction.effects.iter().filter_map(|effect| self.effect_text(node, effect));
         let Seat { up, disk, timers, .. } = &reaction.seat;
         let timers = timers.iter().map(|armed| &armed.timer);
-        let state = up
-            .as_ref()
-            .and_then(|node| Some(Printed::new(node, disk)?.showing(node, disk, timers)));
+        let printed =
+            |node| if has_fields { Printed::new(node, disk) } else { Some(Printed::default()) };
+        let state = up.as_ref().and_then(|node| Some(printed(node)?.showing(node, disk, timers)));
         ReactionText { effects: texts.collect(), state, crash: reaction.crash, of }
     }
 

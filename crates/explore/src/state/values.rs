@@ -74,10 +74,24 @@ pub(crate) struct Values<N: Node> {
     pub(crate) errors: Vec<(&'static str, String)>,
     /// The number of handler calls until the next one that is repeated.
     pub(crate) until_repeat: u64,
+    pub(crate) care: Care,
+}
+
+/// The work that a run on the stage may leave out, so that a click is answered at once.
+#[derive(Clone, Copy)]
+pub(crate) struct Care {
+    /// Whether a node that may crash can do so within a handler.
+    pub(crate) crashes_in_handlers: bool,
+    /// Whether descriptions have all fields of a node, besides its shapes.
+    pub(crate) has_fields: bool,
+}
+
+impl Care {
+    pub(crate) const FULL: Self = Self { crashes_in_handlers: true, has_fields: true };
 }
 
 impl<N: Node> Values<N> {
-    pub(crate) fn new(model: Model<N>, start: Start<N>) -> Self {
+    pub(crate) fn new(model: Model<N>, start: Start<N>, care: Care) -> Self {
         Self {
             model: Arc::new(model),
             start,
@@ -88,6 +102,7 @@ impl<N: Node> Values<N> {
             summaries: Summaries::default(),
             errors: Vec::new(),
             until_repeat: 1,
+            care,
         }
     }
 

@@ -84,6 +84,7 @@ test('the browser computes the runs of the native program', async () => {
 });
 
 test('a panic in the browser is a finding, and the run goes on', async () => {
+  await open('stage.html');
   const bug = 'raft/disk-keeps-conflicts', piece = pieces.find(({ modules }) => modules[bug]);
   const recipe = readFileSync(new URL('../../../../nodes/raft/recipes/disk-keeps-conflicts.json', import.meta.url), 'utf8');
   const order = [{ ...piece, source: { recipe } }, bug, {}];
@@ -100,6 +101,7 @@ const boxes = ({ shapes }) => shapes.filter(({ op, text }) => op === 'text' && t
 
 test('at any moment, no text is small, cut off or on another', async () => {
   const wrong = new Set();
+  await open('stage.html');
   for (const piece of pieces) {
     const film = await inBrowser(piece, piece.plant, {}), end = Math.min(film.header.end, film.header.calm_from ?? Infinity);
     for (const width of [336, 794]) {
@@ -182,6 +184,7 @@ test('a planted bug shows its finding, and a link carries the run', async () => 
   assert.deepEqual(await violations(), []);
   await open(link.slice(site.address.length));
   assert.equal(await verdict(), found);
+  await page.until('document.querySelector(".verdict a").href');
   const [file, anchor] = (await page.run('document.querySelector(".verdict a").href')).slice(site.address.length).split('#');
   assert.ok(existsSync(join(SITE, file)) && readFileSync(join(SITE, file), 'utf8').includes(`id="${anchor}"`), file);
 });

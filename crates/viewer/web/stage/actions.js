@@ -53,9 +53,9 @@ export class Choice {
 /** @type {(player: Player, choice: Choice) => HTMLElement} */
 export function actions(player, choice) {
   const box = h('div', { className: 'actions', role: 'group', 'aria-label': 'Moves' });
-  const { requests } = player.film.header;
-  const request = h('select', { 'aria-label': 'Request' },
-    requests.map(([words, text]) => h('option', { value: text }, visible(words, 28))));
+  const request = h('select', { 'aria-label': 'Request' }, player.film.header.requests.map(() => h('option')));
+  /** @type {Film | null} */
+  let known = null;
   /** @type {Offer[]} */
   let all = [];
   let shown = '';
@@ -66,6 +66,10 @@ export function actions(player, choice) {
     else if (it) void player.move(it.startsWith('ask ') ? it + request.value : it);
   };
   player.listeners.push(() => {
+    if (known !== player.film) {
+      fresh(known = player.film).forEach(([words, value], nth) =>
+        Object.assign(request.options[nth], { value, text: visible(words, 28) }));
+    }
     all = offers(player, choice);
     const texts = all.map(([text]) => text).join('\n');
     if (texts === shown) return;
@@ -77,6 +81,24 @@ export function actions(player, choice) {
     if (focused >= 0) (near ?? box.querySelector('button'))?.focus({ preventScroll: true });
   });
   return box;
+}
+
+/**
+ * The requests to offer. One that writes a value gets a value that the run has not used: judges
+ * and readers tell writes apart by their values.
+ * @type {(film: Film) => string[][]}
+ */
+function fresh({ header: { requests }, run: { trace: { operations } } }) {
+  const sent = Array.from({ length: operations.count }, (_, id) => operations.request.get(id));
+  const used = new Set(sent.flatMap(text => text.match(/\d+/g) ?? []).map(Number));
+  return requests.map(([words, text]) => {
+    const [, begin, number] = /^(write \w+=|post |broadcast )(\d+)$/.exec(words) ?? [];
+    if (!begin) return [words, text];
+    let value = Number(number);
+    while (used.has(value)) value++;
+    used.add(value);
+    return [begin + value, begin + value];
+  });
 }
 
 /** @type {(player: Player, choice: Choice) => Offer[]} */

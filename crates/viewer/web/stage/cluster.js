@@ -6,18 +6,19 @@ import { fitted, textWidth } from '../text.js';
 import { visible } from '../words.js';
 import { STEP, cuts, eventAt, firstWord, flying, status, timers } from './film.js';
 
-export const HEIGHT = 330;
+/** The height of a cluster of this size. @type {(count: number) => number} */
+export const heightOf = count => count > 2 ? 330 : 150;
 
 /** The places of the nodes. @type {(count: number, width: number) => Target[]} */
 export function places(count, width) {
-  const r = count > 7 ? 17 : 27, side = width / 2 - (count > 7 ? 30 : 54);
+  const height = heightOf(count), r = count > 7 ? 17 : 27, side = width / 2 - (count > 7 ? 30 : 54);
   const angles = Array.from({ length: count }, (_, node) =>
     (node + (count === 2 ? 1.5 : count === 4 ? -0.5 : 0)) / count * 2 * Math.PI);
   const high = Math.max(...angles.map(Math.cos)), low = Math.min(...angles.map(Math.cos));
   const reach = Math.max(0.01, ...angles.map(Math.sin)), margin = r + (count > 7 ? 14 : 34);
   return angles.map(angle => ({
     x: width / 2 + Math.sin(angle) / reach * Math.min(side, 130), r,
-    y: high - low < 0.01 ? HEIGHT / 2 : margin + (high - Math.cos(angle)) / (high - low) * (HEIGHT - 2 * margin),
+    y: high - low < 0.01 ? height / 2 : margin + (high - Math.cos(angle)) / (high - low) * (height - 2 * margin),
   }));
 }
 
@@ -105,5 +106,5 @@ function drawNode(sheet, film, { x, y, r }, node, event) {
   const words = [isDown ? 'down' : isPaused ? 'paused' : visible(role), isLying && 'lies',
     skew && `${skew > 0 ? '+' : '−'}${Math.abs(skew / 1e6)}ms`].filter(Boolean).join(', ');
   const text = isSmall ? '' : fitted(words, 104, 12, leads);
-  if (text) sheet.label(x, y + (y < HEIGHT / 2 ? -1 : 1) * (r + 21), text, { bold: leads, fill: isDown || isLying ? 'bad' : 'ink' });
+  if (text) sheet.label(x, y + (y < heightOf(film.states.nodes) / 2 - 1 ? -1 : 1) * (r + 21), text, { bold: leads, fill: isDown || isLying ? 'bad' : 'ink' });
 }

@@ -56,7 +56,7 @@ export function settings(player) {
   player.listeners.push(() => { if (!player.waiting) set(bug, 'value', player.bug ?? ''); });
   return h('div', { className: 'settings', role: 'group', 'aria-label': 'Cluster' },
     button(player, 'Heal', () => player.move('heal'), () => isCut(player)),
-    isScripted && button(player, 'Heal and judge', () => player.move('finish'), isOpen),
+    isScripted && !piece.is_model && button(player, 'Heal and judge', () => player.move('finish'), isOpen),
     button(player, 'Undo', () => player.undo(), () => player.play.moves.length > 0),
     button(player, 'Reset', () => player.reset()),
     piece.bugs.length > 0 && h('label', null, 'Plant a bug ', bug),

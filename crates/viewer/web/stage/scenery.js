@@ -6,7 +6,7 @@ import { EPOCHS, board } from '../board.js';
 import { Sheet } from '../sheet.js';
 import { fitted, textWidth } from '../text.js';
 import { exchange, laneName, visible } from '../words.js';
-import { HEIGHT, LIE, arc, cluster, drawSign, places } from './cluster.js';
+import { LIE, arc, cluster, drawSign, heightOf, places } from './cluster.js';
 import { eventAt, firstWord, flying, status } from './film.js';
 
 const TONES = ['blue', 'green', 'plum', 'cyan', 'amber'], RINGS = ['edge', 'amber', 'cyan', 'plum'];
@@ -50,8 +50,9 @@ export function scenery(film, width, memory = new Memory().add(film)) {
   const nodes = places(states.nodes, own), room = width - left - 2;
   const names = (show.length ? show : [...memory.shapes]).filter(it => states.nodes > 7 || !EPOCHS.includes(it));
   const shapes = board(run, states, names, room), key = legend(memory, width);
-  const top = isWide ? 4 : HEIGHT + key.height + 8, bottom = top + shapes.height + (OPERATIONS + 1) * LINE;
-  const keyTop = isWide ? Math.max(bottom, HEIGHT) : HEIGHT;
+  const circle = heightOf(states.nodes);
+  const top = isWide ? 4 : circle + key.height + 8, bottom = top + shapes.height + (OPERATIONS + 1) * LINE;
+  const keyTop = isWide ? Math.max(bottom, circle) : circle;
   const height = Math.max(bottom, keyTop + key.height) + 4;
   return {
     width, height, nodes,

@@ -11,6 +11,8 @@ interface Piece {
   bugs: [name: string, summary: string][];
   plant: string | null;
   source: unknown;
+  /** A model need not answer every request. */
+  is_model?: boolean;
   /** On a site, the module of the node and of each bug. */
   modules?: Record<string, string>;
 }
