@@ -57,6 +57,7 @@ pub(crate) struct Check {
     pub(crate) view: bool,
     /// The port of `splitbrain view`, if that command has named the history.
     #[arg(skip)]
+    #[cfg_attr(not(feature = "whole"), expect(dead_code, reason = "the whole program takes over"))]
     pub(crate) port: Option<u16>,
 }
 
