@@ -4,7 +4,11 @@
   const box = document.getElementById('mdbook-sidebar-toggle-anchor');
   const button = document.createElement('button');
   const tell = () => button.setAttribute('aria-expanded', String(box.checked));
-  Object.assign(button, { className: label.className, title: label.title, onclick: () => box.click() });
+  Object.assign(button, {
+    className: label.className,
+    title: label.title,
+    onclick: () => box.click(),
+  });
   button.setAttribute('aria-label', label.title);
   button.append(...label.childNodes);
   label.replaceWith(button);

@@ -2,14 +2,16 @@
 import { fitted } from './text.js';
 import { visible } from './words.js';
 
-const RADIUS = 84, HEAD = 20, MARGIN = 34;
+const RADIUS = 84,
+  HEAD = 20,
+  MARGIN = 34;
 /** The smallest angle between two names. */
 const APART = 0.3;
 
 /** @typedef {Extract<NodeShape, { kind: 'ring' }> | null} Ring */
 
 /** @type {(place: number) => number} */
-const angle = place => place / 65536 * 2 * Math.PI;
+const angle = place => (place / 65536) * 2 * Math.PI;
 
 /** Moves angles apart until their names have room. @type {(angles: number[]) => number[]} */
 function spread(angles) {
@@ -26,37 +28,58 @@ function spread(angles) {
 
 /** @type {(column: Column, width: number) => Block} */
 export function ring({ name, parts }, width) {
-  const places = parts.map(({ values }) => /** @type {Ring | undefined} */ (values.find(Boolean))?.me ?? 0);
+  const places = parts.map(
+    ({ values }) => /** @type {Ring | undefined} */ (values.find(Boolean))?.me ?? 0,
+  );
   const names = spread(places.map(angle));
   return {
     height: HEAD + 2 * (RADIUS + MARGIN),
     draw(sheet, x, y, { event, isDown }) {
       /** @type {(at: number, radius?: number) => [number, number]} */
-      const point = (at, radius = RADIUS) =>
-        [x + width / 2 + Math.sin(at) * radius, y + HEAD + RADIUS + MARGIN - Math.cos(at) * radius];
+      const point = (at, radius = RADIUS) => [
+        x + width / 2 + Math.sin(at) * radius,
+        y + HEAD + RADIUS + MARGIN - Math.cos(at) * radius,
+      ];
       const rings = parts.map(part => /** @type {Ring} */ (part.at(event)));
-      const seeker = rings.map((_, node) => node).filter(node => (rings[node]?.target ?? null) !== null)
+      const seeker = rings
+        .map((_, node) => node)
+        .filter(node => (rings[node]?.target ?? null) !== null)
         .sort((a, b) => parts[b].changed(event) - parts[a].changed(event))[0];
-      const title = seeker === undefined ? '' : ` · n${seeker + 1} looks for ◆, and asks in this order`;
+      const title =
+        seeker === undefined ? '' : ` · n${seeker + 1} looks for ◆, and asks in this order`;
       sheet.text('text', x, y + 8, fitted(visible(name, 20) + title, width), { fill: 'muted' });
       sheet.disc('back', ...point(0, 0), RADIUS, { stroke: 'rule', width: 2 });
       const { me = 0, known = [], target = null } = rings[seeker] ?? {};
       places.forEach((place, node) => {
-        const isAsked = known.includes(place), fill = isDown(node) ? 'bad' : isAsked ? 'blue' : 'muted';
-        sheet.lines('lines', [...point(angle(place)), ...point(names[node], RADIUS + 9)], { stroke: 'rule' });
+        const isAsked = known.includes(place),
+          fill = isDown(node) ? 'bad' : isAsked ? 'blue' : 'muted';
+        sheet.lines('lines', [...point(angle(place)), ...point(names[node], RADIUS + 9)], {
+          stroke: 'rule',
+        });
         sheet.disc('front', ...point(angle(place)), 4, { fill: node === seeker ? 'ink' : fill });
-        sheet.text('text', ...point(names[node], RADIUS + 22), `n${node + 1}`,
-          { fill: node === seeker ? 'ink' : fill, bold: isAsked || node === seeker, anchor: 'middle' });
+        sheet.text('text', ...point(names[node], RADIUS + 22), `n${node + 1}`, {
+          fill: node === seeker ? 'ink' : fill,
+          bold: isAsked || node === seeker,
+          anchor: 'middle',
+        });
       });
       if (target === null) return;
-      const inner = spread(known.slice(0, 9).map(angle)), from = point(angle(me));
+      const inner = spread(known.slice(0, 9).map(angle)),
+        from = point(angle(me));
       inner.forEach((at, nth) => {
         const isLast = nth + 1 === known.length;
-        sheet.lines('lines', [...from, ...point(angle(known[nth]))], { stroke: 'blue', width: isLast ? 2.5 : 1 });
+        sheet.lines('lines', [...from, ...point(angle(known[nth]))], {
+          stroke: 'blue',
+          width: isLast ? 2.5 : 1,
+        });
         sheet.number(...point(at, RADIUS - 18), nth + 1);
       });
       const [left, top] = point(angle(target));
-      sheet.areas('text', [left - 8, top, left, top - 8, left + 8, top, left - 8, top, left, top + 8, left + 8, top], 'amber');
+      sheet.areas(
+        'text',
+        [left - 8, top, left, top - 8, left + 8, top, left - 8, top, left, top + 8, left + 8, top],
+        'amber',
+      );
     },
   };
 }

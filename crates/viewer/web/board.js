@@ -28,7 +28,7 @@ export function board(run, states, names, width) {
     ...of('log').map(it => log(it, width, EPOCHS.find(it => states.shape.has(it)) ?? 'term')),
     ...of('tree').map(it => tree(it, width)),
     ...of('ring').map(it => ring(it, width)),
-    ...of('clock').length ? [clocks(run, of('clock'), width)] : [],
+    ...(of('clock').length ? [clocks(run, of('clock'), width)] : []),
     ...cells(of('value', 'votes'), width),
     ...of('table').map(it => table(it, width)),
   ];
@@ -49,6 +49,6 @@ export function board(run, states, names, width) {
 
 /** A node may give one name to shapes of several kinds. The first kind is drawn. */
 function only(/** @type {Column['parts'][number]} */ part, /** @type {string} */ kind) {
-  part.values = part.values.map(value => value?.kind === kind ? value : null);
+  part.values = part.values.map(value => (value?.kind === kind ? value : null));
   return part;
 }

@@ -6,9 +6,16 @@ import { visible } from './words.js';
 /** @type {(states: States, node: number, event: number, since: number) => HTMLElement} */
 export function fields(states, node, event, since) {
   const all = event < states.end ? partsOf(states.field, node, event, since) : [];
-  if (!all.length) return h('p', { className: 'quiet' }, `The fields of n${node + 1} are not recorded here.`);
-  return h('dl', { className: 'fields' }, h('dt', null, h('b', null, `n${node + 1}`)),
+  if (!all.length)
+    return h('p', { className: 'quiet' }, `The fields of n${node + 1} are not recorded here.`);
+  return h(
+    'dl',
+    { className: 'fields' },
+    h('dt', null, h('b', null, `n${node + 1}`)),
     h('dd', { className: 'quiet' }, 'marked: what the last handler has changed'),
-    all.map(({ name, value, isNew }) => [h('dt', null, visible(name, 60)),
-      h('dd', null, h(isNew ? 'mark' : 'span', null, visible(value, 500)))]));
+    all.map(({ name, value, isNew }) => [
+      h('dt', null, visible(name, 60)),
+      h('dd', null, h(isNew ? 'mark' : 'span', null, visible(value, 500))),
+    ]),
+  );
 }

@@ -67,7 +67,8 @@ function shape(text) {
  * @type {<T>(parts: Map<string, Part<T>[]>, node: number, event: number, since?: number) =>
  * { name: string, value: T, isNew: boolean }[]}
  */
-export const partsOf = (parts, node, event, since = event) => [...parts].flatMap(([name, all]) => {
-  const value = all[node]?.at(event) ?? null;
-  return value === null ? [] : [{ name, value, isNew: all[node].changed(event) > since }];
-});
+export const partsOf = (parts, node, event, since = event) =>
+  [...parts].flatMap(([name, all]) => {
+    const value = all[node]?.at(event) ?? null;
+    return value === null ? [] : [{ name, value, isNew: all[node].changed(event) > since }];
+  });

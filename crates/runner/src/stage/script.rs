@@ -105,10 +105,10 @@ impl Script {
     fn steps(&mut self, line: &str) -> Result<()> {
         for step in line.split(';').map(str::trim).filter(|step| !step.is_empty()) {
             match step.strip_prefix("wait ") {
-                Some(span) => self.end = self.end + ms(millis(span.trim())?),
+                Some(span) => self.end += ms(millis(span.trim())?),
                 None => {
                     // Moves have different times, so that their order is certain.
-                    self.end = self.end + Duration::from_nanos(1);
+                    self.end += Duration::from_nanos(1);
                     self.moves.push((self.end, Move::parse(step, self.nodes)?));
                 }
             }
@@ -117,7 +117,7 @@ impl Script {
     }
 }
 
-fn number<T: std::str::FromStr + Ord + std::fmt::Display>(
+fn number<T: std::str::FromStr + Ord + Copy + std::fmt::Display>(
     text: &str,
     low: T,
     high: T,

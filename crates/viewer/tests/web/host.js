@@ -3,7 +3,12 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { extname, join } from 'node:path';
 
-const TYPES = { '.css': 'text/css', '.html': 'text/html', '.js': 'text/javascript', '.svg': 'image/svg+xml' };
+const TYPES = {
+  '.css': 'text/css',
+  '.html': 'text/html',
+  '.js': 'text/javascript',
+  '.svg': 'image/svg+xml',
+};
 /** A site need not be at the root of its host. */
 const PREFIX = '/some/folder/';
 
@@ -12,9 +17,14 @@ export async function host(folder) {
   const hosted = { bytes: 0 };
   const server = createServer(async ({ url }, answer) => {
     const path = new URL(url, 'http://host').pathname;
-    const file = path.startsWith(PREFIX) && await readFile(join(folder, path.slice(PREFIX.length))).catch(() => null);
+    const file =
+      path.startsWith(PREFIX) &&
+      (await readFile(join(folder, path.slice(PREFIX.length))).catch(() => null));
     hosted.bytes += file?.length ?? 0;
-    answer.writeHead(file ? 200 : 404, { 'Content-Type': TYPES[extname(path)] ?? 'application/octet-stream', 'Cache-Control': 'max-age=600' });
+    answer.writeHead(file ? 200 : 404, {
+      'Content-Type': TYPES[extname(path)] ?? 'application/octet-stream',
+      'Cache-Control': 'max-age=600',
+    });
     answer.end(file || '');
   });
   await new Promise(done => server.listen(0, '127.0.0.1', done));
@@ -22,5 +32,8 @@ export async function host(folder) {
     server.closeAllConnections();
     server.close();
   };
-  return Object.assign(hosted, { address: `http://127.0.0.1:${server.address().port}${PREFIX}`, end });
+  return Object.assign(hosted, {
+    address: `http://127.0.0.1:${server.address().port}${PREFIX}`,
+    end,
+  });
 }

@@ -16,12 +16,20 @@ const AXE = new URL('../../../../target/web/node_modules/axe-core/axe.min.js', i
 
 const json = path => JSON.parse(readFileSync(join(SITE, path), 'utf8'));
 const pieces = json('stage/pieces.json').map(([id]) => ({ id, ...json(`stage/${id}.json`) }));
-const chapters = readdirSync(SITE).filter(name => name.endsWith('.html') && name !== 'index.html'
-  && readFileSync(join(SITE, name), 'utf8').includes('src="figures/'));
+const chapters = readdirSync(SITE).filter(
+  name =>
+    name.endsWith('.html') &&
+    name !== 'index.html' &&
+    readFileSync(join(SITE, name), 'utf8').includes('src="figures/'),
+);
 
 let page, site, folder;
 before(async () => {
-  [site, page, folder] = [await host(SITE), await browser(), mkdtempSync(join(tmpdir(), 'splitbrain-site-'))];
+  [site, page, folder] = [
+    await host(SITE),
+    await browser(),
+    mkdtempSync(join(tmpdir(), 'splitbrain-site-')),
+  ];
   await page.size(1280, 800);
 });
 after(async () => {
@@ -53,31 +61,60 @@ function native({ node, source }, bug, play) {
 
 /** Moves of a reader who clicks on anything, from the middle of a film on. */
 function clicks({ header, states: { nodes }, beat, isStepped }, seed) {
-  const below = count => (seed = (seed * 1103515245 + 12345) % 2 ** 31, (seed >> 8) % count);
+  const below = count => ((seed = (seed * 1103515245 + 12345) % 2 ** 31), (seed >> 8) % count);
   let at = Math.floor(Math.min(header.end, header.calm_from ?? Infinity) / 2e6) * 1e6 + 1;
   const moves = Array.from({ length: 12 }, () => {
-    const one = below(nodes), node = `n${one + 1}`, other = `n${(one + 1) % nodes + 1}`;
-    const rest = Array.from({ length: nodes }, (_, it) => `n${it + 1}`).filter(it => it !== node).join(' ');
+    const one = below(nodes),
+      node = `n${one + 1}`,
+      other = `n${((one + 1) % nodes) + 1}`;
+    const rest = Array.from({ length: nodes }, (_, it) => `n${it + 1}`)
+      .filter(it => it !== node)
+      .join(' ');
     const ask = `ask ${node}: ${header.requests[below(header.requests.length)][1]}`;
-    const all = [`crash ${node}`, `start ${node}`, `start ${other}`, `cut ${node} | ${rest}`, 'heal', `lose ${node} ${other}`, ask, ask];
+    const all = [
+      `crash ${node}`,
+      `start ${node}`,
+      `start ${other}`,
+      `cut ${node} | ${rest}`,
+      'heal',
+      `lose ${node} ${other}`,
+      ask,
+      ask,
+    ];
     return [(at += beat * 2 * below(3) + (isStepped ? 1e6 : 1)), all[below(all.length)]];
   });
-  moves[0][0] = Math.min(moves[0][0], Math.floor(Math.min(header.end, header.calm_from ?? Infinity) / 2e6) * 1e6 + 1);
+  moves[0][0] = Math.min(
+    moves[0][0],
+    Math.floor(Math.min(header.end, header.calm_from ?? Infinity) / 2e6) * 1e6 + 1,
+  );
   return { moves, until: at + beat * 20 };
 }
 
 test('the browser computes the runs of the native program', async () => {
   await open('stage.html');
   for (const piece of pieces) {
-    const told = await inBrowser(piece, piece.plant, {}), play = clicks(told, 1);
+    const told = await inBrowser(piece, piece.plant, {}),
+      play = clicks(told, 1);
     const changed = await inBrowser(piece, piece.plant, play);
-    for (const [film, moves] of [[told, {}], [changed, play]]) {
-      const [here, there] = [film, native(piece, piece.plant, moves)].map(({ run }) => run.trace.about);
+    for (const [film, moves] of [
+      [told, {}],
+      [changed, play],
+    ]) {
+      const [here, there] = [film, native(piece, piece.plant, moves)].map(
+        ({ run }) => run.trace.about,
+      );
       assert.equal(here.digest, there.digest, piece.id);
-      assert.deepEqual(here.findings.map(({ id }) => id), there.findings.map(({ id }) => id), piece.id);
+      assert.deepEqual(
+        here.findings.map(({ id }) => id),
+        there.findings.map(({ id }) => id),
+        piece.id,
+      );
     }
     assert.notEqual(changed.run.trace.about.digest, told.run.trace.about.digest, piece.id);
-    const past = film => ['at', 'kind'].map(it => film.run.trace.events[it].slice(0, eventAt(film, play.moves[0][0] - 1) + 1));
+    const past = film =>
+      ['at', 'kind'].map(it =>
+        film.run.trace.events[it].slice(0, eventAt(film, play.moves[0][0] - 1) + 1),
+      );
     assert.deepEqual(past(changed), past(told), `a move changes the past of ${piece.id}`);
     for (const [bug] of piece.bugs) await inBrowser(piece, bug, play);
   }
@@ -85,33 +122,53 @@ test('the browser computes the runs of the native program', async () => {
 
 test('a panic in the browser is a finding, and the run goes on', async () => {
   await open('stage.html');
-  const bug = 'raft/disk-keeps-conflicts', piece = pieces.find(({ modules }) => modules[bug]);
-  const recipe = readFileSync(new URL('../../../../nodes/raft/recipes/disk-keeps-conflicts.json', import.meta.url), 'utf8');
+  const bug = 'raft/disk-keeps-conflicts',
+    piece = pieces.find(({ modules }) => modules[bug]);
+  const recipe = readFileSync(
+    new URL('../../../../nodes/raft/recipes/disk-keeps-conflicts.json', import.meta.url),
+    'utf8',
+  );
   const order = [{ ...piece, source: { recipe } }, bug, {}];
-  const [here, there] = [await inBrowser(...order), native(...order)].map(({ run }) => run.trace.about);
+  const [here, there] = [await inBrowser(...order), native(...order)].map(
+    ({ run }) => run.trace.about,
+  );
   assert.ok(here.findings.some(({ id }) => id === 'NODE-PANIC'));
   assert.equal(here.digest, there.digest);
 });
 
 /** The place of each text of a picture. */
-const boxes = ({ shapes }) => shapes.filter(({ op, text }) => op === 'text' && text).map(it => {
-  const w = textWidth(it.text, it.size, it.bold), x = it.x - { start: 0, middle: w / 2, end: w }[it.anchor];
-  return { ...it, x, w, y: it.y - it.size * 0.8, h: it.size };
-});
+const boxes = ({ shapes }) =>
+  shapes
+    .filter(({ op, text }) => op === 'text' && text)
+    .map(it => {
+      const w = textWidth(it.text, it.size, it.bold),
+        x = it.x - { start: 0, middle: w / 2, end: w }[it.anchor];
+      return { ...it, x, w, y: it.y - it.size * 0.8, h: it.size };
+    });
 
 test('at any moment, no text is small, cut off or on another', async () => {
   const wrong = new Set();
   await open('stage.html');
   for (const piece of pieces) {
-    const film = await inBrowser(piece, piece.plant, {}), end = Math.min(film.header.end, film.header.calm_from ?? Infinity);
+    const film = await inBrowser(piece, piece.plant, {}),
+      end = Math.min(film.header.end, film.header.calm_from ?? Infinity);
     for (const width of [336, 794]) {
       const scene = scenery(film, width);
-      for (const time of [film.header.end, ...Array.from({ length: 40 }, (_, nth) => end * nth / 39)]) {
+      for (const time of [
+        film.header.end,
+        ...Array.from({ length: 40 }, (_, nth) => (end * nth) / 39),
+      ]) {
         const all = boxes(scene.draw(time));
         all.forEach(({ text, size, x, y, w, h }, nth) => {
-          const under = all.slice(0, nth).find(it => it.x < x + w - 1 && x < it.x + it.w - 1 && it.y < y + h - 1 && y < it.y + it.h - 1);
+          const under = all
+            .slice(0, nth)
+            .find(
+              it =>
+                it.x < x + w - 1 && x < it.x + it.w - 1 && it.y < y + h - 1 && y < it.y + it.h - 1,
+            );
           const isInside = x >= -1 && y >= 0 && x + w <= width + 1 && y + h <= scene.height;
-          if (under || !isInside || size < 12) wrong.add(`${piece.id}, ${width}: ${text} ${under?.text ?? ''}`);
+          if (under || !isInside || size < 12)
+            wrong.add(`${piece.id}, ${width}: ${text} ${under?.text ?? ''}`);
         });
       }
     }
@@ -122,19 +179,25 @@ test('at any moment, no text is small, cut off or on another', async () => {
 const STAGE = nth => `document.querySelectorAll('.stage')[${nth}]`;
 
 async function press(nth, name) {
-  await page.run(`[...${STAGE(nth)}.querySelectorAll('button')].find(it => (it.ariaLabel ?? it.textContent).startsWith('${name}')).focus()`);
+  await page.run(
+    `[...${STAGE(nth)}.querySelectorAll('button')].find(it => (it.ariaLabel ?? it.textContent).startsWith('${name}')).focus()`,
+  );
   await page.press('Enter');
   await page.until(`${STAGE(nth)}.ariaBusy === "false"`);
 }
 
 async function violations() {
   await page.run(readFileSync(AXE, 'utf8'));
-  return page.run('axe.run().then(it => it.violations.map(({ id, nodes }) => `${id}: ${nodes[0].target}`))');
+  return page.run(
+    'axe.run().then(it => it.violations.map(({ id, nodes }) => `${id}: ${nodes[0].target}`))',
+  );
 }
 
 /** Brings the next figure of a chapter into view. */
 async function load(nth) {
-  await page.run(`(${STAGE(nth)} ?? document.querySelector('.offer').previousSibling).scrollIntoView()`);
+  await page.run(
+    `(${STAGE(nth)} ?? document.querySelector('.offer').previousSibling).scrollIntoView()`,
+  );
   await page.until(`${STAGE(nth)}?.querySelector(".node")`);
 }
 
@@ -155,14 +218,25 @@ test('every figure plays in its chapter, and takes a move by keyboard', async ()
         player.seek(0);
         for (player.start(); player.isPlaying; player.advance(1500)) all.add(${STAGE(nth)}.offsetHeight);
         return player.time === player.film.header.end && [...all]; })(${STAGE(nth)})`);
-      assert.equal(heights.length, 1, `figure ${nth} of ${chapter} jumps, or ends early: ${heights}`);
+      assert.equal(
+        heights.length,
+        1,
+        `figure ${nth} of ${chapter} jumps, or ends early: ${heights}`,
+      );
       await page.run(`${STAGE(nth)}.player.seek(0)`);
       await press(nth, 'n1');
       await press(nth, 'Crash');
       assert.equal(await page.run(`${STAGE(nth)}.querySelector('.node').ariaLabel`), 'n1, down');
-      assert.equal(await page.run(`(${STAGE(nth)}.player.pause(), ${STAGE(nth)}.offsetHeight)`), heights[0], `${chapter} ${nth}`);
+      assert.equal(
+        await page.run(`(${STAGE(nth)}.player.pause(), ${STAGE(nth)}.offsetHeight)`),
+        heights[0],
+        `${chapter} ${nth}`,
+      );
     }
-    assert.ok(await page.run('document.documentElement.scrollWidth <= innerWidth'), `${chapter} scrolls sideways`);
+    assert.ok(
+      await page.run('document.documentElement.scrollWidth <= innerWidth'),
+      `${chapter} scrolls sideways`,
+    );
     assert.deepEqual(await violations(), [], chapter);
   }
   assert.ok(played >= pieces.filter(({ id }) => id.startsWith('figure/')).length);
@@ -179,19 +253,30 @@ test('a planted bug shows its finding, and a link carries the run', async () => 
   await page.press('ArrowDown');
   await page.until(`${STAGE(0)}.player.bug === "raft/commits-by-counting"`);
   await toEnd();
-  const found = await verdict(), link = await page.run('document.querySelector(".title a").href');
+  const found = await verdict(),
+    link = await page.run('document.querySelector(".title a").href');
   assert.match(found, /^✗ ALWAYS-VIOLATED/);
   assert.deepEqual(await violations(), []);
   await open(link.slice(site.address.length));
   assert.equal(await verdict(), found);
   await page.until('document.querySelector(".verdict a").href');
-  const [file, anchor] = (await page.run('document.querySelector(".verdict a").href')).slice(site.address.length).split('#');
-  assert.ok(existsSync(join(SITE, file)) && readFileSync(join(SITE, file), 'utf8').includes(`id="${anchor}"`), file);
+  const [file, anchor] = (await page.run('document.querySelector(".verdict a").href'))
+    .slice(site.address.length)
+    .split('#');
+  assert.ok(
+    existsSync(join(SITE, file)) &&
+      readFileSync(join(SITE, file), 'utf8').includes(`id="${anchor}"`),
+    file,
+  );
 });
 
 test('a link with nonsense gets an answer in words', async () => {
-  for (const [link, said] of [['piece=../x', /no \.\.\/x/], ['piece=figure/raft-election&move=5+crash+n9', /"n9" is no node/],
-    ['piece=figure/raft-election&bug=<b>', /cannot be planted/], ['piece=figure/raft-election&at=1e99&loss=-4&quorum=99', /Play/]]) {
+  for (const [link, said] of [
+    ['piece=../x', /no \.\.\/x/],
+    ['piece=figure/raft-election&move=5+crash+n9', /"n9" is no node/],
+    ['piece=figure/raft-election&bug=<b>', /cannot be planted/],
+    ['piece=figure/raft-election&at=1e99&loss=-4&quorum=99', /Play/],
+  ]) {
     await open(`stage.html#${link}`);
     assert.match(await page.run('document.querySelector("main").textContent'), said);
   }
@@ -200,6 +285,9 @@ test('a link with nonsense gets an answer in words', async () => {
 test('the search finds a chapter, and nothing was asked of another host', async () => {
   await open('raft.html?search=quorum');
   await page.until('document.querySelector("#mdbook-searchresults a[href^=quorums]")');
-  assert.deepEqual(page.requests.filter(url => !url.startsWith(site.address) && !/^(data|blob|about):/.test(url)), []);
+  assert.deepEqual(
+    page.requests.filter(url => !url.startsWith(site.address) && !/^(data|blob|about):/.test(url)),
+    [],
+  );
   assert.deepEqual(page.problems, []);
 });

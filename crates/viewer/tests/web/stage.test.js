@@ -26,7 +26,8 @@ const PLAYER = 'document.querySelector(".stage").player';
 const text = selector => page.run(`document.querySelector(${JSON.stringify(selector)}).innerText`);
 
 /** Waits for the stage, whose node may have to be compiled first. */
-const staged = () => page.run(`new Promise(done => { const look = () => document.querySelector('.stage')?.ariaBusy === 'false'
+const staged = () =>
+  page.run(`new Promise(done => { const look = () => document.querySelector('.stage')?.ariaBusy === 'false'
   || document.body.textContent.includes('Not possible') ? done() : setTimeout(look, 20); look(); })`);
 
 async function open(path) {
@@ -46,7 +47,10 @@ async function press(name) {
 
 const toEnd = () => page.run(`${PLAYER}.seek(Infinity)`);
 const make = (...words) => spawnSync(PROGRAM, words, { cwd: site.folder }).status;
-const latest = () => spawnSync('readlink', [join(site.folder, '.splitbrain/runs/latest')]).stdout.toString().trim();
+const latest = () =>
+  spawnSync('readlink', [join(site.folder, '.splitbrain/runs/latest')])
+    .stdout.toString()
+    .trim();
 
 test('a demo keeps its narration, and the reader takes over', async () => {
   await open(site.first);
@@ -83,11 +87,21 @@ test('a figure plays in its chapter: a message is dropped, a link and a group ar
   await open('/guide/raft');
   await page.until('document.querySelector(".offer")');
   await press('Play this figure');
-  const flight = await page.run(`(it => (${PLAYER}.seek(it.sent + 1e6), it))(${PLAYER}.film.flights[0])`);
+  const flight = await page.run(
+    `(it => (${PLAYER}.seek(it.sent + 1e6), it))(${PLAYER}.film.flights[0])`,
+  );
   await press(`n${flight.to + 1}`);
   await press('Drop');
   assert.ok(await page.run(`${PLAYER}.film.flights[0].isLost`));
-  for (const name of ['Cut link', `n${flight.from + 1}`, 'Heal', 'Cut off with', `n${flight.from + 1}`, 'Cut off n']) await press(name);
+  for (const name of [
+    'Cut link',
+    `n${flight.from + 1}`,
+    'Heal',
+    'Cut off with',
+    `n${flight.from + 1}`,
+    'Cut off n',
+  ])
+    await press(name);
   const cuts = await page.run(`${PLAYER}.film.run.troubles.map(it => it.cut.size)`);
   assert.deepEqual(cuts, [1, 1, 12]);
   await page.run('document.querySelector(".stage summary").click()');
@@ -104,10 +118,17 @@ test('a run without a recipe is a recording, and its texts stay texts', async ()
 test('a saved run cannot make the stage start another program', async () => {
   assert.equal(make('sim', 'primary-backup', '--seed', '0'), 1);
   const recipe = join(site.folder, '.splitbrain/runs/latest/recipe.json');
-  writeFileSync(recipe, JSON.stringify({ ...JSON.parse(readFileSync(recipe, 'utf8')), program: './other' }));
-  const film = wanted => page.run(`import('/web/api.js').then(({ post }) => post('/api/v1/stage', ${JSON.stringify(wanted)}))
+  writeFileSync(
+    recipe,
+    JSON.stringify({ ...JSON.parse(readFileSync(recipe, 'utf8')), program: './other' }),
+  );
+  const film = wanted =>
+    page.run(`import('/web/api.js').then(({ post }) => post('/api/v1/stage', ${JSON.stringify(wanted)}))
     .then(it => it.text()).then(it => /"node":"([^"]*)"/.exec(it)[1], why => why.message)`);
   assert.equal(await film({ piece: `run/${latest()}`, play: {} }), 'primary-backup');
-  assert.match(await film({ piece: 'figure/raft-election', bug: './other', play: {} }), /cannot be planted/);
+  assert.match(
+    await film({ piece: 'figure/raft-election', bug: './other', play: {} }),
+    /cannot be planted/,
+  );
   assert.match(await film({ piece: 'figure/../../x', play: {} }), /^no /);
 });

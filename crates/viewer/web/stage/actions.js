@@ -24,7 +24,8 @@ export class Choice {
 
   /** @param {number} node */
   node(node) {
-    const { nodes, purpose, player } = this, isChosen = nodes.includes(node);
+    const { nodes, purpose, player } = this,
+      isChosen = nodes.includes(node);
     this.flight = undefined;
     if (purpose === 'link' && !isChosen) {
       this.purpose = '';
@@ -48,12 +49,19 @@ export class Choice {
   }
 }
 
-/** A text, or a button with its move or its function. @typedef {[text: string, act?: string | (() => void)]} Offer */
+/**
+ * A text, or a button with its move or its function.
+ * @typedef {[text: string, act?: string | (() => void)]} Offer
+ */
 
 /** @type {(player: Player, choice: Choice) => HTMLElement} */
 export function actions(player, choice) {
   const box = h('div', { className: 'actions', role: 'group', 'aria-label': 'Moves' });
-  const request = h('select', { 'aria-label': 'Request' }, player.film.header.requests.map(() => h('option')));
+  const request = h(
+    'select',
+    { 'aria-label': 'Request' },
+    player.film.header.requests.map(() => h('option')),
+  );
   /** @type {Film | null} */
   let known = null;
   /** @type {Offer[]} */
@@ -67,17 +75,29 @@ export function actions(player, choice) {
   };
   player.listeners.push(() => {
     if (known !== player.film) {
-      fresh(known = player.film).forEach(([words, value], nth) =>
-        Object.assign(request.options[nth], { value, text: visible(words, 28) }));
+      fresh((known = player.film)).forEach(([words, value], nth) =>
+        Object.assign(request.options[nth], { value, text: visible(words, 28) }),
+      );
     }
     all = offers(player, choice);
     const texts = all.map(([text]) => text).join('\n');
     if (texts === shown) return;
     shown = texts;
     const focused = [...box.children].findIndex(it => it === document.activeElement);
-    fill(box, all.map(([text, it], nth) => !it ? h('span', null, text)
-      : [text === 'Send' && request, h('button', { type: 'button', onclick: () => act(nth) }, text)]));
-    const near = /** @type {HTMLElement[]} */ ([...box.children].slice(focused)).find(it => it.tagName !== 'SPAN');
+    fill(
+      box,
+      all.map(([text, it], nth) =>
+        !it
+          ? h('span', null, text)
+          : [
+              text === 'Send' && request,
+              h('button', { type: 'button', onclick: () => act(nth) }, text),
+            ],
+      ),
+    );
+    const near = /** @type {HTMLElement[]} */ ([...box.children].slice(focused)).find(
+      it => it.tagName !== 'SPAN',
+    );
     if (focused >= 0) (near ?? box.querySelector('button'))?.focus({ preventScroll: true });
   });
   return box;
@@ -88,7 +108,12 @@ export function actions(player, choice) {
  * and readers tell writes apart by their values.
  * @type {(film: Film) => string[][]}
  */
-function fresh({ header: { requests }, run: { trace: { operations } } }) {
+function fresh({
+  header: { requests },
+  run: {
+    trace: { operations },
+  },
+}) {
   const sent = Array.from({ length: operations.count }, (_, id) => operations.request.get(id));
   const used = new Set(sent.flatMap(text => text.match(/\d+/g) ?? []).map(Number));
   return requests.map(([words, text]) => {
@@ -103,38 +128,61 @@ function fresh({ header: { requests }, run: { trace: { operations } } }) {
 
 /** @type {(player: Player, choice: Choice) => Offer[]} */
 function offers(player, choice) {
-  const { film, time, engine } = player, { nodes: [node], flight, purpose } = choice;
-  if (!engine) return [['This run is a recording: it cannot be changed. Choose a node to see its fields.']];
-  if (time >= (film.header.calm_from ?? Infinity)) return [['All faults have ended. Go back in time to make a move.']];
+  const { film, time, engine } = player,
+    {
+      nodes: [node],
+      flight,
+      purpose,
+    } = choice;
+  if (!engine)
+    return [['This run is a recording: it cannot be changed. Choose a node to see its fields.']];
+  if (time >= (film.header.calm_from ?? Infinity))
+    return [['All faults have ended. Go back in time to make a move.']];
   if (flight && flying(film, time).some(it => it.message === flight.message)) {
     const body = visible(film.run.trace.bodies.get(flight.message) ?? flight.label, 150);
-    return [...drop(player, flight, 'Drop'), [`${named([flight.from])} to ${named([flight.to])}: ${body}`]];
+    return [
+      ...drop(player, flight, 'Drop'),
+      [`${named([flight.from])} to ${named([flight.to])}: ${body}`],
+    ];
   }
   if (node === undefined) {
     const more = film.isStepped ? ' In this run, a timer expires only when you fire it.' : '';
     return [[`Take over at any moment: choose a node or a message.${more}`]];
   }
-  const others = Array.from({ length: film.states.nodes }, (_, it) => it).filter(it => !choice.nodes.includes(it));
+  const others = Array.from({ length: film.states.nodes }, (_, it) => it).filter(
+    it => !choice.nodes.includes(it),
+  );
   const cutOff = `cut ${named(choice.nodes)} | ${named(others)}`;
   /** @type {Offer} */
   const cancel = ['Cancel', () => choice.begin('')];
-  if (purpose === 'link') return [[`Choose the other end of the link of ${named([node])}.`], cancel];
+  if (purpose === 'link')
+    return [[`Choose the other end of the link of ${named([node])}.`], cancel];
   if (purpose === 'group') {
     const cut = () => {
       choice.begin('');
       if (others.length) void player.move(cutOff);
     };
-    return [['Choose the other nodes of the group.'], [`Cut off ${named(choice.nodes)}`, cut], cancel];
+    return [
+      ['Choose the other nodes of the group.'],
+      [`Cut off ${named(choice.nodes)}`, cut],
+      cancel,
+    ];
   }
   return [[`${named([node])}:`], ...ofNode(player, choice, node, others.length ? cutOff : '')];
 }
 
 /** @type {(player: Player, choice: Choice, node: number, cutOff: string) => Offer[]} */
 function ofNode(player, choice, node, cutOff) {
-  const { film, time } = player, name = named([node]), isTimed = !film.isStepped;
+  const { film, time } = player,
+    name = named([node]),
+    isTimed = !film.isStepped;
   const { isDown, isPaused, isLying } = status(film, node, eventAt(film, time));
   if (isDown) return [['Restart', `start ${name}`]];
-  const kinds = new Map(timers(film, node, time).reverse().map(it => [firstWord(it.name), it.name]));
+  const kinds = new Map(
+    timers(film, node, time)
+      .reverse()
+      .map(it => [firstWord(it.name), it.name]),
+  );
   const coming = player.isPlaying ? [] : flying(film, time).filter(({ to }) => to === node);
   /** @type {(Offer | false | '' | undefined)[]} */
   const all = [
@@ -144,18 +192,31 @@ function ofNode(player, choice, node, cutOff) {
     film.states.nodes > 2 && ['Cut off with…', () => choice.begin('group')],
     film.states.nodes > 2 && isTimed && ['Cut link…', () => choice.begin('link')],
     film.header.has_clocks && ['Clock +200ms', `skew ${name} +200ms`],
-    isTimed && film.header.can_lie && (isLying ? ['Be honest', `honest ${name}`] : ['Lie', `lie ${name} equivocation`]),
+    isTimed &&
+      film.header.can_lie &&
+      (isLying ? ['Be honest', `honest ${name}`] : ['Lie', `lie ${name} equivocation`]),
     film.header.requests.length > 0 && ['Send', `ask ${name}: `],
-    ...[...kinds].sort().slice(0, BUTTONS + 1).map(([kind, timer]) =>
-      /** @type {Offer} */ ([`Fire ${visible(kind, 16)}`, `expire ${timer} of ${name}`])),
-    ...coming.flatMap(it => drop(player, it, `Drop ${visible(it.label, 18)} of ${named([it.from])}`)).slice(0, BUTTONS),
+    ...[...kinds]
+      .sort()
+      .slice(0, BUTTONS + 1)
+      .map(
+        ([kind, timer]) =>
+          /** @type {Offer} */ ([`Fire ${visible(kind, 16)}`, `expire ${timer} of ${name}`]),
+      ),
+    ...coming
+      .flatMap(it => drop(player, it, `Drop ${visible(it.label, 18)} of ${named([it.from])}`))
+      .slice(0, BUTTONS),
   ];
-  return all.flatMap(offer => offer ? [offer] : []);
+  return all.flatMap(offer => (offer ? [offer] : []));
 }
 
-/** The move that loses a message, unless it is lost already. @type {(player: Player, flight: Flight, text: string) => Offer[]} */
+/**
+ * The move that loses a message, unless it is lost already.
+ * @type {(player: Player, flight: Flight, text: string) => Offer[]}
+ */
 function drop({ film, time }, { from, to, message }, text) {
-  const older = film.flights.filter(it => it.from === from && it.to === to && it.sent <= time && time < it.ends)
+  const older = film.flights
+    .filter(it => it.from === from && it.to === to && it.sent <= time && time < it.ends)
     .findIndex(it => it.message === message);
   return older < 0 ? [] : [[text, `lose ${named([from, to])} ${older}`]];
 }

@@ -5,12 +5,18 @@ import { isCut } from './actions.js';
 
 const SPEEDS = [0.25, 0.5, 1, 2, 4, 8];
 
-/** Changes a property, if its value is new. @type {<T, K extends keyof T>(it: T, name: K, value: T[K]) => void} */
-export const set = (it, name, value) => { if (it[name] !== value) it[name] = value; };
+/**
+ * Changes a property, if its value is new.
+ * @type {<T, K extends keyof T>(it: T, name: K, value: T[K]) => void}
+ */
+export const set = (it, name, value) => {
+  if (it[name] !== value) it[name] = value;
+};
 
 /**
  * A button that stays in its place, and keeps the focus, while it cannot be used.
- * @type {(player: Player, text: string, act: () => unknown, isUsable?: () => boolean) => HTMLButtonElement}
+ * @type {(player: Player, text: string, act: () => unknown, isUsable?: () => boolean) =>
+ * HTMLButtonElement}
  */
 function button(player, text, act, isUsable = () => true) {
   const it = h('button', { type: 'button', onclick: () => isUsable() && act() }, text);
@@ -20,21 +26,36 @@ function button(player, text, act, isUsable = () => true) {
 
 /** @type {(player: Player) => HTMLElement} */
 export function transport(player) {
-  const play = button(player, 'Play', () => player.isPlaying ? player.pause() : player.start());
+  const play = button(player, 'Play', () => (player.isPlaying ? player.pause() : player.start()));
   const slider = h('input', {
-    type: 'range', min: 0, step: 'any', 'aria-label': 'Time', oninput: () => player.seek(slider.valueAsNumber),
+    type: 'range',
+    min: 0,
+    step: 'any',
+    'aria-label': 'Time',
+    oninput: () => player.seek(slider.valueAsNumber),
     onkeydown: (/** @type {KeyboardEvent} */ event) => {
       if (event.key !== 'ArrowLeft' && event.key !== 'ArrowRight') return;
       event.preventDefault();
       player.nudge(event.key === 'ArrowLeft' ? -1 : 1);
     },
   });
-  const speed = h('select', { 'aria-label': 'Speed', onchange: () => { player.speed = Number(speed.value); } },
-    SPEEDS.map(value => h('option', { value, selected: value === 1 }, `${value}×`)));
+  const speed = h(
+    'select',
+    {
+      'aria-label': 'Speed',
+      onchange: () => {
+        player.speed = Number(speed.value);
+      },
+    },
+    SPEEDS.map(value => h('option', { value, selected: value === 1 }, `${value}×`)),
+  );
   const now = h('span', { className: 'now' });
   play.className = 'play';
   player.listeners.push(() => {
-    const { time, film: { header, isStepped } } = player;
+    const {
+      time,
+      film: { header, isStepped },
+    } = player;
     const text = instant(isStepped ? 'none' : 'virtual', Math.floor(time / 1e6) * 1e6);
     set(play, 'textContent', player.isPlaying ? 'Pause' : 'Play');
     set(slider, 'max', `${Math.max(header.end, 1)}`);
@@ -42,41 +63,98 @@ export function transport(player) {
     set(slider, 'ariaValueText', text);
     set(now, 'textContent', text);
   });
-  return h('div', { className: 'transport', role: 'group', 'aria-label': 'Time' }, play,
-    button(player, 'Back', () => player.back(), () => player.time > 0 || player.step > 0),
-    button(player, 'Next', () => player.next()), speed, now, slider);
+  return h(
+    'div',
+    { className: 'transport', role: 'group', 'aria-label': 'Time' },
+    play,
+    button(
+      player,
+      'Back',
+      () => player.back(),
+      () => player.time > 0 || player.step > 0,
+    ),
+    button(player, 'Next', () => player.next()),
+    speed,
+    now,
+    slider,
+  );
 }
 
 /** @type {(player: Player) => HTMLElement} */
 export function settings(player) {
-  const { piece, film: { header: { script, goes_on: goesOn, told } } } = player;
-  const isScripted = told !== undefined || goesOn, isOpen = () => player.time < (player.film.header.calm_from ?? Infinity);
-  const bug = h('select', { onchange: () => player.change(() => ({}), bug.value || null) }, h('option', { value: '' }, 'none'),
-    piece.bugs.map(([name, title]) => h('option', { value: name, title }, visible(name.split('/').at(-1) ?? '', 30))));
-  player.listeners.push(() => { if (!player.waiting) set(bug, 'value', player.bug ?? ''); });
-  return h('div', { className: 'settings', role: 'group', 'aria-label': 'Cluster' },
-    button(player, 'Heal', () => player.move('heal'), () => isCut(player)),
-    isScripted && !piece.is_model && button(player, 'Heal and judge', () => player.move('finish'), isOpen),
-    button(player, 'Undo', () => player.undo(), () => player.play.moves.length > 0),
+  const {
+    piece,
+    film: {
+      header: { script, goes_on: goesOn, told },
+    },
+  } = player;
+  const isScripted = told !== undefined || goesOn,
+    isOpen = () => player.time < (player.film.header.calm_from ?? Infinity);
+  const bug = h(
+    'select',
+    { onchange: () => player.change(() => ({}), bug.value || null) },
+    h('option', { value: '' }, 'none'),
+    piece.bugs.map(([name, title]) =>
+      h('option', { value: name, title }, visible(name.split('/').at(-1) ?? '', 30)),
+    ),
+  );
+  player.listeners.push(() => {
+    if (!player.waiting) set(bug, 'value', player.bug ?? '');
+  });
+  return h(
+    'div',
+    { className: 'settings', role: 'group', 'aria-label': 'Cluster' },
+    button(
+      player,
+      'Heal',
+      () => player.move('heal'),
+      () => isCut(player),
+    ),
+    isScripted &&
+      !piece.is_model &&
+      button(player, 'Heal and judge', () => player.move('finish'), isOpen),
+    button(
+      player,
+      'Undo',
+      () => player.undo(),
+      () => player.play.moves.length > 0,
+    ),
     button(player, 'Reset', () => player.reset()),
     piece.bugs.length > 0 && h('label', null, 'Plant a bug ', bug),
     isScripted && [
       slider(player, 'Loss', 'loss', [0, 60, 5], ' %'),
-      slider(player, 'Latency', 'latency', [script.latency / 4, script.latency * 5, script.latency / 4].map(Math.ceil), 'ms'),
-      script.quorum !== null && slider(player, 'Quorum', 'quorum', [1, script.nodes, 1], ` of ${script.nodes}`),
-    ]);
+      slider(
+        player,
+        'Latency',
+        'latency',
+        [script.latency / 4, script.latency * 5, script.latency / 4].map(Math.ceil),
+        'ms',
+      ),
+      script.quorum !== null &&
+        slider(player, 'Quorum', 'quorum', [1, script.nodes, 1], ` of ${script.nodes}`),
+    ],
+  );
 }
 
 /**
  * A setting holds for the whole run.
- * @type {(player: Player, text: string, name: 'loss' | 'latency' | 'quorum', range: number[], unit: string) => HTMLElement}
+ * @type {(player: Player, text: string, name: 'loss' | 'latency' | 'quorum', range: number[], unit:
+ * string) => HTMLElement}
  */
 function slider(player, text, name, [min, max, step], unit) {
-  const usual = player.film.header.script[name] ?? 0, shown = h('span', { 'aria-hidden': 'true' });
-  const tell = () => set(shown, 'textContent', input.ariaValueText = `${input.value}${unit}`);
+  const usual = player.film.header.script[name] ?? 0,
+    shown = h('span', { 'aria-hidden': 'true' });
+  const tell = () => set(shown, 'textContent', (input.ariaValueText = `${input.value}${unit}`));
   const input = h('input', {
-    type: 'range', min, max, step, oninput: tell,
-    onchange: () => player.change(() => ({ [name]: input.valueAsNumber === usual ? undefined : input.valueAsNumber })),
+    type: 'range',
+    min,
+    max,
+    step,
+    oninput: tell,
+    onchange: () =>
+      player.change(() => ({
+        [name]: input.valueAsNumber === usual ? undefined : input.valueAsNumber,
+      })),
   });
   let known = NaN;
   player.listeners.push(() => {

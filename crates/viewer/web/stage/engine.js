@@ -16,7 +16,7 @@ const json = async path => (await get(new URL(path, ROOT).href)).json();
 const served = {
   isInPage: false,
   list: () => json('api/v1/stage'),
-  piece: async id => ({ id, ...await json(`api/v1/stage/${encodeURI(id)}`) }),
+  piece: async id => ({ id, ...(await json(`api/v1/stage/${encodeURI(id)}`)) }),
   film: async ({ id }, bug, play) =>
     (await post('/api/v1/stage', { piece: id, bug, play })).arrayBuffer(),
   chapter: name => `/guide/${name}`,
@@ -26,7 +26,10 @@ const served = {
 /** @type {Map<string, Promise<WebAssembly.Module>>} */
 const modules = new Map();
 
-/** A web host may have unpacked the file already. @type {(name: string) => Promise<WebAssembly.Module>} */
+/**
+ * A web host may have unpacked the file already.
+ * @type {(name: string) => Promise<WebAssembly.Module>}
+ */
 async function compile(name) {
   const file = await (await get(new URL(`stage/${name}.wasm.gz`, ROOT).href)).blob();
   const isPacked = new Uint8Array(await file.slice(0, 1).arrayBuffer())[0] !== 0;
@@ -43,7 +46,8 @@ export async function filmed(module, order) {
   for (const panics = []; panics.length <= PANICS_MAX;) {
     const it = /** @type {any} */ ((await WebAssembly.instantiate(module)).exports);
     /** @type {() => ArrayBuffer} */
-    const output = () => it.memory.buffer.slice(it.address() >>> 0, (it.address() >>> 0) + it.length());
+    const output = () =>
+      it.memory.buffer.slice(it.address() >>> 0, (it.address() >>> 0) + it.length());
     const input = new TextEncoder().encode(JSON.stringify([order, panics]));
     it.resize(input.length);
     new Uint8Array(it.memory.buffer).set(input, it.address() >>> 0);
@@ -67,7 +71,7 @@ const inPage = {
   list: () => json('stage/pieces.json'),
   async piece(id) {
     if (!/^\w+\/[\w-]+$/.test(id)) throw new Error(`no ${id}`);
-    return { id, ...await json(`stage/${id}.json`) };
+    return { id, ...(await json(`stage/${id}.json`)) };
   },
   async film({ node, source, modules: names = {} }, bug, play) {
     const name = names[bug ?? node];
@@ -82,4 +86,4 @@ const inPage = {
 };
 
 /** Only the pages of the server have its key. @type {() => Engine} */
-export const engine = () => document.querySelector('meta[name=key]') ? served : inPage;
+export const engine = () => (document.querySelector('meta[name=key]') ? served : inPage);

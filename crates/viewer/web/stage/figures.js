@@ -9,20 +9,31 @@ const IS_CALM = matchMedia('(prefers-reduced-motion: reduce)');
 
 /** @type {(still: HTMLElement, name: string) => void} */
 function animate(still, name) {
-  const status = h('span', { role: 'status' }), from = engine();
-  const offer = h('p', { className: 'offer' },
-    h('button', { type: 'button', onclick: () => open(true) }, 'Play this figure'), ' ', status);
+  const status = h('span', { role: 'status' }),
+    from = engine();
+  const offer = h(
+    'p',
+    { className: 'offer' },
+    h('button', { type: 'button', onclick: () => open(true) }, 'Play this figure'),
+    ' ',
+    status,
+  );
   let isOpening = false;
   const open = async (/** @type {boolean} */ isAsked) => {
     if (isOpening) return;
     isOpening = true;
-    status.textContent = from.isInPage ? 'Loading …' : 'The node is compiled. The first one may take a minute …';
+    status.textContent = from.isInPage
+      ? 'Loading …'
+      : 'The node is compiled. The first one may take a minute …';
     try {
-      const player = await Player.open(from, new URLSearchParams({ piece: `figure/${name}` })), element = stage(player);
+      const player = await Player.open(from, new URLSearchParams({ piece: `figure/${name}` })),
+        element = stage(player);
       still.replaceWith(element);
       offer.remove();
       if (isAsked) element.querySelector('button')?.focus({ preventScroll: true });
-      once(element, { threshold: 0.6 }, () => { if (!IS_CALM.matches && !player.time) player.start(true); });
+      once(element, { threshold: 0.6 }, () => {
+        if (!IS_CALM.matches && !player.time) player.start(true);
+      });
     } catch (why) {
       [status.textContent, isOpening] = [refusal(why), false];
     }
@@ -32,10 +43,16 @@ function animate(still, name) {
   if (from.isInPage) once(still, { rootMargin: '100px' }, () => open(false));
 }
 
-/** Acts when an element comes into view. @type {(element: Element, options: IntersectionObserverInit, act: () => void) => void} */
+/**
+ * Acts when an element comes into view.
+ * @type {(element: Element, options: IntersectionObserverInit, act: () => void) => void}
+ */
 function once(element, options, act) {
   const observer = new IntersectionObserver(all => {
-    if (!all.some(it => it.isIntersecting && it.intersectionRatio >= Number(options.threshold ?? 0))) return;
+    if (
+      !all.some(it => it.isIntersecting && it.intersectionRatio >= Number(options.threshold ?? 0))
+    )
+      return;
     observer.disconnect();
     act();
   }, options);
@@ -43,7 +60,8 @@ function once(element, options, act) {
 }
 
 for (const image of document.querySelectorAll('main img')) {
-  const [, name] = /^figures\/([\w-]+)\.svg$/.exec(image.getAttribute('src') ?? '') ?? [], still = image.closest('p');
+  const [, name] = /^figures\/([\w-]+)\.svg$/.exec(image.getAttribute('src') ?? '') ?? [],
+    still = image.closest('p');
   // mdBook has a second copy of each picture, to enlarge it.
   if (name && still?.querySelector('img') === image) animate(still, name);
 }

@@ -20,16 +20,29 @@ export function readFilm(bytes) {
 
 /** A saved run that nobody can change, as a film. @type {(bytes: ArrayBuffer) => Film} */
 export function recorded(bytes) {
-  const trace = readTrace(bytes), { at, count } = trace.events;
-  const script = { title: '', nodes: 0, loss: 0, latency: 0, quorum: null, show: [], hide: [], still: null };
+  const trace = readTrace(bytes),
+    { at, count } = trace.events;
+  const script = {
+    title: '',
+    nodes: 0,
+    loss: 0,
+    latency: 0,
+    quorum: null,
+    show: [],
+    hide: [],
+    still: null,
+  };
   const latency = trace.about.time === 'none' ? undefined : 5e6;
   return film({ end: at[count - 1] ?? 0, latency, requests: [], script }, trace);
 }
 
 /** @type {(header: Header, trace: Trace) => Film} */
 function film(header, trace) {
-  const run = linked(trace), all = states(trace), { events, texts } = trace;
-  const isStepped = header.latency === undefined, beat = isStepped ? 3 * STEP : header.latency || STEP;
+  const run = linked(trace),
+    all = states(trace),
+    { events, texts } = trace;
+  const isStepped = header.latency === undefined,
+    beat = isStepped ? 3 * STEP : header.latency || STEP;
   /** @type {Map<string, number[]>} */
   const armed = new Map();
   for (let id = 0; id < events.count; id++) {
@@ -38,7 +51,8 @@ function film(header, trace) {
     (armed.get(key) ?? armed.set(key, []).get(key))?.push(id);
   }
   const flights = between(run, all.nodes, beat, header.script.hide);
-  const paragraphs = told(header), finding = certain(run, header);
+  const paragraphs = told(header),
+    finding = certain(run, header);
   return { header, run, states: all, isStepped, beat, flights, paragraphs, armed, finding };
 }
 
@@ -46,16 +60,31 @@ function film(header, trace) {
 function between({ flights, trace: { events, texts, labels, messages } }, nodes, beat, hidden) {
   const all = [];
   for (let flight = 0; flight < flights.count; flight++) {
-    const send = flights.send[flight], from = events.lane[send], to = events.peer[send];
+    const send = flights.send[flight],
+      from = events.lane[send],
+      to = events.peer[send];
     if (from >= nodes || to >= nodes || from === to) continue;
     const note = events.kind[send - 1] === NOTE ? texts.get(events.ref[send - 1]) : '';
-    const message = events.ref[send], label = labels.get(messages.label[message]);
-    const sent = events.at[send], ends = events.at[flights.end[flight]] ?? Infinity;
+    const message = events.ref[send],
+      label = labels.get(messages.label[message]);
+    const sent = events.at[send],
+      ends = events.at[flights.end[flight]] ?? Infinity;
     const isLost = flights.fate[flight] === LOST;
     // A message that is lost as it leaves still goes half of its way.
     const gone = isLost ? (ends > sent ? ends : sent + beat / 2) + beat * AFTER_LOSS : ends;
     const isLie = note.startsWith(`lies to n${to + 1}: `) && !note.includes(': withholds ');
-    all.push({ from, to, label, message, sent, ends, gone, isLost, isLie, isHidden: hidden.includes(label) });
+    all.push({
+      from,
+      to,
+      label,
+      message,
+      sent,
+      ends,
+      gone,
+      isLost,
+      isLie,
+      isHidden: hidden.includes(label),
+    });
   }
   return all;
 }
@@ -76,59 +105,100 @@ function told({ paragraphs = [], told, end }) {
 /** @type {(run: Run, header: Header) => Film['finding']} */
 function certain({ trace: { about, events, operations } }, { end }) {
   const found = about.findings.map(finding => {
-    const times = [...finding.events.map(id => events.at[id]),
-      ...finding.operations.map(id => operations.completed[id] || operations.invoked[id])];
-    return { ...finding, at: times.length && !finding.id.startsWith('LIVE') ? Math.max(...times) : end };
+    const times = [
+      ...finding.events.map(id => events.at[id]),
+      ...finding.operations.map(id => operations.completed[id] || operations.invoked[id]),
+    ];
+    return {
+      ...finding,
+      at: times.length && !finding.id.startsWith('LIVE') ? Math.max(...times) : end,
+    };
   });
   return found.sort((a, b) => a.at - b.at)[0] ?? null;
 }
 
 /** The last event up to this time. @type {(film: Film, time: number) => number} */
-export const eventAt = ({ run: { trace: { events } } }, time) =>
-  lowerBound(events.at, events.count, Math.floor(time) + 1) - 1;
+export const eventAt = (
+  {
+    run: {
+      trace: { events },
+    },
+  },
+  time,
+) => lowerBound(events.at, events.count, Math.floor(time) + 1) - 1;
 
 /** @type {<T extends Span>(spans: T[], event: number) => T[]} */
-export const during = (spans, event) => spans.filter(({ begin, end }) => begin <= event && event < end);
+export const during = (spans, event) =>
+  spans.filter(({ begin, end }) => begin <= event && event < end);
 
 /** What is known about a node after an event. */
-export function status(/** @type {Film} */ { run }, /** @type {number} */ node, /** @type {number} */ event) {
+export function status(
+  /** @type {Film} */ { run },
+  /** @type {number} */ node,
+  /** @type {number} */ event,
+) {
   const [gap] = during(run.gaps[node], event);
-  const faults = run.trace.about.faults.filter(({ lane, begin, end }) =>
-    lane === node && begin !== null && begin <= event && event < (end ?? Infinity));
+  const faults = run.trace.about.faults.filter(
+    ({ lane, begin, end }) =>
+      lane === node && begin !== null && begin <= event && event < (end ?? Infinity),
+  );
   const jumps = faults.map(({ fault }) => Number(fault?.clock?.fault?.jump ?? 0));
   return {
-    isDown: Boolean(gap && !gap.isPause), isPaused: Boolean(gap?.isPause),
-    isLying: faults.some(({ fault }) => fault?.lie), skew: jumps.reduce((a, b) => a + b, 0),
+    isDown: Boolean(gap && !gap.isPause),
+    isPaused: Boolean(gap?.isPause),
+    isLying: faults.some(({ fault }) => fault?.lie),
+    skew: jumps.reduce((a, b) => a + b, 0),
     role: during(run.roles[node], event)[0]?.name ?? '',
   };
 }
 
 /** The links that are cut, each as `from to`. @type {(film: Film, event: number) => Set<string>} */
-export const cuts = ({ run }, event) => new Set(during(run.troubles, event).flatMap(({ cut }) => [...cut]));
+export const cuts = ({ run }, event) =>
+  new Set(during(run.troubles, event).flatMap(({ cut }) => [...cut]));
 
 /**
- * The timers of a node that are set, the next one first, each with the part of its time that is left.
+ * The timers of a node that are set, the next one first, each with the part of its time that is
+ * left.
  * @type {(film: Film, node: number, time: number) => { name: string, left: number }[]}
  */
 export function timers(film, node, time) {
-  const { header, states: all, armed, run: { trace: { events } } } = film, event = eventAt(film, time);
-  const hidden = [...header.script.hide, ...header.hidden ?? []];
+  const {
+      header,
+      states: all,
+      armed,
+      run: {
+        trace: { events },
+      },
+    } = film,
+    event = eventAt(film, time);
+  const hidden = [...header.script.hide, ...(header.hidden ?? [])];
   if (event >= all.end || status(film, node, event).isDown) return [];
-  return partsOf(all.timer, node, event).filter(({ name }) => !hidden.includes(firstWord(name)))
+  return partsOf(all.timer, node, event)
+    .filter(({ name }) => !hidden.includes(firstWord(name)))
     .map(({ name }) => {
-      const sets = armed.get(`${node} ${name}`) ?? [], set = sets[lowerBound(sets, sets.length, event + 1) - 1];
-      const span = events.extra[set] || 1, rest = set === undefined ? span : events.at[set] + span - time;
+      const sets = armed.get(`${node} ${name}`) ?? [],
+        set = sets[lowerBound(sets, sets.length, event + 1) - 1];
+      const span = events.extra[set] || 1,
+        rest = set === undefined ? span : events.at[set] + span - time;
       return { name, left: Math.min(1, Math.max(0, rest / span)), rest };
-    }).sort((a, b) => a.rest - b.rest);
+    })
+    .sort((a, b) => a.rest - b.rest);
 }
 
 /** The messages that are drawn at this time. @type {(film: Film, time: number) => Flight[]} */
 export const flying = ({ flights }, time) =>
   flights.filter(({ sent, gone, isHidden }) => sent <= time && time < gone && !isHidden);
 
-/** How much of the film's time passes in a millisecond. @type {(film: Film, time: number) => number} */
+/**
+ * How much of the film's time passes in a millisecond.
+ * @type {(film: Film, time: number) => number}
+ */
 export function pace(film, time) {
-  const { header: { quiet = [], calm_from: calm = Infinity }, beat, isStepped } = film;
+  const {
+    header: { quiet = [], calm_from: calm = Infinity },
+    beat,
+    isStepped,
+  } = film;
   if (isStepped) return STEP / (quiet.some(([from, to]) => from <= time && time < to) ? 12 : 220);
-  return beat / 600 * (time > calm + beat * 15 ? 40 : flying(film, time).length ? 1 : 5);
+  return (beat / 600) * (time > calm + beat * 15 ? 40 : flying(film, time).length ? 1 : 5);
 }

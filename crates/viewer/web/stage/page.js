@@ -7,11 +7,16 @@ import { recorded } from './film.js';
 import { Player } from './player.js';
 import { stage } from './stage.js';
 
-const from = engine(), main = h('main');
+const from = engine(),
+  main = h('main');
 
-/** A saved run that no program can repeat is still shown. @type {(link: URLSearchParams) => Promise<Player>} */
+/**
+ * A saved run that no program can repeat is still shown.
+ * @type {(link: URLSearchParams) => Promise<Player>}
+ */
 async function open(link) {
-  const id = link.get('piece') ?? '', run = from.isInPage ? undefined : /^run\/([\w.-]+)$/.exec(id)?.[1];
+  const id = link.get('piece') ?? '',
+    run = from.isInPage ? undefined : /^run\/([\w.-]+)$/.exec(id)?.[1];
   try {
     return await Player.open(from, link);
   } catch (why) {
@@ -26,35 +31,82 @@ async function open(link) {
 
 async function list() {
   const all = await from.list();
-  return [['figure/', 'Figures of the guide'], ['demo/', 'Demos']].map(([kind, title]) => [h('h2', null, title),
-    h('ul', null, all.filter(([id]) => id.startsWith(kind)).map(([id, title]) =>
-      h('li', null, h('a', { href: `#piece=${id}` }, visible(title)))))]);
+  return [
+    ['figure/', 'Figures of the guide'],
+    ['demo/', 'Demos'],
+  ].map(([kind, title]) => [
+    h('h2', null, title),
+    h(
+      'ul',
+      null,
+      all
+        .filter(([id]) => id.startsWith(kind))
+        .map(([id, title]) => h('li', null, h('a', { href: `#piece=${id}` }, visible(title)))),
+    ),
+  ]);
 }
 
 /** @type {(player: Player) => any[]} */
 function played(player) {
   const [, run] = /^run\/(.+)/.exec(player.piece.id) ?? [];
   document.title = `${visible(player.piece.title, 80)} – splitbrain`;
-  let shown = location.hash, timer = 0;
+  let shown = location.hash,
+    timer = 0;
   // Browsers allow only a few changes of the address in a second.
   player.listeners.push(() => {
     clearTimeout(timer);
-    timer = setTimeout(() => { if (location.hash === shown) history.replaceState(null, '', shown = player.link()); }, 150);
+    timer = setTimeout(() => {
+      if (location.hash === shown) history.replaceState(null, '', (shown = player.link()));
+    }, 150);
   });
-  return [stage(player), run && h('p', null, h('a', { href: `/runs/${run}` }, 'The saved run as a space-time diagram, with all its events'))];
+  return [
+    stage(player),
+    run &&
+      h(
+        'p',
+        null,
+        h(
+          'a',
+          { href: `/runs/${run}` },
+          'The saved run as a space-time diagram, with all its events',
+        ),
+      ),
+  ];
 }
 
 async function show() {
-  const { hash } = location, link = new URLSearchParams(hash.slice(1));
+  const { hash } = location,
+    link = new URLSearchParams(hash.slice(1));
   delete document.documentElement.dataset.ready;
-  fill(main, h('p', { role: 'status' }, from.isInPage ? 'Loading …' : 'Loading … If the node must be compiled, this may take a minute.'));
-  const content = await (link.has('piece') ? open(link).then(played) : list()).catch(why => h('p', null, refusal(why)));
+  fill(
+    main,
+    h(
+      'p',
+      { role: 'status' },
+      from.isInPage
+        ? 'Loading …'
+        : 'Loading … If the node must be compiled, this may take a minute.',
+    ),
+  );
+  const content = await (link.has('piece') ? open(link).then(played) : list()).catch(why =>
+    h('p', null, refusal(why)),
+  );
   if (hash !== location.hash) return;
   fill(main, content);
   document.documentElement.dataset.ready = 'true';
 }
 
-fill(document.body, h('header', null, h('h1', null, 'The stage'), h('a', { href: from.chapter('map') }, 'Guide'),
-  h('a', { href: '#' }, 'All figures and demos'), !from.isInPage && h('a', { href: '/' }, 'Runs')), main);
+fill(
+  document.body,
+  h(
+    'header',
+    null,
+    h('h1', null, 'The stage'),
+    h('a', { href: from.chapter('map') }, 'Guide'),
+    h('a', { href: '#' }, 'All figures and demos'),
+    !from.isInPage && h('a', { href: '/' }, 'Runs'),
+  ),
+  main,
+);
 addEventListener('hashchange', show);
 void show();

@@ -31,7 +31,11 @@ export class Player {
 
   /**
    * Without an engine, the film is a recording, and cannot be changed.
-   * @param {Engine | null} engine @param {Piece} piece @param {string | null} bug @param {Play} play @param {Film} film
+   * @param {Engine | null} engine
+   * @param {Piece} piece
+   * @param {string | null} bug
+   * @param {Play} play
+   * @param {Film} film
    */
   constructor(engine, piece, bug, play, film) {
     this.engine = engine;
@@ -54,17 +58,27 @@ export class Player {
     /** @type {Play} */
     const play = {
       until: time,
-      moves: link.getAll('move').map(it => [whole(it.split(' ')[0]), it.slice(it.indexOf(' ') + 1)]),
+      moves: link
+        .getAll('move')
+        .map(it => [whole(it.split(' ')[0]), it.slice(it.indexOf(' ') + 1)]),
     };
-    for (const name of SETTINGS) if (link.has(name)) play[name] = Math.min(whole(link.get(name)), 1000);
-    const player = new Player(engine, piece, bug, play, readFilm(await engine.film(piece, bug, play)));
+    for (const name of SETTINGS)
+      if (link.has(name)) play[name] = Math.min(whole(link.get(name)), 1000);
+    const player = new Player(
+      engine,
+      piece,
+      bug,
+      play,
+      readFilm(await engine.film(piece, bug, play)),
+    );
     player.seek(time);
     return player;
   }
 
   /** The part of an address that leads back to this moment of this run. */
   link() {
-    const { piece, bug, play, time } = this, link = new URLSearchParams({ piece: piece.id });
+    const { piece, bug, play, time } = this,
+      link = new URLSearchParams({ piece: piece.id });
     if (bug !== piece.plant) link.set('bug', bug ?? '');
     for (const name of SETTINGS) if (play[name] !== undefined) link.set(name, `${play[name]}`);
     for (const move of play.moves) link.append('move', move.join(' '));
@@ -119,35 +133,46 @@ export class Player {
 
   /** Plays the next paragraph. Without one, it goes to the next event. */
   next() {
-    const { paragraphs } = this.film, now = paragraphs[this.step];
-    if (!now || this.isOwn || this.time >= now.to && !paragraphs[this.step + 1]) return this.nudge(1);
+    const { paragraphs } = this.film,
+      now = paragraphs[this.step];
+    if (!now || this.isOwn || (this.time >= now.to && !paragraphs[this.step + 1]))
+      return this.nudge(1);
     if (this.isPlaying && this.time < now.to) return this.seek(now.to, this.step);
     if (this.time >= now.to) this.step++;
     this.start(true);
   }
 
   back() {
-    const { paragraphs } = this.film, now = paragraphs[this.step];
+    const { paragraphs } = this.film,
+      now = paragraphs[this.step];
     if (!now || this.isOwn || this.time > now.to) return this.nudge(-1);
     this.seek(now.from, Math.max(0, this.step - 1));
   }
 
   /** Goes to the next or the previous event. @param {1 | -1} way */
   nudge(way) {
-    const { at, count } = this.film.run.trace.events, times = at.subarray(0, count);
-    this.seek(way > 0 ? times.find(it => it > this.time) ?? Infinity : times.findLast(it => it < this.time - 1) ?? 0);
+    const { at, count } = this.film.run.trace.events,
+      times = at.subarray(0, count);
+    this.seek(
+      way > 0
+        ? (times.find(it => it > this.time) ?? Infinity)
+        : (times.findLast(it => it < this.time - 1) ?? 0),
+    );
   }
 
   /** Lets milliseconds of the reader's time pass. @param {number} passed */
   advance(passed) {
     if (!this.isPlaying || this.waiting) return;
-    const { paragraphs, header, finding } = this.film, before = this.time;
+    const { paragraphs, header, finding } = this.film,
+      before = this.time;
     this.reading = Math.max(0, this.reading - passed * this.speed);
     if (this.reading) return;
-    const now = this.isOwn ? undefined : paragraphs[this.step], next = now && paragraphs[this.step + 1];
+    const now = this.isOwn ? undefined : paragraphs[this.step],
+      next = now && paragraphs[this.step + 1];
     const stop = next ? now.to : header.end;
     this.time = Math.min(stop, before + passed * this.speed * pace(this.film, before));
-    const isNews = finding && before < finding.at && finding.at <= this.time && (this.isOwn || this.isAltered);
+    const isNews =
+      finding && before < finding.at && finding.at <= this.time && (this.isOwn || this.isAltered);
     if (isNews) return this.seek(finding.at, this.step);
     if (this.time < stop) return this.changed();
     if (next && !this.isStepping) {
@@ -158,10 +183,16 @@ export class Player {
     this.changed();
   }
 
-  /** Makes a move now. Later moves, and the rest of the script, are forgotten. @param {string} text */
+  /**
+   * Makes a move now. Later moves, and the rest of the script, are forgotten.
+   * @param {string} text
+   */
   async move(text) {
     await this.change(() => {
-      const { film: { isStepped, beat }, time } = this;
+      const {
+        film: { isStepped, beat },
+        time,
+      } = this;
       const at = isStepped ? Math.floor(time / STEP) * STEP + 1 : Math.floor(time) + 1;
       const moves = this.play.moves.filter(([it]) => it <= at);
       return { moves: [...moves, [at, text]], until: at + beat * AHEAD };
@@ -178,7 +209,10 @@ export class Player {
   }
 
   async reset() {
-    await this.change(() => ({ moves: [], until: 0, loss: undefined, latency: undefined, quorum: undefined }), this.piece.plant);
+    await this.change(
+      () => ({ moves: [], until: 0, loss: undefined, latency: undefined, quorum: undefined }),
+      this.piece.plant,
+    );
     this.seek(0);
   }
 
@@ -189,19 +223,25 @@ export class Player {
   change(changes, bug) {
     this.waiting++;
     this.changed();
-    this.queue = this.queue.then(async () => {
-      const play = { ...this.play, ...changes() }, planted = bug === undefined ? this.bug : bug;
-      if (!this.engine) throw new Error('this run is a recording');
-      const film = readFilm(await this.engine.film(this.piece, planted, play));
-      Object.assign(this, { play, film, bug: planted, error: '' });
-      this.memory.add(film);
-      if (film.paragraphs.length > this.narration.length) this.narration = film.paragraphs;
-      this.time = Math.min(this.time, film.header.end);
-      this.step = Math.max(0, Math.min(this.step, film.paragraphs.length - 1));
-    }).catch(why => { this.error = refusal(why); }).finally(() => {
-      this.waiting--;
-      this.changed();
-    });
+    this.queue = this.queue
+      .then(async () => {
+        const play = { ...this.play, ...changes() },
+          planted = bug === undefined ? this.bug : bug;
+        if (!this.engine) throw new Error('this run is a recording');
+        const film = readFilm(await this.engine.film(this.piece, planted, play));
+        Object.assign(this, { play, film, bug: planted, error: '' });
+        this.memory.add(film);
+        if (film.paragraphs.length > this.narration.length) this.narration = film.paragraphs;
+        this.time = Math.min(this.time, film.header.end);
+        this.step = Math.max(0, Math.min(this.step, film.paragraphs.length - 1));
+      })
+      .catch(why => {
+        this.error = refusal(why);
+      })
+      .finally(() => {
+        this.waiting--;
+        this.changed();
+      });
     return this.queue;
   }
 }

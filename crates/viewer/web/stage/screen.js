@@ -10,8 +10,12 @@ const DARK = matchMedia('(prefers-color-scheme: dark)');
 
 /** @type {(player: Player, choice: Choice) => HTMLElement} */
 export function screen(player, choice) {
-  const canvas = h('canvas', { role: 'img', 'aria-label': 'The nodes, their messages and their state' });
-  const buttons = h('div'), box = h('div', { className: 'screen' }, canvas, buttons);
+  const canvas = h('canvas', {
+    role: 'img',
+    'aria-label': 'The nodes, their messages and their state',
+  });
+  const buttons = h('div'),
+    box = h('div', { className: 'screen' }, canvas, buttons);
   /** @type {Scenery | null} */
   let scene = null;
   /** @type {Film | null} */
@@ -20,28 +24,50 @@ export function screen(player, choice) {
   let flights = [];
   let height = 0;
   const draw = () => {
-    const width = box.clientWidth, scale = devicePixelRatio, context = canvas.getContext('2d');
+    const width = box.clientWidth,
+      scale = devicePixelRatio,
+      context = canvas.getContext('2d');
     if (width < 200 || !context) return;
     if (!scene || scene.width !== width || film !== player.film) {
       const isNew = scene?.width !== width;
-      scene = scenery(film = player.film, width, player.memory);
+      scene = scenery((film = player.film), width, player.memory);
       height = Math.ceil(Math.max(isNew ? 0 : height, scene.height));
       [canvas.width, canvas.height] = [Math.round(width * scale), Math.round(height * scale)];
       canvas.style.height = `${height}px`;
-      if (!buttons.childElementCount) fill(buttons, scene.nodes.map((_, node) => nodeButton(choice, node)));
-      scene.nodes.forEach(({ x, y, r }, node) => Object.assign(/** @type {HTMLElement} */ (buttons.children[node]).style,
-        { left: `${x - r}px`, top: `${y - r}px`, width: `${2 * r}px`, height: `${2 * r}px` }));
+      if (!buttons.childElementCount)
+        fill(
+          buttons,
+          scene.nodes.map((_, node) => nodeButton(choice, node)),
+        );
+      scene.nodes.forEach(({ x, y, r }, node) =>
+        Object.assign(/** @type {HTMLElement} */ (buttons.children[node]).style, {
+          left: `${x - r}px`,
+          top: `${y - r}px`,
+          width: `${2 * r}px`,
+          height: `${2 * r}px`,
+        }),
+      );
     }
-    const { colorScheme } = getComputedStyle(box), picture = scene.draw(player.time, choice.nodes);
+    const { colorScheme } = getComputedStyle(box),
+      picture = scene.draw(player.time, choice.nodes);
     context.setTransform(scale, 0, 0, scale, 0, 0);
-    paint(context, { ...picture, height }, colours(CSS, colorScheme === 'dark' || colorScheme !== 'light' && DARK.matches));
+    paint(
+      context,
+      { ...picture, height },
+      colours(CSS, colorScheme === 'dark' || (colorScheme !== 'light' && DARK.matches)),
+    );
     flights = picture.flights;
     [...buttons.children].forEach((button, node) => describe(button, player, choice, node));
   };
   /** @type {(event: MouseEvent) => Flight | undefined} */
-  const under = ({ offsetX, offsetY }) => flights.findLast(({ x, y, r }) => Math.hypot(x - offsetX, y - offsetY) <= r)?.flight;
-  canvas.addEventListener('pointerdown', event => { if (under(event)) choice.message(under(event)); });
-  canvas.addEventListener('pointermove', event => { canvas.style.cursor = under(event) ? 'pointer' : 'default'; });
+  const under = ({ offsetX, offsetY }) =>
+    flights.findLast(({ x, y, r }) => Math.hypot(x - offsetX, y - offsetY) <= r)?.flight;
+  canvas.addEventListener('pointerdown', event => {
+    if (under(event)) choice.message(under(event));
+  });
+  canvas.addEventListener('pointermove', event => {
+    canvas.style.cursor = under(event) ? 'pointer' : 'default';
+  });
   player.listeners.push(draw);
   new ResizeObserver(() => requestAnimationFrame(draw)).observe(box);
   DARK.addEventListener('change', () => requestAnimationFrame(draw));
@@ -57,7 +83,10 @@ const nodeButton = (choice, node) =>
 /** @type {(button: Element, player: Player, choice: Choice, node: number) => void} */
 function describe(button, { film, time }, choice, node) {
   const { isDown, isPaused, role } = status(film, node, eventAt(film, time));
-  const label = [`n${node + 1}`, isDown ? 'down' : isPaused ? 'paused' : role].filter(Boolean).join(', ');
+  const label = [`n${node + 1}`, isDown ? 'down' : isPaused ? 'paused' : role]
+    .filter(Boolean)
+    .join(', ');
   if (button.ariaLabel !== label) button.ariaLabel = label;
-  if (button.ariaPressed !== `${choice.nodes.includes(node)}`) button.ariaPressed = `${choice.nodes.includes(node)}`;
+  if (button.ariaPressed !== `${choice.nodes.includes(node)}`)
+    button.ariaPressed = `${choice.nodes.includes(node)}`;
 }
