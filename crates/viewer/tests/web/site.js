@@ -129,11 +129,12 @@ test('a panic in the browser is a finding, and the run goes on', async () => {
     'utf8',
   );
   const order = [{ ...piece, source: { recipe } }, bug, {}];
-  const [here, there] = [await inBrowser(...order), native(...order)].map(
-    ({ run }) => run.trace.about,
-  );
-  assert.ok(here.findings.some(({ id }) => id === 'NODE-PANIC'));
-  assert.equal(here.digest, there.digest);
+  const [here, there] = [await inBrowser(...order), native(...order)].map(({ run }) => run.trace);
+  const said = ({ about }) =>
+    about.findings.map(it => `${it.id} ${it.sentence.replace(/ at \S+$/, '')}`);
+  assert.match(said(here)[0], /^NODE-PANIC n\d panicked/);
+  assert.deepEqual(said(here), said(there));
+  assert.deepEqual(here.events.at, there.events.at);
 });
 
 /** The place of each text of a picture. */
@@ -203,6 +204,7 @@ async function load(nth) {
 
 test('every figure plays in its chapter, and takes a move by keyboard', async () => {
   let played = 0;
+  const wrong = [];
   for (const [at, chapter] of chapters.entries()) {
     const [width, height] = at % 2 ? [390, 844] : [1280, 800];
     await page.size(width, height);
@@ -237,8 +239,9 @@ test('every figure plays in its chapter, and takes a move by keyboard', async ()
       await page.run('document.documentElement.scrollWidth <= innerWidth'),
       `${chapter} scrolls sideways`,
     );
-    assert.deepEqual(await violations(), [], chapter);
+    wrong.push(...(await violations()).map(it => `${chapter}: ${it}`));
   }
+  assert.deepEqual(wrong, []);
   assert.ok(played >= pieces.filter(({ id }) => id.startsWith('figure/')).length);
 });
 

@@ -127,7 +127,7 @@ export function settings(player) {
         player,
         'Latency',
         'latency',
-        [script.latency / 4, script.latency * 5, script.latency / 4].map(Math.ceil),
+        [Math.ceil(script.latency / 4), script.latency * 5, 1],
         'ms',
       ),
       script.quorum !== null &&

@@ -62,14 +62,9 @@ export class Memory {
 
 /** @type {(film: Film, width: number, memory?: Memory) => Scenery} */
 export function scenery(film, width, memory = new Memory().add(film)) {
-  const {
-      run,
-      states,
-      header: {
-        script: { show },
-      },
-    } = film,
-    { signs, rings } = memory;
+  const { run, states } = film;
+  const { show } = film.header.script;
+  const { signs, rings } = memory;
   const isWide = width >= WIDE,
     own = isWide ? CLUSTER : width,
     left = isWide ? own + 20 : 2;
@@ -81,8 +76,13 @@ export function scenery(film, width, memory = new Memory().add(film)) {
   const shapes = board(run, states, names, room),
     key = legend(memory, width);
   const circle = heightOf(states.nodes);
-  const top = isWide ? 4 : circle + key.height + 8,
-    bottom = top + shapes.height + (OPERATIONS + 1) * LINE;
+  const top = isWide ? 4 : circle + key.height + 8;
+  // The requests stand below the shorter of the two.
+  const list =
+    isWide && shapes.height > circle
+      ? { x: 2, y: circle, width: own + 8 }
+      : { x: left, y: top + shapes.height, width: room };
+  const bottom = Math.max(top + shapes.height, list.y + (OPERATIONS + 1) * LINE);
   const keyTop = isWide ? Math.max(bottom, circle) : circle;
   const height = Math.max(bottom, keyTop + key.height) + 4;
   return {
@@ -100,7 +100,7 @@ export function scenery(film, width, memory = new Memory().add(film)) {
         since,
         isDown: node => status(film, node, event).isDown,
       });
-      clients(sheet, film, { x: left, y: top + shapes.height, width: room }, nodes, time);
+      clients(sheet, film, list, nodes, time);
       return { shapes: sheet.shapes(), width, height, flights };
     },
   };

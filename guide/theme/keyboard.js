@@ -16,3 +16,6 @@
   tell();
   document.getElementById('mdbook-menu-bar').setAttribute('role', 'banner');
 }
+
+// Listings and tables may scroll sideways, and a keyboard must be able to do that, too.
+for (const box of document.querySelectorAll('pre > code, .table-wrapper')) box.tabIndex = 0;
