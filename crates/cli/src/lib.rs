@@ -113,7 +113,8 @@ fn meant(error: &clap::Error) -> Option<String> {
     let program = Cli::command();
     let is_command = error.kind() == ErrorKind::InvalidSubcommand;
     let known: Vec<String> = if is_command {
-        program.get_subcommands().map(|command| command.get_name().into()).collect()
+        let listed = program.get_subcommands().filter(|command| !command.is_hide_set());
+        listed.map(|command| command.get_name().into()).collect()
     } else {
         let command = program.find_subcommand(std::env::args().nth(1)?)?;
         let options = command.get_arguments().filter_map(|argument| argument.get_long());

@@ -37,7 +37,8 @@ fn every_command_and_option_is_on_the_page() {
     let mut program = Cli::command();
     program.build();
     let mut page = INTRODUCTION.to_owned();
-    for command in program.get_subcommands().filter(|command| command.get_name() != "help") {
+    let is_listed = |command: &&Command| command.get_name() != "help" && !command.is_hide_set();
+    for command in program.get_subcommands().filter(is_listed) {
         describe(&mut page, "splitbrain", command);
     }
     if std::env::var_os("UPDATE").is_some() {

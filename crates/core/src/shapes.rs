@@ -2,8 +2,8 @@
 //!
 //! PROBLEM     `Debug` prints everything that a node knows. A reader wants to see five logs side by
 //!             side, and where they differ.
-//! IDEA        In [`Node::show_shapes`](crate::Node::show_shapes), a node says which of its fields is a log, a
-//!             tree of blocks, or a clock. Shapes with the same name are drawn together.
+//! IDEA        In [`Node::show_shapes`](crate::Node::show_shapes), a node says which of its fields
+//!             is a log, a tree of blocks, or a clock. Shapes with one name are drawn together.
 //! RULES       Shapes have no effect on a run. A long shape is cut, so that a trace grows no faster
 //!             than its run.
 

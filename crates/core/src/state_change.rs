@@ -77,8 +77,8 @@ impl Printed {
         printed
     }
 
-    /// Adds the shapes of a node, and its timers. If [`Node::show_shapes`] panics, the shapes are those
-    /// before the panic, and a value with its message.
+    /// Adds the shapes of a node, and its timers. If [`Node::show_shapes`] panics, the shapes are
+    /// those before the panic, and a value with its message.
     #[must_use]
     pub fn showing<'a, N: Node>(
         mut self,

@@ -1,7 +1,7 @@
 //! The engine of the stage: it turns an order into a film, in a node's program or in a browser.
 //!
 //! PROBLEM     A reader wants to crash a node with a click, go back in time, and send a link.
-//! IDEA        The engine keeps no state. An [`Order`] has a source, such as a figure's script, and
+//! IDEA        The engine keeps no state. An order has a source, such as a figure's script, and
 //!             the reader's moves and settings. Its film is the whole run, which the page then
 //!             shows up to any moment.
 //! RULES       At the reader's first move, a script or a scenario ends. A film is four bytes with

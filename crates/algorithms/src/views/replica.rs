@@ -96,7 +96,7 @@ impl Table {
         Ok(Response::ReadOk { value })
     }
 
-    /// Names the keys and their values, for [`Node::show_shapes`](splitbrain_core::Node::show_shapes).
+    /// Names the keys and values, for [`Node::show_shapes`](splitbrain_core::Node::show_shapes).
     pub fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.table("store", self.values.iter().map(|(key, value)| (key_name(*key), value)));
     }

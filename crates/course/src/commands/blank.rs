@@ -16,8 +16,7 @@ pub(super) fn page(folder: &Folder) -> Option<String> {
     let api =
         lines().find_map(|line| line.trim().strip_prefix("type Api = ")?.strip_suffix(';'))?;
     let (workload, _) = lines()
-        .find_map(|line| line.strip_prefix("use splitbrain::workload::"))?
-        .split_once("::")?;
+        .find_map(|line| line.strip_prefix("use splitbrain::workload::")?.split_once("::"))?;
     // `echo::Echo` needs the module itself, because the node is called `Echo`, too.
     let mut used = [if api.contains("::") { "self" } else { api }, "Request"];
     used.shared_sort_by_key(|name| (*name != "self", *name));

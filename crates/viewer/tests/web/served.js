@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
-export export const PROGRAM = process.env.SPLITBRAIN_PROGRAM
+export const PROGRAM = process.env.SPLITBRAIN_PROGRAM
   ?? join(ROOT, 'target/debug/examples/splitbrain-nodes');
 
 /** Each run with its trace file. */

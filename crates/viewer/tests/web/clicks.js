@@ -1,0 +1,52 @@
+/**
+ * Measures a built site: `node clicks.js target/site`. For each chapter, the bytes until its first
+ * figure plays. For each piece, the time from a click on "Crash" to the new picture, at five
+ * moments.
+ */
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { browser } from './browser.js';
+import { host } from './host.js';
+
+const folder = process.argv[2];
+const [site, page] = [await host(folder), await browser()];
+await page.size(1280, 800);
+
+async function open(path) {
+  await page.send('Page.navigate', { url: 'about:blank' });
+  await page.until('location.href === "about:blank"');
+  await page.open(site.address + path);
+}
+
+for (const name of readdirSync(folder).filter(it => it.endsWith('.html'))) {
+  if (!readFileSync(join(folder, name), 'utf8').includes('src="figures/')) continue;
+  await page.send('Network.clearBrowserCache');
+  site.bytes = 0;
+  await open(name);
+  await page.run('document.querySelector(".offer, .stage").scrollIntoView()');
+  await page.until('document.querySelector(".stage .node")');
+  console.log(`${name}\t${Math.round(site.bytes / 1000)} KB`);
+}
+
+for (const [id] of JSON.parse(readFileSync(join(folder, 'stage/pieces.json'), 'utf8'))) {
+  await open(`stage.html#piece=${id}`);
+  const times = await page.run(`(async () => {
+    const { player } = document.querySelector('.stage'), times = [];
+    const { end, calm_from: calm = Infinity } = player.film.header;
+    const button = text => [...document.querySelectorAll('.actions button')].find(it => it.textContent === text);
+    document.querySelector('.node').click();
+    for (const part of [0.1, 0.3, 0.5, 0.7, 0.9]) {
+      player.seek(Math.min(end, calm) * part);
+      const begin = performance.now();
+      (button('Crash') ?? button('Restart')).click();
+      await player.queue;
+      await new Promise(requestAnimationFrame);
+      times.push(Math.round(performance.now() - begin));
+      await player.reset();
+    }
+    return times.sort((a, b) => a - b);
+  })()`);
+  console.log(`${id}\tmedian ${times[2]} ms\tlongest ${times[4]} ms`);
+}
+await page.close();
+site.end();
