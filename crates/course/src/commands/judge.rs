@@ -224,11 +224,19 @@ impl Job<'_> {
         run_again(&mut command, stop)
     }
 
-    /// Runs the learner's program with these arguments.
+    /// Runs the learner's program with these arguments. The stage does so at each click, so a
+    /// program that is newer than its exercise and than splitbrain is not compiled again.
     pub(super) fn run_with(&self, words: &[String], stop: &AtomicBool) -> Result<()> {
-        let Ok(program) = self.build(&Desk::of(&self.lab.root)?, stop, &|_| ())? else {
-            bail!("your program does not compile now")
-        };
+        let desk = Desk::of(&self.lab.root)?;
+        let mut program = desk.programs.join(self.folder.name);
+        let written = |file: PathBuf| file.metadata().and_then(|it| it.modified()).ok();
+        let exercise = self.lab.root.join(Lab::source(self.folder)).with_file_name("");
+        let files = fs::read_dir(exercise)?.flatten().map(|file| file.path());
+        let newest = files.chain(std::env::current_exe()).filter_map(written).max();
+        if !self.lab.is_plain()? || written(program.clone()) <= newest {
+            let built = self.build(&desk, stop, &|_| ())?;
+            program = built.ok().context("your program does not compile now")?;
+        }
         run_again(Command::new(program).current_dir(&self.lab.root).args(words), stop)
     }
 

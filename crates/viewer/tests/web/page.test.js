@@ -178,7 +178,10 @@ test('a node is started, and each event of its run shows its state', async () =>
   await open('/');
   await click('Start a node');
   await click('Start', 'form');
-  await ready('stage.html');
+  await page.until('location.pathname === "/stage.html" && document.querySelector("main")');
+  // The node may have to be compiled first.
+  await page.run(`new Promise(done => setInterval(() => document.documentElement.dataset.ready && done(), 50))`);
+  assert.match(await text('.actions'), /^Take over/);
   await click('The saved run');
   await ready('branch-0001');
   started = await page.run('location.pathname');
@@ -211,7 +214,7 @@ test('a message is lost, and the page shows both runs', async () => {
 
 test('all scripts and styles together are small', async () => {
   const sizes = new Map();
-  for (const path of ['/', LOST, changed, '/stage.html#piece=run/0003-split-brain']) {
+  for (const path of ['/', LOST, changed, `/stage.html#piece=run/${started.split('/').at(-1)}`]) {
     await open(path);
     const found = await page.run(`performance.getEntriesByType('resource')
       .filter(({ name }) => name.includes('/web/')).map(it => [it.name, it.encodedBodySize])`);
@@ -247,7 +250,7 @@ test('axe-core finds nothing wrong', async () => {
   for (const isDark of [false, true]) {
     await page.dark(isDark);
     for (const [path, keys] of [['/', ''], [LOST, ']]'], [LOST, 'e'], [LOST, '?'], [HOSTILE, '3]c'],
-      [changed, ']'], ['/stage.html#piece=run/0003-split-brain&at=1300000000', '']]) {
+      [changed, ']'], [`/stage.html#piece=run/${started.split('/').at(-1)}&at=600000000`, '']]) {
       await open(path);
       await type(keys);
       assert.deepEqual(await violations(), [], `${path} ${keys}, ${isDark ? 'dark' : 'light'}`);

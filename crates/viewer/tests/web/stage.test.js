@@ -116,7 +116,7 @@ test('a run without a recipe is a recording, and its texts stay texts', async ()
 });
 
 test('a saved run cannot make the stage start another program', async () => {
-  assert.equal(make('sim', 'primary-backup', '--seed', '0'), 1);
+  assert.equal(make('sim', 'primary-backup'), 1);
   const recipe = join(site.folder, '.splitbrain/runs/latest/recipe.json');
   writeFileSync(
     recipe,

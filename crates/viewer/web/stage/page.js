@@ -12,20 +12,27 @@ const from = engine(),
 
 /**
  * A saved run that no program can repeat is still shown.
- * @type {(link: URLSearchParams) => Promise<Player>}
+ * @type {(link: URLSearchParams) => Promise<any[]>}
  */
 async function open(link) {
   const id = link.get('piece') ?? '',
     run = from.isInPage ? undefined : /^run\/([\w.-]+)$/.exec(id)?.[1];
   try {
-    return await Player.open(from, link);
+    return played(await Player.open(from, link));
   } catch (why) {
     if (!run) throw why;
     const film = recorded(await (await get(`/api/v1/runs/${run}/trace`)).arrayBuffer());
     const piece = { id, title: run, node: '', bugs: [], plant: null, source: null };
     const player = new Player(null, piece, null, { moves: [], until: 0 }, film);
     player.seek(Number(link.get('at')) || 0);
-    return player;
+    return [
+      played(player),
+      h(
+        'p',
+        null,
+        `It is only a recording, because ${visible(String(/** @type {any} */ (why).message), 500)}.`,
+      ),
+    ];
   }
 }
 
@@ -88,7 +95,7 @@ async function show() {
         : 'Loading … If the node must be compiled, this may take a minute.',
     ),
   );
-  const content = await (link.has('piece') ? open(link).then(played) : list()).catch(why =>
+  const content = await (link.has('piece') ? open(link) : list()).catch(why =>
     h('p', null, refusal(why)),
   );
   if (hash !== location.hash) return;
