@@ -21,15 +21,16 @@ async function open(path) {
 for (const name of readdirSync(folder).filter(it => it.endsWith('.html'))) {
   if (!readFileSync(join(folder, name), 'utf8').includes('src="figures/')) continue;
   await page.send('Network.clearBrowserCache');
-  site.bytes = 0;
+  site.bytes = site.module = 0;
   await open(name);
   await page.run('document.querySelector(".offer, .stage").scrollIntoView()');
   await page.until('document.querySelector(".stage .node")');
-  console.log(`${name}\t${Math.round(site.bytes / 1000)} KB`);
+  console.log(`${name}\t${Math.round((site.bytes + site.module) / 1000)} KB`);
 }
 
 for (const [id] of JSON.parse(readFileSync(join(folder, 'stage/pieces.json'), 'utf8'))) {
   await open(`stage.html#piece=${id}`);
+  await page.until('document.querySelector(".node")');
   const times = await page.run(`(async () => {
     const { player } = document.querySelector('.stage'), times = [];
     const { end, calm_from: calm = Infinity } = player.film.header;

@@ -14,13 +14,15 @@ const PREFIX = '/some/folder/';
 
 /** Serves a folder on this machine, without compression, and counts the bytes. */
 export async function host(folder) {
-  const hosted = { bytes: 0 };
+  const hosted = { bytes: 0, module: 0 };
   const server = createServer(async ({ url }, answer) => {
     const path = new URL(url, 'http://host').pathname;
     const file =
       path.startsWith(PREFIX) &&
       (await readFile(join(folder, path.slice(PREFIX.length))).catch(() => null));
-    hosted.bytes += file?.length ?? 0;
+    // Two figures may be in view at once. A chapter is usable with the module of one of them.
+    if (path.endsWith('.wasm.gz')) hosted.module = Math.max(hosted.module, file?.length ?? 0);
+    else hosted.bytes += file?.length ?? 0;
     answer.writeHead(file ? 200 : 404, {
       'Content-Type': TYPES[extname(path)] ?? 'application/octet-stream',
       'Cache-Control': 'max-age=600',

@@ -210,12 +210,13 @@ test('every figure plays in its chapter, and takes a move by keyboard', async ()
     await page.size(width, height);
     await page.dark(at % 4 > 1);
     await page.send('Network.clearBrowserCache');
-    site.bytes = 0;
+    site.bytes = site.module = 0;
     await open(chapter);
     const count = await page.run('document.querySelectorAll(".offer, .stage").length');
     for (let nth = 0; nth < count; nth++, played++) {
       await load(nth);
-      assert.ok(nth > 0 || site.bytes < 1e6, `${chapter} needs ${site.bytes} bytes`);
+      const bytes = site.bytes + site.module;
+      assert.ok(nth > 0 || bytes < 1e6, `${chapter} needs ${bytes} bytes`);
       const heights = await page.run(`(({ player }, all = new Set()) => {
         player.seek(0);
         for (player.start(); player.isPlaying; player.advance(1500)) all.add(${STAGE(nth)}.offsetHeight);

@@ -4,7 +4,7 @@ import { STEP, pace, readFilm } from './film.js';
 import { Memory } from './scenery.js';
 
 /** How far a run is computed beyond the last move, in beats. */
-const AHEAD = 100;
+const AHEAD = 50;
 /** A run with more events goes no further. */
 const EVENTS_MAX = 40000;
 /** The time to read one character, in milliseconds. */
