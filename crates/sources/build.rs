@@ -12,7 +12,7 @@ const ROOT: &str = "../..";
 const LIBRARY: [&str; 7] = ["core", "explore", "judges", "lab", "runner", "sim", "splitbrain"];
 /// The packages with which some nodes are linked, too.
 const LINKED: [&str; 3] = ["interrupt", "maelstrom", "queue"];
-const OTHERS: [&str; 11] = [
+const OTHERS: [&str; 13] = [
     "algorithms",
     "builder",
     "check",
@@ -21,6 +21,8 @@ const OTHERS: [&str; 11] = [
     "course",
     "first",
     "formats",
+    "own",
+    "seeded",
     "serve",
     "sources",
     "viewer",

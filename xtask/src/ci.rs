@@ -11,7 +11,7 @@ use crate::chaos::Chaos;
 use crate::nodes::Beside;
 use crate::plan::{self, Action, Step};
 use crate::tree::Tree;
-use crate::{concordance, course, guide, package, readme, site, tidy, web};
+use crate::{concordance, course, guide, libraries, package, readme, site, tidy, web};
 
 /// Runs the steps for what is touched; by default, for everything. Returns whether all passed.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
@@ -238,6 +238,11 @@ fn packages(tree: &Tree) -> Vec<Step<'_>> {
             "packages",
             || package::run(tree, &["--check".to_owned()]),
             "A package must hold every file that it includes: see xtask/src/package.rs.",
+        ),
+        call(
+            "libraries",
+            || libraries::run(tree, &["--short".to_owned()]),
+            "A library or an async node fails in the simulator: see docs/own-systems.md.",
         ),
         call(
             "course",

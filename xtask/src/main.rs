@@ -1,6 +1,6 @@
 //! The project's own chores, one file each: `cargo xtask ci`, `campaign`, `tidy`, `concordance`,
 //! `nodes`, `wrong`, `guide`, `bench`, `web`, `site`, `fuzz`, `course`, `budget`, `package`,
-//! `semver`.
+//! `semver`, `libraries`.
 //!
 //! A chore prints its plan, then its actions and how long each step took. Exit status: 0 all is
 //! well, 1 the chore found something wrong, 3 it could not run.
@@ -20,6 +20,7 @@ mod course;
 mod examples;
 mod fuzz;
 mod guide;
+mod libraries;
 mod listing;
 mod nodes;
 mod package;
@@ -58,7 +59,7 @@ const NODES: &[(&str, &str)] = &[
     ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
 ];
 
-const CHORES: [Chore; 16] = [
+const CHORES: [Chore; 17] = [
     Chore {
         name: "ci",
         about: "everything that must hold before a commit reaches main",
@@ -196,6 +197,18 @@ const CHORES: [Chore; 16] = [
         about: "whether programs that were written against the last release still compile",
         options: &[("--release=COMMIT", "compare with this release instead")],
         run: semver::run,
+    },
+    Chore {
+        name: "libraries",
+        about: "raft-rs, omnipaxos and openraft in the simulator",
+        options: &[
+            ("--short", "only raft-rs, async nodes, and the sources of randomness"),
+            (
+                "--known-bugs",
+                "three bugs of old releases of openraft, and the releases that fix them",
+            ),
+        ],
+        run: libraries::run,
     },
 ];
 

@@ -8,8 +8,9 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::opaque::inner::{Either, Inner};
 use crate::place::Layout;
-use crate::{Context, Disk, Effect, Node, NodeId, Request, RequestId, Shapes};
+use crate::{Context, Disk, Node, NodeId, Request, RequestId, Shapes};
 
 /// A node that runs beside the node under test, in a part of the cluster of its own.
 pub trait Given: Node {
@@ -24,15 +25,6 @@ pub trait Given: Node {
 /// a third type of node, `N` can be another `Both`.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Both<G, N>(Either<G, N>);
-
-/// A state or a timer of one of two nodes. It is printed like its content.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Either<G, N> {
-    /// That of the given node.
-    Given(G),
-    /// That of the other node.
-    Other(N),
-}
 
 /// The disks of two nodes. Only one of them is ever written to.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
@@ -113,35 +105,6 @@ where
     }
 }
 
-/// The context for a handler of the node `I` within the node `O`. When it is dropped, even by a
-/// panic, the outer context gets the handler's disk writes and effects.
-struct Inner<'a, O: Node, I: Node<Api = O::Api, Message = O::Message>> {
-    cx: Context<I>,
-    outer: &'a mut Context<O>,
-    disk: fn(&mut O::Disk) -> &mut I::Disk,
-    timer: fn(I::Timer) -> O::Timer,
-}
-
-impl<'a, O: Node, I: Node<Api = O::Api, Message = O::Message>> Inner<'a, O, I> {
-    fn new(
-        outer: &'a mut Context<O>,
-        disk: fn(&mut O::Disk) -> &mut I::Disk,
-        timer: fn(I::Timer) -> O::Timer,
-    ) -> Self {
-        let own = std::mem::take(disk(&mut outer.disk));
-        Self { cx: outer.with_disk(own), outer, disk, timer }
-    }
-}
-
-impl<O: Node, I: Node<Api = O::Api, Message = O::Message>> Drop for Inner<'_, O, I> {
-    fn drop(&mut self) {
-        let outer = |effect: Effect<I>| effect.convert(|message| message, self.timer);
-        let effects = self.cx.effects().drain(..).map(outer).collect();
-        self.outer.take_back(&mut self.cx, effects);
-        *(self.disk)(&mut self.outer.disk) = std::mem::take(&mut self.cx.disk);
-    }
-}
-
 impl<G: Disk, N: Disk> Disk for Disks<G, N> {
     fn unsynced(&self) -> u32 {
         self.0.unsynced() + self.1.unsynced()
@@ -163,15 +126,6 @@ impl<G: Disk, N: Disk> Disk for Disks<G, N> {
 impl<G: fmt::Debug, N: fmt::Debug> fmt::Debug for Both<G, N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
-    }
-}
-
-impl<G: fmt::Debug, N: fmt::Debug> fmt::Debug for Either<G, N> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Given(it) => it.fmt(f),
-            Self::Other(it) => it.fmt(f),
-        }
     }
 }
 

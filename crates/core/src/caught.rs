@@ -1,7 +1,7 @@
 //! Catches panics in handlers, so that they become crashes with a cause.
 
 use std::cell::{Cell, RefCell};
-use std::panic::{AssertUnwindSafe, Location, catch_unwind};
+use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 use std::path::Path;
 use std::sync::Once;
 
@@ -10,6 +10,7 @@ use std::sync::Once;
 std::thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     static MESSAGE: RefCell<String> = const { RefCell::new(String::new()) };
+    static FIRST: RefCell<Option<String>> = const { RefCell::new(None) };
     static CALLS: Cell<u32> = const { Cell::new(0) };
     static FORESEEN: RefCell<Vec<(u32, String)>> = const { RefCell::new(Vec::new()) };
 }
@@ -35,6 +36,24 @@ pub fn file_of<'a>(at: &'a Location<'_>) -> &'a str {
     let path = Path::new(at.file());
     let name = path.file_name().and_then(|name| name.to_str()).filter(|_| path.is_absolute());
     name.unwrap_or(at.file())
+}
+
+/// The path of a file from the folder of its crate on, if cargo has downloaded this crate.
+fn in_dependency(file: &str) -> Option<&str> {
+    let registry = file.split_once("/registry/src/").and_then(|(_, it)| it.split_once('/'));
+    registry.or_else(|| file.split_once("/git/checkouts/")).map(|(_, path)| path)
+}
+
+/// Runs `code` within a handler. If a panic in it is caught by others, as tokio catches that of a
+/// task, the handler fails with the first such panic.
+#[doc(hidden)]
+pub fn with_hidden_panics(code: impl FnOnce()) {
+    FIRST.set(None);
+    code();
+    if let Some(message) = FIRST.take() {
+        MESSAGE.set(message);
+        resume_unwind(Box::new(()));
+    }
 }
 
 /// Runs `handler`. If it panics, nothing is printed.
@@ -63,11 +82,13 @@ fn caught_dyn(handler: &mut dyn FnMut()) -> Result<(), String> {
         let usual = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             if CATCHING.get() {
-                let at = panic
-                    .location()
-                    .map_or_else(String::new, |at| format!(" at {}:{}", file_of(at), at.line()));
+                let file = |at| in_dependency(Location::file(at)).unwrap_or_else(|| file_of(at));
+                let at = panic.location();
+                let at =
+                    at.map_or_else(String::new, |at| format!(" at {}:{}", file(at), at.line()));
                 let message = panic.payload_as_str().unwrap_or("a panic without a message");
                 MESSAGE.set(format!("{message}{at}"));
+                FIRST.with_borrow_mut(|first| _ = first.get_or_insert(format!("{message}{at}")));
             } else {
                 usual(panic);
             }
@@ -94,5 +115,21 @@ mod tests {
         let said = caught(|| panic!("the log has {} holes", 2)).unwrap_err();
         assert!(said.starts_with("the log has 2 holes at "), "{said}");
         assert!(said.contains("caught.rs:"), "{said}");
+    }
+
+    #[test]
+    fn the_first_hidden_panic_fails_the_handler() {
+        let hide = |text: &str| _ = catch_unwind(|| panic!("{text}"));
+        let said = caught(|| with_hidden_panics(|| ["cause", "effect"].into_iter().for_each(hide)));
+        assert!(said.unwrap_err().starts_with("cause at "));
+        assert_eq!(caught(|| with_hidden_panics(|| ())), Ok(()));
+    }
+
+    #[test]
+    fn a_file_of_a_dependency_has_its_crate() {
+        let check = |file, path| assert_eq!(in_dependency(file), path);
+        check("/c/registry/src/index-1/raft-0.7.0/src/raft.rs", Some("raft-0.7.0/src/raft.rs"));
+        check("/c/git/checkouts/raft-1f/0a1b/src/raft.rs", Some("raft-1f/0a1b/src/raft.rs"));
+        check("src/main.rs", None);
     }
 }

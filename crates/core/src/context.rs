@@ -9,14 +9,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::fixed_point::exponential;
+use crate::opaque::{OpaqueDisk, OpaqueNode, Response};
 use crate::place::{Layout, Meters, Place};
 use crate::random::scale;
-use crate::{Disk, ErrorCode, Key, Node, NodeId, RequestId, Response, Time};
+use crate::{ErrorCode, Key, Node, NodeId, RequestId, Time};
 
 /// An action that a handler requests. Engines perform effects strictly in the order of the calls,
 /// after the handler has returned.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum Effect<N: Node> {
+pub enum Effect<N: OpaqueNode> {
     /// Send a message to a node (perhaps to itself).
     Send {
         /// The receiver.
@@ -81,9 +82,9 @@ pub enum Effect<N: Node> {
     Reached(&'static str),
 }
 
-impl<N: Node> Effect<N> {
+impl<N: OpaqueNode> Effect<N> {
     /// The same effect of a node with other messages and timers.
-    pub(crate) fn convert<M: Node<Api = N::Api>>(
+    pub(crate) fn convert<M: OpaqueNode<Api = N::Api>>(
         self,
         as_message: impl FnOnce(N::Message) -> M::Message,
         as_timer: impl FnOnce(N::Timer) -> M::Timer,
@@ -123,7 +124,7 @@ pub enum Choices {
 /// A context records the actions that a handler requests as [`Effect`]s. A crash may fall between
 /// any two effects. No effect after a [`sync`](Self::sync) becomes visible before all earlier
 /// writes are durable.
-pub struct Context<N: Node> {
+pub struct Context<N: OpaqueNode> {
     /// The data that survives a crash, once it is synced.
     pub disk: N::Disk,
     id: NodeId,
@@ -143,7 +144,7 @@ pub struct Context<N: Node> {
     place: Option<Box<Place>>,
 }
 
-impl<N: Node> Context<N> {
+impl<N: OpaqueNode> Context<N> {
     /// The id of this node.
     pub const fn id(&self) -> NodeId {
         self.id
@@ -226,7 +227,7 @@ impl<N: Node> Context<N> {
     /// Makes all earlier writes to `disk` durable. Effects of later calls become visible only after
     /// that, and the node handles no other input in the meantime. A failed sync crashes the node.
     pub fn sync(&mut self) {
-        let writes = self.disk.unsynced() - self.syncing;
+        let writes = self.disk.unsynced_writes() - self.syncing;
         if writes > 0 {
             self.syncing += writes;
             self.ask(Effect::Sync { writes });
@@ -350,7 +351,7 @@ impl<N: Node> Context<N> {
 }
 
 /// Methods for nodes under load, and in clusters whose nodes have different jobs.
-impl<N: Node> Context<N> {
+impl<N: OpaqueNode> Context<N> {
     /// Begins work that takes this time; `timer` expires when it is done. On a slow machine, it
     /// takes longer. The node handles other inputs in the meantime, so a server with four cores
     /// has at most four such timers, and keeps further jobs in a queue of its own.
@@ -423,7 +424,7 @@ impl<N: Node> Context<N> {
 
 /// Methods for engines: they create a context, set its clocks and take its effects. Nodes do not
 /// need them.
-impl<N: Node> Context<N> {
+impl<N: OpaqueNode> Context<N> {
     /// Creates the context of node `id` in a cluster of `node_count` nodes. `disk` holds the data
     /// that survived.
     pub fn boot(id: NodeId, node_count: u16, disk: N::Disk, choices: Choices) -> Self {
@@ -446,7 +447,7 @@ impl<N: Node> Context<N> {
 
     /// Creates the same context for another type of node, with that node's disk. Afterwards,
     /// [`take_back`](Self::take_back) returns the results to this context.
-    pub(crate) fn with_disk<M: Node>(&mut self, disk: M::Disk) -> Context<M> {
+    pub(crate) fn with_disk<M: OpaqueNode>(&mut self, disk: M::Disk) -> Context<M> {
         Context {
             disk,
             id: self.id,
@@ -466,7 +467,11 @@ impl<N: Node> Context<N> {
 
     /// Continues where the other context ended: takes over its choices and its counts of writes,
     /// and appends `effects`.
-    pub(crate) fn take_back<M: Node>(&mut self, other: &mut Context<M>, effects: Vec<Effect<N>>) {
+    pub(crate) fn take_back<M: OpaqueNode>(
+        &mut self,
+        other: &mut Context<M>,
+        effects: Vec<Effect<N>>,
+    ) {
         self.choices = std::mem::replace(&mut other.choices, Choices::Tape(Vec::new(), 0));
         self.clock_read = other.clock_read;
         self.written = other.written;
@@ -484,9 +489,16 @@ impl<N: Node> Context<N> {
     pub fn wind(&mut self, now: Time, wall: Time) {
         self.now = now;
         self.wall = wall;
-        self.written = self.disk.unsynced();
+        self.written = self.disk.unsynced_writes();
         self.syncing = 0;
         self.effects.clear();
+    }
+
+    /// After [`wind`](Self::wind): so many of the unsynced writes need no further sync, because one
+    /// is under way in the background.
+    #[doc(hidden)]
+    pub const fn set_syncing(&mut self, writes: u32) {
+        self.syncing = writes;
     }
 
     /// The effects of the last handler, in the order of its calls. The caller drains them.
@@ -495,14 +507,16 @@ impl<N: Node> Context<N> {
         &mut self.effects
     }
 
-    fn ask(&mut self, effect: Effect<N>) {
+    /// Requests an effect.
+    #[doc(hidden)]
+    pub fn ask(&mut self, effect: Effect<N>) {
         self.note_writes();
         self.effects.push(effect);
     }
 
     /// Adds an [`Effect::Write`] for the disk writes since the last effect.
     fn note_writes(&mut self) {
-        let unsynced = self.disk.unsynced();
+        let unsynced = self.disk.unsynced_writes();
         if unsynced > self.written {
             self.effects.push(Effect::Write { writes: unsynced - self.written });
             self.written = unsynced;
@@ -532,7 +546,7 @@ impl<N: Node> Clone for Context<N> {
     }
 }
 
-impl<N: Node> fmt::Debug for Context<N> {
+impl<N: OpaqueNode + fmt::Debug> fmt::Debug for Context<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Context")
             .field("id", &self.id)

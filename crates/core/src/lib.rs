@@ -30,6 +30,7 @@ mod lie;
 #[doc(hidden)]
 pub mod moves;
 mod node;
+pub mod opaque;
 #[doc(hidden)]
 pub mod place;
 mod random;
@@ -44,10 +45,10 @@ mod trace;
 mod verdict;
 pub mod workload;
 
-pub use both::{Both, Given};
 #[doc(hidden)]
-pub use both::{Disks, Either};
-pub use caught::{caught, file_of, foresee_panics, last_panic};
+pub use both::Disks;
+pub use both::{Both, Given};
+pub use caught::{caught, file_of, foresee_panics, last_panic, with_hidden_panics};
 pub use context::{After, Choices, Context, Effect, Peers};
 pub use digest::Fingerprint;
 pub use disk::{Change, Damage, Disk, Wal};
@@ -61,6 +62,8 @@ pub use history::{Described, End, History, Operation, Outcome, Stamp};
 pub use id::{NodeId, OperationId, ProcessId, RequestId};
 pub use lie::{LIES, Lie, Remarks, Said, deceive, deceive_with, forged, is_no_lie, withheld};
 pub use node::{Api, Data, Node, Request, Response};
+#[doc(hidden)]
+pub use opaque::inner::Either;
 pub use random::{Key, Ratio, Rng};
 pub use rpc::{CallId, Rpc};
 pub use rule::{broken_rule, rule_name, short_hashes};

@@ -127,6 +127,33 @@ impl Shapes {
         self.add(name, Shape::Votes { voters, needed });
     }
 
+    /// The shapes as `Debug` would print a struct.
+    pub(crate) fn as_fields(&self) -> String {
+        let list = |items: Vec<String>| items.join(", ");
+        let field = |(name, shape): &(String, Shape)| {
+            let value = match shape {
+                Shape::Value { text } => text.clone(),
+                Shape::Log { first, entries, committed } => {
+                    let entry = |(at, (term, what)): (u64, &(u64, String))| {
+                        format!("{at}: {what} of term {term}")
+                    };
+                    let entries = list((*first..).zip(entries).map(entry).collect());
+                    return format!("{name}: {{{entries}}}, committed: {committed}");
+                }
+                Shape::Table { rows } => {
+                    let rows = rows.iter().map(|(key, value)| format!("{key}: {value}"));
+                    format!("{{{}}}", list(rows.collect()))
+                }
+                Shape::Tree { head, .. } => head.clone(),
+                Shape::Ring { known, .. } => format!("{known:?}"),
+                Shape::Clock { counters } => format!("{counters:?}"),
+                Shape::Votes { voters, .. } => format!("{voters:?}"),
+            };
+            format!("{}: {value}", name.replace(' ', "_"))
+        };
+        format!("Node {{ {} }}", list(self.all.iter().map(field).collect()))
+    }
+
     /// Adds a shape, in place of an earlier one with this name.
     fn add(&mut self, name: &str, shape: Shape) {
         let name = short(&name);

@@ -14,7 +14,8 @@ mod parts;
 
 use std::fmt::Debug;
 
-use crate::{EventId, Node, NodeId, Shapes, Trace, caught};
+use crate::opaque::OpaqueNode;
+use crate::{EventId, NodeId, Shapes, Trace, caught};
 
 use difference::Change;
 pub use difference::difference;
@@ -77,10 +78,10 @@ impl Printed {
         printed
     }
 
-    /// Adds the shapes of a node, and its timers. If [`Node::show_shapes`] panics, the shapes are
+    /// Adds the shapes of a node, and its timers. If `show_shapes` panics, the shapes are
     /// those before the panic, and a value with its message.
     #[must_use]
-    pub fn showing<'a, N: Node>(
+    pub fn showing<'a, N: OpaqueNode>(
         mut self,
         node: &N,
         disk: &N::Disk,
@@ -94,6 +95,12 @@ impl Printed {
             self.shapes.value("show panics", why);
         }
         self
+    }
+
+    /// The same, with the shapes in place of the fields of a node that cannot be printed.
+    #[must_use]
+    pub fn with_shapes_as_fields(self) -> Self {
+        Self { node: self.shapes.as_fields(), ..self }
     }
 
     /// The length of the output.

@@ -22,9 +22,12 @@ use splitbrain_sim::{
 };
 
 mod difference;
+mod needs;
 mod tracing;
 mod unfit;
 
+#[doc(hidden)]
+pub use difference::first_difference;
 pub(crate) use tracing::{for_a_story, is_under_load, traced};
 use unfit::{First, NODE_NONDET, confirmed, nondeterminism, try_first};
 
@@ -306,7 +309,7 @@ fn run_all(
             let (done, elapsed) = (seed - plan.seeds.start, begun.elapsed());
             (control.progress)(Progress::of(done, worlds, elapsed, true));
             let failure = shrink_failure(subject, draw(seed), run, plan.effort(), control.stop)?;
-            Some(confirmed(subject, failure)?)
+            Some(needs::with_needs(subject, confirmed(subject, failure)?))
         }
         (None, None) => None,
     };

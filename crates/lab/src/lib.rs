@@ -33,6 +33,8 @@ mod sweep;
 pub mod task;
 pub mod trace_file;
 
+#[doc(hidden)]
+pub use campaign::first_difference;
 pub use campaign::{
     Control, Failure, Plan, Progress, Report, campaign, campaign_measured,
     campaign_with_health_check, examine,

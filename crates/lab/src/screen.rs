@@ -112,6 +112,9 @@ pub struct Step {
 /// The number of decisive events on a screen that has room for them.
 pub const CAUSES: usize = 5;
 
+/// The name of the remarks that the screen of a failure shows.
+pub(crate) const ADVICE: &str = "advice";
+
 /// The maximum number of decisive events.
 const CAUSES_MAX: usize = 7;
 /// The height of a screen. The prompt of the shell needs the last row of the terminal.
@@ -190,6 +193,8 @@ impl Screen<'_> {
         lines.extend(self.history(columns, &story.operations));
         let (mut smallest, mut faults) = (self.smallest(columns), self.faults(columns));
         faults.extend(self.gone());
+        let advice = self.verdict.remarks.iter().filter(|(name, _)| name == ADVICE);
+        faults.extend(advice.flat_map(|(_, text)| indented(text, columns, 2)));
         let mut metrics = Vec::from_iter(self.metrics_in_brief(requests));
         metrics.extend(self.refusals(columns));
         let (shapes, next) = (Snapshot::decisive(&self.evidence), self.next());

@@ -571,6 +571,7 @@ impl<'a> StoryBuilder<'a> {
             EventKind::Violated { .. } => return self.add_violation(weight::VIOLATED, id),
             EventKind::Crash { lost, .. } => return self.add_crash(id, lost, bonus),
             EventKind::Role { .. } if is_first_role => 0,
+            EventKind::Role { text } if self.leads_into_error(id, text) => weight::BELIEVED,
             EventKind::Role { .. } if self.is_last_role_before_answer(id) => {
                 weight::ROLE_OF_ANSWERER
             }
@@ -604,7 +605,8 @@ impl<'a> StoryBuilder<'a> {
         let why = handler.and_then(|handler| input(self.threads, handler));
         let why = why.map_or_else(String::new, |why| format!(": {why}"));
         self.add(weight, id, &format!("{name} becomes {}{why}", shown(role, 24)), None);
-        self.detail(handler.and_then(|handler| self.changes.body(handler, "")));
+        let body = handler.filter(|_| weight >= weight::WORTH_READING || self.changes.has_room());
+        self.detail(body.and_then(|handler| self.changes.body(handler, "")));
         let handler = handler.filter(|_| weight >= weight::WORTH_READING);
         self.detail(handler.and_then(|handler| self.changes.if_there_is_room(handler)));
     }
@@ -648,6 +650,21 @@ impl<'a> StoryBuilder<'a> {
             )
         };
         !fault.is_some_and(shows)
+    }
+
+    /// Whether a node becomes the leader here, and as such contradicts what another node has said.
+    /// The vote that has let it lead is then the likely mistake.
+    fn leads_into_error(&self, id: EventId, role: u32) -> bool {
+        let threads = self.threads;
+        let named = self.evidence.findings.first().map_or(&[][..], |it| &it.events);
+        let is_conflict = |last: &EventId| {
+            last.index() < threads.trace.events.len()
+                && threads.lane(*last) == threads.lane(id)
+                && self.violation(*last).and_then(|it| self.reported(it)).is_some()
+        };
+        LEADS.contains(&threads.trace.text(role))
+            && self.last_roles.contains(&id)
+            && named.last().is_some_and(is_conflict)
     }
 
     fn is_last_role_before_answer(&self, id: EventId) -> bool {

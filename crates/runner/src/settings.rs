@@ -1,7 +1,8 @@
 //! What a node promises, and the clusters that it needs.
 
 use serde::Deserialize;
-use splitbrain_core::{FaultKind, Node, ms};
+use splitbrain_core::opaque::OpaqueNode;
+use splitbrain_core::{FaultKind, ms};
 use splitbrain_judges::Judge;
 use splitbrain_lab::judging;
 use splitbrain_sim::deployment::Deployment;
@@ -138,7 +139,7 @@ impl Settings {
     }
 
     /// The node `N` with these settings, for the simulator.
-    pub fn subject<N: Node<Api: Judge>>(&self, name: &str) -> Hosted<N> {
+    pub fn subject<N: OpaqueNode<Api: Judge>>(&self, name: &str) -> Hosted<N> {
         let mut judging = judging();
         if self.is_final {
             judging = Judging { judge: |history, _| N::Api::judge_final(history), ..judging };

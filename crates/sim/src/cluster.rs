@@ -13,7 +13,7 @@ use splitbrain_core::{
     Stamp, Time, Verdict,
 };
 
-use crate::Planned;
+use crate::{Assumptions, Planned};
 
 /// The number of a message, an answer or a timer in a cluster.
 pub type Slot = u32;
@@ -39,6 +39,30 @@ pub enum Input {
     },
     /// A timer that has expired. It is no longer set.
     Timer(Slot),
+}
+
+/// News for a node that is neither a message nor one of its timers.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Signal {
+    Disconnected(NodeId),
+    Reconnected(NodeId),
+    Synced,
+}
+
+/// In a trace, a signal is a timer whose name is this mark and a sentence.
+#[doc(hidden)]
+pub const SIGNAL: &str = "! ";
+
+impl fmt::Display for Signal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Disconnected(peer) => write!(f, "{SIGNAL}its connection to {peer} breaks"),
+            Self::Reconnected(peer) => write!(f, "{SIGNAL}it connects to {peer} again"),
+            Self::Synced => write!(f, "{SIGNAL}its sync ends"),
+        }
+    }
 }
 
 /// The time on the clocks of a node when its handler runs.
@@ -198,6 +222,45 @@ pub trait Cluster {
 
     /// Makes the oldest `writes` unsynced writes of `node` durable.
     fn synced(&mut self, node: NodeId, writes: u32);
+
+    /// Whether `node` goes on while these writes are synced. If so, the sync counts as begun.
+    #[doc(hidden)]
+    fn sync_in_background(&mut self, node: NodeId, writes: u32) -> bool {
+        let _ = (node, writes);
+        false
+    }
+
+    /// A timer whose expiry gives `node` this signal; `None` if the node takes no signals.
+    #[doc(hidden)]
+    fn signal(&mut self, node: NodeId, signal: Signal) -> Option<Slot> {
+        let _ = (node, signal);
+        None
+    }
+
+    /// What the nodes assume of their links and their clients.
+    #[doc(hidden)]
+    fn assumptions(&self) -> Assumptions {
+        Assumptions::default()
+    }
+
+    /// Whether the nodes are opaque: [`state`](Self::state) works, but there are no copies.
+    #[doc(hidden)]
+    fn is_opaque(&self) -> bool {
+        false
+    }
+
+    /// Whether there are assertions over the whole cluster.
+    #[doc(hidden)]
+    fn has_rules(&self) -> bool {
+        false
+    }
+
+    /// The name and the message of such an assertion, when it fails for the first time.
+    #[doc(hidden)]
+    fn broken_rule(&mut self, is_busy: &dyn Fn(NodeId) -> bool) -> Option<(&'static str, String)> {
+        let _ = is_busy;
+        None
+    }
 
     /// Stops `node`: its state is lost and its timers are cancelled. Its newest `undone` writes
     /// never happened, because the crash came first. `loss` decides which of its other unsynced

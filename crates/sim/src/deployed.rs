@@ -36,6 +36,18 @@ impl Subject for Deployed<'_> {
         self.subject.cluster(recipe)
     }
 
+    fn around(&self, recipe: &Recipe, run: &mut (dyn FnMut() + Send)) {
+        self.subject.around(recipe, run);
+    }
+
+    fn assumptions(&self) -> Option<crate::Assumptions> {
+        self.subject.assumptions()
+    }
+
+    fn likely_source(&self, difference: &str) -> Option<&'static str> {
+        self.subject.likely_source(difference)
+    }
+
     fn tolerance(&self) -> Tolerance {
         self.subject.tolerance()
     }

@@ -15,6 +15,8 @@ mod decoder;
 mod encoder;
 mod format;
 
+use std::fmt::Debug;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use splitbrain_core::{Data, Fingerprint, caught};
@@ -37,11 +39,16 @@ const SAMPLE_EVERY: u64 = 61;
 pub(crate) struct Encoding<M> {
     encode: fn(&M, &mut Encoder) -> Result<(), Error>,
     decode: fn(&mut Decoder<'_>) -> Result<M, Error>,
+    is_same: fn(&M, &M) -> bool,
 }
 
-impl<M: Serialize + DeserializeOwned> Encoding<M> {
+impl<M: Data + Serialize + DeserializeOwned> Encoding<M> {
     pub(crate) fn new() -> Self {
-        Self { encode: |message, to| message.serialize(to), decode: |from| M::deserialize(from) }
+        Self {
+            encode: |message, to| message.serialize(to),
+            decode: |from| M::deserialize(from),
+            is_same: |a, b| a == b && Fingerprint::of(a) == Fingerprint::of(b),
+        }
     }
 }
 
@@ -49,7 +56,7 @@ impl<M> Encoding<M> {
     /// The wire for the run with this seed.
     pub(crate) fn wire(&self, seed: u64) -> Wire<M> {
         Wire {
-            encoding: Self { encode: self.encode, decode: self.decode },
+            encoding: Self { ..*self },
             encoder: Encoder::default(),
             decodes_all: seed.is_multiple_of(SAMPLE_SEEDS),
             sent: 0,
@@ -65,7 +72,7 @@ pub(crate) struct Wire<M> {
     sent: u64,
 }
 
-impl<M: Data> Wire<M> {
+impl<M: Debug> Wire<M> {
     /// Gives each message in the acts of a handler its encoded size.
     pub(crate) fn carry(&mut self, acts: &mut [Act], all: &mut Slab<M>) -> Result<(), Failure> {
         for act in acts {
@@ -104,9 +111,7 @@ impl<M: Data> Wire<M> {
     /// Decodes the last message, which must be equal to `sent`.
     fn decode(&self, sent: &M) -> Result<M, String> {
         match (self.encoding.decode)(&mut Decoder::new(&self.encoder.bytes)) {
-            Ok(copy) if copy == *sent && Fingerprint::of(&copy) == Fingerprint::of(sent) => {
-                Ok(copy)
-            }
+            Ok(copy) if (self.encoding.is_same)(&copy, sent) => Ok(copy),
             Ok(copy) => Err(format!("a message is decoded as {copy:?}, but was sent as {sent:?}")),
             Err(why) => Err(format!("a message cannot be decoded ({why}): {sent:?}")),
         }

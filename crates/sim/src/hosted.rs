@@ -3,28 +3,34 @@
 
 use std::any::{Any, type_name};
 use std::fmt::Debug;
-use std::panic::Location;
 use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use splitbrain_core::opaque::{OpaqueDisk, OpaqueNode, Request, message_text, source};
 use splitbrain_core::place::Meters;
 use splitbrain_core::workload::{Topology, Workload, read_request};
 use splitbrain_core::{
-    Choices, Context, Disk, DiskLoss, Effect, Fingerprint, Lie, MessageText, Node, NodeId, Printed,
-    Remarks, RequestId, Said, Start, Verdict, caught, deceive_with, file_of,
+    Choices, Context, Data, DiskLoss, Effect, Fingerprint, Lie, MessageText, NodeId, Printed,
+    Remarks, RequestId, Start, Verdict, caught,
 };
 
 use crate::clients::{Clients, JudgeFaults, Judging};
-use crate::cluster::{Act, AnswerKind, Clocks, Cluster, Failure, Input, Operations, Slot};
+use crate::cluster::{Act, AnswerKind, Clocks, Cluster, Failure, Input, Operations, Signal, Slot};
 use crate::deployment::Deployment;
 use crate::encoding::{Encoding, Wire};
-use crate::nondeterminism::advice_on_order;
 use crate::recipe::stream;
 use crate::slab::Slab;
-use crate::{Config, Planned, Recipe, RecipeError, Subject, Tolerance};
+use crate::{Assumptions, Config, Planned, Recipe, RecipeError, Subject, Tolerance};
 
 mod answer_now;
+mod copies;
+mod node;
+mod rules;
+
+use copies::Copies;
+use node::{Alarm, Call, HostedNode, Timers, catch};
+pub use rules::{Rule, View};
 
 /// The id of all setup requests. They belong to no operation.
 const SETUP: RequestId = RequestId { client: u32::MAX, sequence: u32::MAX };
@@ -41,8 +47,20 @@ const GUARD_EVERY: u32 = 61;
 const GUARD_PART: u32 = 1_000;
 const GUARD_UNSYNCED: u32 = 16;
 
+/// What makes code repeat that draws its own random numbers, or reads the system's clocks.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Isolation {
+    /// Performs a run, with this seed for its random numbers.
+    pub around: fn(u64, &mut (dyn FnMut() + Send)),
+    /// Sets the monotonic clock and the wall clock before a handler, in nanoseconds.
+    pub wind: fn(u64, u64),
+    /// See [`Subject::likely_source`].
+    pub likely_source: fn(&str) -> &'static str,
+}
+
 /// The node type `N` as a program that can be tested.
-pub struct Hosted<N: Node<Api: Workload>> {
+pub struct Hosted<N: OpaqueNode<Api: Workload>> {
     name: String,
     judging: Judging<N::Api>,
     models: &'static [&'static str],
@@ -52,9 +70,12 @@ pub struct Hosted<N: Node<Api: Workload>> {
     judge_faults: JudgeFaults<N::Api>,
     encoding: Option<Encoding<N::Message>>,
     start: Start<N>,
+    assumptions: Option<Assumptions>,
+    rules: Vec<Rule<N>>,
+    isolation: Option<Isolation>,
 }
 
-impl<N: Node<Api: Workload>> Hosted<N> {
+impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     /// Gives the node a name, and a judge for its workload.
     pub fn new(name: impl Into<String>, judging: Judging<N::Api>) -> Self {
         Self {
@@ -67,6 +88,9 @@ impl<N: Node<Api: Workload>> Hosted<N> {
             judge_faults: |_, _| Verdict::NOTHING,
             encoding: None,
             start: N::start,
+            assumptions: None,
+            rules: Vec::new(),
+            isolation: None,
         }
     }
 
@@ -111,9 +135,31 @@ impl<N: Node<Api: Workload>> Hosted<N> {
     #[must_use]
     pub fn encoded(mut self) -> Self
     where
-        N::Message: Serialize + DeserializeOwned,
+        N::Message: Data + Serialize + DeserializeOwned,
     {
         self.encoding = Some(Encoding::new());
+        self
+    }
+
+    /// Returns the same node with these assumptions: see [`Subject::assumptions`].
+    #[must_use]
+    pub fn assuming(mut self, assumptions: Assumptions) -> Self {
+        self.assumptions = Some(assumptions);
+        self
+    }
+
+    /// Returns the same node with these assertions, which are checked after each handler.
+    #[must_use]
+    pub fn ruled_by(mut self, rules: Vec<Rule<N>>) -> Self {
+        self.rules = rules;
+        self
+    }
+
+    /// Returns the same node with runs that are isolated in this way, unless it is a value.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn isolated(mut self, isolation: Isolation) -> Self {
+        self.isolation = Some(isolation).filter(|_| !N::IS_VALUE);
         self
     }
 
@@ -126,13 +172,13 @@ impl<N: Node<Api: Workload>> Hosted<N> {
     }
 }
 
-impl<N: Node<Api: Workload>> Debug for Hosted<N> {
+impl<N: OpaqueNode<Api: Workload>> Debug for Hosted<N> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Hosted<{}>({})", type_name::<N>(), self.name)
     }
 }
 
-impl<N: Node<Api: Workload>> Subject for Hosted<N> {
+impl<N: OpaqueNode<Api: Workload>> Subject for Hosted<N> {
     fn name(&self) -> &str {
         &self.name
     }
@@ -154,11 +200,29 @@ impl<N: Node<Api: Workload>> Subject for Hosted<N> {
         let mut nodes = Nodes::<N>::new(recipe, self.judging, self.models, self.start)?;
         nodes.wire = self.encoding.as_ref().map(|encoding| encoding.wire(recipe.seed));
         nodes.clients.judge_faults = self.judge_faults;
+        nodes.assumptions = self.assumptions.unwrap_or_default();
+        nodes.rules.clone_from(&self.rules);
+        nodes.isolation = self.isolation;
         if let Some(deployment) = &recipe.deployment {
             let layout = Arc::new(deployment.layout(recipe.config.nodes));
             nodes.nodes.iter_mut().for_each(|node| node.cx.deploy(Arc::clone(&layout)));
         }
         Ok(Box::new(nodes))
+    }
+
+    fn around(&self, recipe: &Recipe, run: &mut (dyn FnMut() + Send)) {
+        match self.isolation {
+            Some(it) => (it.around)(recipe.key().derive(stream::SYSTEM).at(0), run),
+            None => run(),
+        }
+    }
+
+    fn assumptions(&self) -> Option<Assumptions> {
+        self.assumptions
+    }
+
+    fn likely_source(&self, difference: &str) -> Option<&'static str> {
+        self.isolation.map(|it| (it.likely_source)(difference))
     }
 
     fn deployments(&self) -> &[Deployment] {
@@ -180,7 +244,7 @@ impl<N: Node<Api: Workload>> Subject for Hosted<N> {
 }
 
 /// A cluster of nodes of one type.
-struct Nodes<N: Node<Api: Workload>> {
+struct Nodes<N: OpaqueNode<Api: Workload>> {
     nodes: Vec<HostedNode<N>>,
     messages: Slab<N::Message>,
     wire: Option<Wire<N::Message>>,
@@ -195,94 +259,13 @@ struct Nodes<N: Node<Api: Workload>> {
     /// Whether the determinism guard is off.
     trusted: bool,
     remarks: Remarks,
+    copies: Option<Copies<N>>,
+    assumptions: Assumptions,
+    rules: Vec<Rule<N>>,
+    isolation: Option<Isolation>,
 }
 
-/// One node: its state while it is up, and everything that survives a crash.
-struct HostedNode<N: Node> {
-    state: Option<N>,
-    cx: Context<N>,
-    timers: Timers<N::Timer>,
-    /// Whether the node still has to answer its setup request.
-    owes_setup: bool,
-    /// The way in which the node lies, if it does, and the messages that it has sent since it began
-    /// to lie.
-    lie: Option<Lie>,
-    said: Said<N>,
-}
-
-/// The timers that are set, with their numbers.
-struct Timers<T> {
-    /// Sorted by timer. Few timers are set at a time, so a list is enough. A tree would have to be
-    /// compiled for each node type.
-    slots: Vec<(T, Slot)>,
-    names: Slab<T>,
-}
-
-impl<T: Clone + Ord> Timers<T> {
-    fn arm(&mut self, timer: T) -> Slot {
-        match self.find(&timer) {
-            Ok(at) => self.slots[at].1,
-            Err(at) => {
-                let slot = self.names.insert(timer.clone());
-                self.slots.insert(at, (timer, slot));
-                slot
-            }
-        }
-    }
-
-    fn disarm(&mut self, timer: &T) -> Option<Slot> {
-        let at = self.find(timer).ok()?;
-        let (_, slot) = self.slots.remove(at);
-        self.names.remove(slot);
-        Some(slot)
-    }
-
-    fn expire(&mut self, slot: Slot) -> Option<T> {
-        let timer = self.names.remove(slot)?;
-        if let Ok(at) = self.find(&timer) {
-            self.slots.remove(at);
-        }
-        Some(timer)
-    }
-
-    /// The position of a timer, or the position at which it would be inserted.
-    fn find(&self, timer: &T) -> Result<usize, usize> {
-        self.slots.binary_search_by(|(armed, _)| armed.cmp(timer))
-    }
-}
-
-/// A handler and its input.
-#[derive(Clone)]
-enum Call<N: Node> {
-    Start(Start<N>),
-    Request(RequestId, splitbrain_core::Request<N>),
-    Message(NodeId, N::Message),
-    Timer(N::Timer),
-}
-
-impl<N: Node> Call<N> {
-    /// Runs the handler on `state`.
-    fn run(self, state: &mut Option<N>, cx: &mut Context<N>) {
-        match (self, state) {
-            (Self::Start(start), state) => *state = Some(start(cx)),
-            (_, None) => {}
-            (Self::Request(id, request), Some(node)) => node.on_request(cx, id, request),
-            (Self::Message(from, message), Some(node)) => node.on_message(cx, from, message),
-            (Self::Timer(timer), Some(node)) => node.on_timer(cx, timer),
-        }
-    }
-
-    fn name(&self) -> String {
-        match self {
-            Self::Start(_) => "start".into(),
-            Self::Request(_, request) => format!("on_request({request:?})"),
-            Self::Message(from, message) => format!("on_message({message:?} from {from})"),
-            Self::Timer(timer) => format!("on_timer({timer:?})"),
-        }
-    }
-}
-
-impl<N: Node<Api: Workload>> Nodes<N> {
+impl<N: OpaqueNode<Api: Workload>> Nodes<N> {
     fn new(
         recipe: &Recipe,
         judging: Judging<N::Api>,
@@ -299,10 +282,11 @@ impl<N: Node<Api: Workload>> Nodes<N> {
                 N::Disk::default(),
                 Choices::Random(choices.derive(u64::from(id.0)), 0),
             ),
-            timers: Timers { slots: Vec::new(), names: Slab::default() },
+            timers: Timers::new(),
             owes_setup: false,
             lie: None,
             said: Vec::new(),
+            syncing: 0,
         };
         Ok(Self {
             nodes: NodeId::all(config.nodes).map(hosted).collect(),
@@ -316,6 +300,10 @@ impl<N: Node<Api: Workload>> Nodes<N> {
             last_guarded: 0,
             trusted: false,
             remarks: Remarks::Full,
+            copies: Copies::new(),
+            assumptions: Assumptions::default(),
+            rules: Vec::new(),
+            isolation: None,
         })
     }
 
@@ -341,29 +329,32 @@ impl<N: Node<Api: Workload>> Nodes<N> {
             Input::Message { from, message, keep: false } => {
                 Call::Message(from, self.messages.remove(message)?)
             }
-            Input::Timer(slot) => Call::Timer(self.nodes[node.index()].timers.expire(slot)?),
+            Input::Timer(slot) => match self.nodes[node.index()].timers.expire(slot)? {
+                Alarm::Timer(timer) => Call::Timer(timer),
+                Alarm::Signal(signal) => Call::Signal(signal),
+            },
         })
     }
 
-    fn setup(&self, node: NodeId) -> Option<splitbrain_core::Request<N>> {
+    fn setup(&self, node: NodeId) -> Option<Request<N>> {
         let nodes = u16::try_from(self.nodes.len()).unwrap_or(u16::MAX);
         N::Api::setup(node, nodes, self.topology)
     }
 
     /// Translates the effects of a handler into acts, which have no types.
     fn translate(&mut self, node: NodeId, acts: &mut Vec<Act>) {
-        let Self { nodes, messages, clients, remarks, .. } = self;
-        let HostedNode { state, cx, timers, owes_setup, lie, said } = &mut nodes[node.index()];
-        if let (Some(lie), Some(state)) = (lie, state) {
-            let honest = std::mem::take(cx.effects());
-            *cx.effects() = deceive_with(*remarks, *lie, state, node, said, honest);
+        let Self { nodes, messages, clients, remarks, copies, .. } = self;
+        let hosted = &mut nodes[node.index()];
+        if let (Some(lie), Some(copies)) = (hosted.lie, copies) {
+            (copies.deceive)(hosted, *remarks, lie);
         }
+        let HostedNode { cx, timers, owes_setup, .. } = hosted;
         for effect in cx.effects().drain(..) {
             acts.push(match effect {
                 Effect::Send { to, message, at } => {
-                    let (hash, bytes) = Fingerprint::of(&message);
+                    let (hash, bytes) = N::fingerprint(&message);
                     let message = messages.insert(message);
-                    Act::Send { to, message, hash, bytes, source: Some(at) }
+                    Act::Send { to, message, hash, bytes, source: source::<N>(at) }
                 }
                 Effect::Reply { request: SETUP, .. } => {
                     *owes_setup = false;
@@ -373,7 +364,7 @@ impl<N: Node<Api: Workload>> Nodes<N> {
                     let (hash, _) = Fingerprint::of(&answer);
                     let operation = clients.operation(request);
                     let (answer, kind) = clients.keep(answer);
-                    Act::Reply { operation, answer, kind, hash, source: Some(at) }
+                    Act::Reply { operation, answer, kind, hash, source: source::<N>(at) }
                 }
                 Effect::SetTimer { timer, low, high } => {
                     Act::SetTimer { timer: timers.arm(timer), low, high }
@@ -394,7 +385,7 @@ impl<N: Node<Api: Workload>> Nodes<N> {
     }
 }
 
-impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
+impl<N: OpaqueNode<Api: Workload>> Cluster for Nodes<N> {
     fn handle(
         &mut self,
         node: NodeId,
@@ -406,10 +397,17 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
         let hosted = &mut self.nodes[node.index()];
         hosted.cx.wind(clocks.now, clocks.wall);
         self.handled = self.handled.wrapping_add(1);
-        let unsynced = hosted.cx.disk.unsynced();
-        if !self.trusted && is_guarded(self.handled, self.last_guarded, unsynced) {
+        if !N::IS_VALUE {
+            hosted.cx.set_syncing(hosted.syncing);
+            self.isolation.inspect(|it| (it.wind)(clocks.now.as_nanos(), clocks.wall.as_nanos()));
+        }
+        let unsynced = hosted.cx.disk.unsynced_writes();
+        if !self.trusted
+            && is_guarded(self.handled, self.last_guarded, unsynced)
+            && let Some(copies) = &self.copies
+        {
             self.last_guarded = self.handled;
-            run_twice(&call, &mut hosted.state, &mut hosted.cx)?;
+            (copies.run_twice)(&call, &mut hosted.state, &mut hosted.cx)?;
         } else {
             catch(|| call.run(&mut hosted.state, &mut hosted.cx))?;
         }
@@ -437,32 +435,62 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
     }
 
     fn synced(&mut self, node: NodeId, writes: u32) {
-        self.nodes[node.index()].cx.disk.sync(writes);
+        let hosted = &mut self.nodes[node.index()];
+        hosted.syncing = hosted.syncing.saturating_sub(writes);
+        hosted.cx.disk.end_sync(writes);
+    }
+
+    fn sync_in_background(&mut self, node: NodeId, writes: u32) -> bool {
+        let hosted = &mut self.nodes[node.index()];
+        let does = hosted.state.as_ref().is_some_and(N::syncs_in_background);
+        hosted.syncing += if does { writes } else { 0 };
+        does
+    }
+
+    fn signal(&mut self, node: NodeId, signal: Signal) -> Option<Slot> {
+        (!N::IS_VALUE).then(|| self.nodes[node.index()].timers.raise(signal))
+    }
+
+    fn assumptions(&self) -> Assumptions {
+        self.assumptions
+    }
+
+    fn is_opaque(&self) -> bool {
+        !N::IS_VALUE
+    }
+
+    fn has_rules(&self) -> bool {
+        !self.rules.is_empty()
+    }
+
+    fn broken_rule(&mut self, is_busy: &dyn Fn(NodeId) -> bool) -> Option<(&'static str, String)> {
+        rules::take_broken(&mut self.rules, &self.nodes, is_busy)
     }
 
     fn crash(&mut self, node: NodeId, undone: u32, loss: DiskLoss) -> u32 {
-        let HostedNode { state, cx, timers, owes_setup, .. } = &mut self.nodes[node.index()];
-        (*state, *owes_setup) = (None, false);
+        let HostedNode { state, cx, timers, owes_setup, syncing, .. } =
+            &mut self.nodes[node.index()];
+        (*owes_setup, *syncing, *timers) = (false, 0, Timers::new());
         cx.meters().into_iter().flat_map(|it| &mut it.gauges).for_each(|gauge| gauge.now = 0);
-        timers.slots.clear();
-        timers.names = Slab::default();
-        let unsynced = cx.disk.unsynced().saturating_sub(undone);
+        let unsynced = cx.disk.unsynced_writes().saturating_sub(undone);
         let (kept, torn) = match loss {
             DiskLoss::KeepAll => (unsynced, false),
-            DiskLoss::LoseAll => (0, false),
+            DiskLoss::LoseAll | DiskLoss::Wipe => (0, false),
             DiskLoss::KeepPrefix(kept) => (kept.min(unsynced), false),
             DiskLoss::Torn(kept) => (kept.min(unsynced), true),
-            DiskLoss::Wipe => {
-                cx.disk = N::Disk::default();
-                return unsynced;
-            }
         };
-        cx.disk.crash(kept, torn);
+        match loss {
+            DiskLoss::Wipe => cx.disk = N::Disk::default(),
+            _ => cx.disk.lose_writes(kept, torn),
+        }
+        // A real crash runs no destructors. So their writes come too late, and their panics do not
+        // count.
+        _ = caught(|| *state = None);
         unsynced - kept
     }
 
     fn rot(&mut self, node: NodeId, pick: u64) {
-        self.nodes[node.index()].cx.disk.rot(pick);
+        self.nodes[node.index()].cx.disk.damage_record(pick);
     }
 
     fn lie(&mut self, node: NodeId, lie: Option<Lie>) {
@@ -481,27 +509,27 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
     }
 
     fn message(&self, message: Slot) -> MessageText {
-        self.messages.get(message).map_or_else(MessageText::default, |message| {
-            let body = format!("{message:?}");
-            let word = body.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(body.len());
-            let label = if word == 0 { "message" } else { &body[..word] };
-            MessageText { label: label.into(), body }
-        })
+        let text = self.messages.get(message).map(N::show_message);
+        text.map_or_else(MessageText::default, message_text)
     }
 
     fn timer(&self, node: NodeId, timer: Slot) -> String {
-        let names = &self.nodes[node.index()].timers.names;
-        names.get(timer).map_or_else(String::new, |timer| format!("{timer:?}"))
+        self.nodes[node.index()].timers.name(timer)
     }
 
     fn state(&self, node: NodeId) -> Option<Printed> {
         let HostedNode { state, cx, .. } = &self.nodes[node.index()];
-        self.shapes(node, Printed::new(state.as_ref()?, &cx.disk)?)
+        match &self.copies {
+            Some(copies) => self.shapes(node, (copies.print)(state.as_ref()?, &cx.disk)?),
+            None => {
+                self.shapes(node, Printed::new(&(), &cx.disk)?).map(Printed::with_shapes_as_fields)
+            }
+        }
     }
 
     fn shapes(&self, node: NodeId, printed: Printed) -> Option<Printed> {
         let HostedNode { state, cx, timers, .. } = &self.nodes[node.index()];
-        Some(printed.showing(state.as_ref()?, &cx.disk, timers.slots.iter().map(|it| &it.0)))
+        Some(printed.showing(state.as_ref()?, &cx.disk, timers.all()))
     }
 
     fn set_majority(&mut self, majority: u16) {
@@ -517,12 +545,11 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
     }
 
     fn sizes(&self, node: NodeId) -> (u64, u64) {
-        let HostedNode { state, cx, .. } = &self.nodes[node.index()];
-        (state.as_ref().map_or(0, |state| Fingerprint::of(state).1), Fingerprint::of(&cx.disk).1)
+        self.copies.as_ref().map_or((0, 0), |copies| (copies.sizes)(&self.nodes[node.index()]))
     }
 
     fn can_answer_now(&self) -> bool {
-        true
+        N::IS_VALUE
     }
 
     fn answer_now(
@@ -532,7 +559,7 @@ impl<N: Node<Api: Workload>> Cluster for Nodes<N> {
         clocks: &[Clocks],
     ) -> Option<(Slot, u64)> {
         let request = self.clients.request_of(planned)?;
-        let answer = Self::answer_now(self, node, request, clocks)?;
+        let answer = (self.copies.as_ref()?.answer_now)(&self.nodes, node, request, clocks)?;
         let (hash, _) = Fingerprint::of(&answer);
         let (answer, kind) = self.clients.keep(answer);
         let has_data = matches!(kind, AnswerKind::Ok | AnswerKind::Definite { retry: false });
@@ -558,79 +585,9 @@ const fn is_guarded(handled: u32, last: u32, unsynced: u32) -> bool {
             && (unsynced <= GUARD_EVERY || since / GUARD_UNSYNCED >= unsynced))
 }
 
-/// Runs a handler twice on equal inputs and keeps the result of the first run. It is rarely called,
-/// so it is not inlined into the common path.
-#[inline(never)]
-fn run_twice<N: Node>(
-    call: &Call<N>,
-    state: &mut Option<N>,
-    cx: &mut Context<N>,
-) -> Result<(), Failure> {
-    let (mut state_again, mut cx_again) = (state.clone(), cx.clone());
-    catch(|| call.clone().run(state, cx))?;
-    catch(|| call.clone().run(&mut state_again, &mut cx_again))?;
-    let is_same =
-        cx.effects() == cx_again.effects() && *state == state_again && cx.disk == cx_again.disk;
-    if is_same {
-        return Ok(());
-    }
-    let whole = [attempt(state, cx), attempt(&state_again, &mut cx_again)];
-    let same = |(one, other): &(&Effect<N>, &Effect<N>)| one == other;
-    let at = cx.effects().iter().zip(cx_again.effects().iter()).take_while(same).count();
-    let (first, place) = effect(cx.effects().get(at));
-    let (second, other) = effect(cx_again.effects().get(at));
-    // If the effects are the same, the states or the disks differ.
-    let is_inside = cx.effects().len() == at && cx_again.effects().len() == at;
-    let [first, second] = if is_inside { [&whole[0], &whole[1]] } else { [&first, &second] };
-    let line = place.or(other).map(|at| format!("{}:{}", file_of(at), at.line()));
-    let place = line.clone().unwrap_or_else(|| format!("in {}", call.name()));
-    let advice = advice_on_order([&whole[0], &whole[1]], &place);
-    Err(Failure::Nondeterministic(advice.unwrap_or_else(|| {
-        let line = line.map_or_else(String::new, |line| format!(", in {line}"));
-        format!(
-            "{} ran twice with the same input{line}, with different results: first {first}, then {second}",
-            call.name()
-        )
-    })))
-}
-
-/// Everything that a handler did, as text.
-fn attempt<N: Node>(state: &Option<N>, cx: &mut Context<N>) -> String {
-    let effects: Vec<String> = cx.effects().iter().map(|it| effect(Some(it)).0).collect();
-    format!("state {state:?}, disk {:?}, {}", cx.disk, effects.join(", "))
-}
-
-/// An effect as text, with the line of code that requested it.
-fn effect<N: Node>(effect: Option<&Effect<N>>) -> (String, Option<&'static Location<'static>>) {
-    match effect {
-        None => ("nothing".into(), None),
-        Some(Effect::Send { to, message, at }) => (format!("{message:?} to {to}"), Some(*at)),
-        Some(Effect::Reply { answer: Ok(response), at, .. }) => {
-            (format!("answer {response:?}"), Some(*at))
-        }
-        Some(Effect::Reply { answer: Err((_, why)), at, .. }) => {
-            (format!("refusal {why:?}"), Some(*at))
-        }
-        Some(other) => (format!("{other:?}"), None),
-    }
-}
-
-/// Runs `handler`. A panic becomes a [`Failure`] and prints nothing.
-fn catch(handler: impl FnOnce()) -> Result<(), Failure> {
-    caught(handler).map_err(Failure::Panic)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_panic_becomes_a_failure_with_its_message_and_place() {
-        let failure = catch(|| panic!("the log has {} holes", 2)).unwrap_err();
-        let Failure::Panic(said) = failure else { panic!("{failure:?}") };
-        assert!(said.starts_with("the log has 2 holes at "), "{said}");
-        assert!(said.contains("hosted.rs:"), "{said}");
-    }
 
     #[test]
     fn handlers_run_twice_copy_no_more_than_the_run_has_done() {
@@ -655,17 +612,5 @@ mod tests {
             Some(is_its_turn)
         });
         assert_eq!(turns.filter(|is_its_turn| *is_its_turn).count(), 60 + 50_000 / 61);
-    }
-
-    #[test]
-    fn timers_keep_their_number_while_armed() {
-        let mut timers = Timers { slots: Vec::new(), names: Slab::default() };
-        let election = timers.arm("election");
-        let heartbeat = timers.arm("heartbeat");
-        assert_eq!(timers.arm("election"), election);
-        assert_eq!(timers.expire(election), Some("election"));
-        assert_eq!(timers.expire(election), None);
-        assert_eq!(timers.disarm(&"heartbeat"), Some(heartbeat));
-        assert_eq!(timers.disarm(&"heartbeat"), None);
     }
 }

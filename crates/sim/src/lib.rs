@@ -11,6 +11,7 @@
 //! READ NEXT   recipe.rs → nemesis.rs → worlds.rs → world.rs → network.rs → hosted.rs → shrink.rs
 //!             deployment.rs → measures.rs: clusters under load
 
+mod assumptions;
 mod choice;
 mod clients;
 mod cluster;
@@ -32,11 +33,14 @@ mod slab;
 mod world;
 mod worlds;
 
+pub use assumptions::{Asking, Assumptions, Delivery};
 pub use choice::Choice;
 pub use clients::{Answer, Clients, JudgeFaults, Judging};
-pub use cluster::{Act, AnswerKind, Ask, Clocks, Cluster, Failure, Input, Operations, Slot};
+pub use cluster::{
+    Act, AnswerKind, Ask, Clocks, Cluster, Failure, Input, Operations, SIGNAL, Signal, Slot,
+};
 pub use deployed::{Deployed, draw_deployed};
-pub use hosted::Hosted;
+pub use hosted::{Hosted, Isolation, Rule, View};
 pub use latency::Latency;
 pub use metrics::{Histogram, Metrics};
 pub use nemesis::FaultPlan;

@@ -16,7 +16,7 @@ use splitbrain_core::{
     Cut, CutMode, DropReason, Fault, Key, LinkFault, NodeId, Ratio, SharedSort, Target,
 };
 
-use crate::Latency;
+use crate::{Delivery, Latency};
 
 /// The behaviour of the links without faults.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -146,6 +146,8 @@ pub struct Network {
     timed: Vec<Timed>,
     /// Whether only the latency matters at the moment: no losses, duplicates, bandwidth or order.
     undisturbed: bool,
+    /// Whether no message is duplicated, whatever the settings and the faults say.
+    at_most_once: bool,
     /// The messages that were lost and those that were duplicated so far.
     lost: Vec<Sent>,
     doubled: Vec<Sent>,
@@ -192,6 +194,7 @@ impl Network {
             active: BTreeMap::new(),
             timed: Vec::new(),
             undisturbed: false,
+            at_most_once: false,
             lost: Vec::new(),
             doubled: Vec::new(),
             settings,
@@ -216,6 +219,20 @@ impl Network {
         self.timed.shared_sort();
         self.reassess();
         self
+    }
+
+    /// Returns the same network with links that guarantee this.
+    pub(crate) fn with_delivery(mut self, delivery: Delivery) -> Self {
+        if delivery != Delivery::Unordered {
+            (self.settings.fifo, self.at_most_once) = (true, true);
+            self.reassess();
+        }
+        self
+    }
+
+    /// The time at which the last message on an ordered link arrives.
+    pub(crate) fn last_arrival(&self, from: NodeId, to: NodeId) -> u64 {
+        self.links[self.index(from, to)].last_arrival
     }
 
     /// The next message on the link between these nodes, if no partition stops it. The nodes must
@@ -311,7 +328,7 @@ impl Network {
         }
         let copied = !duplicate.is_never() && duplicate.hit(key.at(first + DUPLICATE))
             || is_named(&self.settings.doubled);
-        let copy_at = copied.then(|| {
+        let copy_at = (copied && !self.at_most_once).then(|| {
             let copy = departs.saturating_add(travel(COPY)).max(arrives);
             if self.settings.fifo {
                 self.links[at].last_arrival = copy;

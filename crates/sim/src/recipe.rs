@@ -48,6 +48,7 @@ pub(crate) mod stream {
     pub(crate) const LATE_MESSAGES: u64 = 22;
     pub(crate) const USERS: u64 = 23;
     pub(crate) const INCIDENTS: u64 = 24;
+    pub(crate) const SYSTEM: u64 = 25;
 }
 
 /// The settings of a world: its size, its duration, its network and its faults.

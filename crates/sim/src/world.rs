@@ -22,17 +22,20 @@ use std::time::Duration;
 use splitbrain_core::moves::Moves;
 use splitbrain_core::{DiskLoss, Finding, NodeId, Time, Trace, Verdict};
 
-use crate::cluster::{Act, Cluster, Input};
+use crate::cluster::{Act, Cluster, Input, Signal};
 use crate::deployment::Deployment;
 use crate::measures::Measures;
 use crate::recipe::stream;
 use crate::recorder::{NO_EVENT, Recorder};
 use crate::runaway::Runaway;
-use crate::{Config, Metrics, Network, Recipe, RecipeError, Tolerance};
+use crate::{
+    Asking, Assumptions, Config, Delivery, Metrics, Network, Recipe, RecipeError, Tolerance,
+};
 
 mod adversary;
 mod clients;
 mod clocks;
+mod connections;
 mod crashes;
 mod disks;
 mod effects;
@@ -59,6 +62,7 @@ use adversary::Adversary;
 pub use adversary::provoked;
 pub(crate) use adversary::{Attention, provoked_by};
 use clients::{Client, Invocation};
+use connections::Broken;
 pub use crashes::GONE;
 use effects::Fact;
 use event_heap::{Due, Entry, EventHeap};
@@ -101,6 +105,25 @@ pub trait Subject: Send + Sync {
     /// # Errors
     /// When this program cannot run the recipe.
     fn cluster(&self, recipe: &Recipe) -> Result<Box<dyn Cluster>, RecipeError>;
+
+    /// Performs `run`, which creates a cluster, runs `recipe` in it, and drops it. A program that
+    /// keeps state in its thread performs it on a new one.
+    fn around(&self, recipe: &Recipe, run: &mut (dyn FnMut() + Send)) {
+        let _ = recipe;
+        run();
+    }
+
+    /// What the program assumes of its links and its clients, if its author can choose that.
+    fn assumptions(&self) -> Option<Assumptions> {
+        None
+    }
+
+    /// The likely source of this difference between two runs of one recipe, if the program has code
+    /// that its author cannot change.
+    #[doc(hidden)]
+    fn likely_source(&self, _difference: &str) -> Option<&'static str> {
+        None
+    }
 
     /// What the program promises beyond correctness: see [`Tolerance`].
     fn tolerance(&self) -> Tolerance {
@@ -224,9 +247,11 @@ pub fn run_unjudged(
     recipe: &Recipe,
 ) -> Result<(Option<Measures>, Vec<Finding>), RecipeError> {
     check(subject, recipe)?;
-    let mut world = World::new(recipe, subject.cluster(recipe)?, Detail::Verdict);
-    world.run_to_end();
-    Ok((world.read_meter(&mut Verdict::default()), world.findings))
+    with_cluster(subject, recipe, |cluster| {
+        let mut world = World::new(recipe, cluster, Detail::Verdict);
+        world.run_to_end();
+        (world.read_meter(&mut Verdict::default()), world.findings)
+    })
 }
 
 /// Runs `recipe` with [`Detail::Full`], but the trace has the states of the nodes even if the run
@@ -249,11 +274,12 @@ fn run_once(
     detail: Detail,
 ) -> Result<(Run, Option<Measures>, bool), RecipeError> {
     check(subject, recipe)?;
-    let mut world = World::new(recipe, subject.cluster(recipe)?, detail);
-    world.run_to_end();
-    // Under a load, there are too many events to print the state after each of them.
-    let is_typed = world.cluster.can_answer_now() && world.users.is_none();
-    let (mut run, measures, wrong) = world.finish();
+    let (is_typed, (mut run, measures, wrong)) = with_cluster(subject, recipe, |cluster| {
+        let mut world = World::new(recipe, cluster, detail);
+        world.run_to_end();
+        // Under a load, there are too many events to print the state after each of them.
+        (states::can_print(&*world.cluster) && world.users.is_none(), world.finish())
+    })?;
     let has_story = detail == Detail::Full && is_typed && !run.verdict.findings.is_empty();
     if let Some(trace) = run.trace.as_mut().filter(|_| has_story) {
         add_state_changes(subject, recipe, trace);
@@ -276,7 +302,22 @@ pub fn run_afresh(
     detail: Detail,
 ) -> Result<Run, RecipeError> {
     check(subject, recipe)?;
-    Ok(World::new(recipe, subject.fresh_cluster(recipe)?, detail).run())
+    around(subject, recipe, || Ok(World::new(recipe, subject.fresh_cluster(recipe)?, detail).run()))
+}
+
+/// Creates a cluster for one run of `recipe`, and lets `run` use it up.
+fn with_cluster<T: Send>(
+    subject: &dyn Subject,
+    recipe: &Recipe,
+    run: impl FnOnce(Box<dyn Cluster>) -> T + Send,
+) -> Result<T, RecipeError> {
+    around(subject, recipe, || subject.cluster(recipe).map(run))
+}
+
+fn around<T: Send>(subject: &dyn Subject, recipe: &Recipe, run: impl FnOnce() -> T + Send) -> T {
+    let (mut run, mut result) = (Some(run), None);
+    subject.around(recipe, &mut || result = run.take().map(|run| run()));
+    result.expect("the subject has performed the run")
 }
 
 fn check(subject: &dyn Subject, recipe: &Recipe) -> Result<(), RecipeError> {
@@ -339,6 +380,10 @@ pub(crate) struct World<'a> {
     /// The time of the first finding of the world itself.
     found_at: Option<u64>,
     outages: Vec<Outage>,
+    /// The broken connections, if the links are connections.
+    broken: Option<Broken>,
+    finds_leader: bool,
+    has_rules: bool,
     /// The parts of a world with a deployment. `in_service` lists the nodes that clients ask.
     users: Option<Box<Users<'a>>>,
     queues: Option<Box<Queues<'a>>>,
@@ -358,14 +403,20 @@ impl<'a> World<'a> {
         let clients = planned.map(|plan| plan.client + 1).max().unwrap_or(0);
         let deployment = recipe.deployment.as_deref();
         let load = deployment.and_then(|deployment| deployment.load.as_ref());
+        let Assumptions { links, clients: asking } = cluster.assumptions();
         Self {
             recipe,
+            broken: (links == Delivery::Connections).then(Broken::new),
+            finds_leader: asking == Asking::FindLeader,
+            has_rules: cluster.has_rules(),
+            standstill: Standstill::new(recipe, cluster.is_opaque()),
             cluster,
             now: 0,
             events: EventHeap::default(),
             network: Network::new(config.nodes, config.links.clone(), key.derive(stream::NETWORK))
                 .with_at_once(&recipe.at_once)
-                .with_timed(&recipe.timed),
+                .with_timed(&recipe.timed)
+                .with_delivery(links),
             hosts: NodeId::all(config.nodes).map(|node| Host::new(recipe, node)).collect(),
             clients: (0..clients).map(Client::new).collect(),
             operations: Vec::new(),
@@ -382,7 +433,6 @@ impl<'a> World<'a> {
             last_at: duration + settle,
             stopped: false,
             health: HealthCheck::new(recipe),
-            standstill: Standstill::new(recipe),
             adversary: None,
             target_finding: None,
             asked: None,
@@ -496,6 +546,12 @@ impl<'a> World<'a> {
             Due::FaultBegin { fault } => self.on_fault_begin(fault),
             Due::FaultEnd { fault } => self.on_fault_end(fault),
             Due::Resume { node, boot } => self.on_resume(NodeId(node), boot),
+            Due::Synced { node, boot } => self.on_synced(NodeId(node), boot, cause),
+            Due::Connect { one, other } => self.try_to_connect(NodeId(one), NodeId(other)),
+            Due::Connection { node, peer, is_up, boot } => {
+                let signal = if is_up { Signal::Reconnected } else { Signal::Disconnected };
+                self.on_connection(NodeId(node), signal(NodeId(peer)), boot, cause);
+            }
             Due::Restart { node, boot } => self.on_restart(NodeId(node), boot, cause),
             Due::Leave { node } => self.crash_forever(NodeId(node), DiskLoss::LoseAll),
             Due::Move { number } => self.on_move(number),

@@ -39,12 +39,13 @@ where
 /// Makes the node for the simulator, from the name of the exercise.
 type Host = fn(&str) -> Box<dyn Subject>;
 
-pub(crate) fn exercise_of<N>(test: Test<N>, host: Host) -> ExitCode
+pub(crate) fn exercise_of<N>(mut test: Test<N>, host: Host) -> ExitCode
 where
     N: Shareable + Node<Api: Judge>,
     Request<N>: Send + Sync,
     Response<N>: Send,
 {
+    test.assumptions = None;
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let done = match arguments.split_first() {
         Some((first, rest)) if first == "grade" => {

@@ -42,6 +42,8 @@ pub mod encoded;
 mod exercise;
 mod explored;
 pub mod load;
+#[cfg(feature = "own")]
+pub mod own;
 pub mod settings;
 mod simulated;
 pub mod task;

@@ -2,4 +2,4 @@
 
 pub use splitbrain_core::FaultKind;
 pub use splitbrain_runner::Tolerates;
-pub use splitbrain_sim::{FaultPlan, Latency};
+pub use splitbrain_sim::{Asking, Delivery, FaultPlan, Latency, View};

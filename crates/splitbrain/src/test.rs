@@ -1,22 +1,26 @@
 //! The whole test of a node: what `splitbrain sim` does for a built-in node.
 
-use std::any::type_name;
+use std::any::{Any, type_name};
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Range;
+use std::panic::AssertUnwindSafe;
 use std::path::Path;
 use std::process::ExitCode;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use splitbrain_core::Node;
+use splitbrain_core::opaque::OpaqueNode;
+use splitbrain_core::{Data, Node};
 use splitbrain_explore::Shareable;
 use splitbrain_judges::Judge;
 use splitbrain_lab::Plan;
 use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::{Clusters, Code, Program, Settings, Tolerates, Typed};
 use splitbrain_sim::deployment::{Deployment, Load};
-use splitbrain_sim::{Config, Hosted, Judging, Subject, Variety};
+use splitbrain_sim::{
+    Asking, Assumptions, Config, Delivery, Hosted, Judging, Rule, Subject, Variety, View,
+};
 
 use crate::simulated::Simulated;
 
@@ -55,22 +59,30 @@ pub struct Test<N> {
     clusters: Clusters,
     has_coverage: bool,
     queue: Option<Queue>,
-    /// Makes the node for the simulator, from the settings and the name.
-    subject: fn(&Settings, &str) -> Box<dyn Subject>,
+    /// `None` in an exercise, whose network the learner cannot choose.
+    pub(crate) assumptions: Option<Assumptions>,
+    /// Each is a `Rule<N>`, a type that only a node `N` can name.
+    rules: AssertUnwindSafe<Vec<Box<dyn Any + Send + Sync>>>,
+    /// Makes the node for the simulator.
+    subject: fn(&Self) -> Box<dyn Subject>,
     node: PhantomData<fn() -> N>,
 }
 
-impl<N: Node<Api: Judge>> Test<N> {
+impl<N: OpaqueNode<Api: Judge>> Test<N> {
     /// The standard test: 200 clusters, and no promises beyond those of the workload.
     pub fn new() -> Self {
-        let path = type_name::<N>().split('<').next().unwrap_or_default();
+        // An async node has the name of the type within.
+        let mut paths = type_name::<N>().split(['<', '>']);
+        let path = paths.find(|path| !path.starts_with("splitbrain_own::")).unwrap_or_default();
         Self {
             name: path.rsplit("::").next().unwrap_or("node").into(),
             settings: Settings::default(),
             clusters: Clusters::default(),
             has_coverage: false,
             queue: None,
-            subject: |settings, name| Box::new(settings.subject::<N>(name)),
+            assumptions: Some(Assumptions::default()),
+            rules: AssertUnwindSafe(Vec::new()),
+            subject: |test| Box::new(test.hosted()),
             node: PhantomData,
         }
     }
@@ -84,6 +96,26 @@ impl<N: Node<Api: Judge>> Test<N> {
     /// Declares that the node survives this, and adds the clusters that test it.
     pub fn tolerates(mut self, what: Tolerates) -> Self {
         self.settings.tolerate(what);
+        self
+    }
+
+    /// Declares what the node assumes of the links between two nodes. By default, they lose,
+    /// duplicate and reorder messages.
+    pub fn links(mut self, links: Delivery) -> Self {
+        self.assumptions.get_or_insert_default().links = links;
+        self
+    }
+
+    /// Declares which node a client asks. By default, each client stays with one node.
+    pub fn clients(mut self, clients: Asking) -> Self {
+        self.assumptions.get_or_insert_default().clients = clients;
+        self
+    }
+
+    /// Checks a rule over all nodes and their disks, after each handler and each crash. If `rule`
+    /// panics, as `assert!` does, the run fails with `ALWAYS-VIOLATED` and the panic's message.
+    pub fn always(mut self, name: &'static str, rule: fn(&[View<'_, N>])) -> Self {
+        self.rules.push(Box::new((name, rule)));
         self
     }
 
@@ -125,9 +157,9 @@ impl<N: Node<Api: Judge>> Test<N> {
     /// equal messages. Without this, the size of a message is estimated from its `Hash`.
     pub fn encoded(mut self) -> Self
     where
-        N::Message: Serialize + DeserializeOwned,
+        N::Message: Data + Serialize + DeserializeOwned,
     {
-        self.subject = |settings, name| Box::new(settings.subject::<N>(name).encoded());
+        self.subject = |test| Box::new(test.hosted().encoded());
         self
     }
 
@@ -193,10 +225,22 @@ impl<N: Node<Api: Judge>> Test<N> {
     /// # Panics
     /// If no cluster can have these settings.
     pub fn run(&self) -> Simulated {
-        let subject = &*(self.subject)(&self.settings, &self.name);
-        let plan: Plan = self.clusters.or(&self.settings.clusters()).plan(subject.usual());
+        let subject = &*(self.subject)(self);
+        let plan = self.plan(subject);
         let simulated = Simulated::with_health_check(subject, &plan);
         if self.has_coverage { simulated.with_coverage(subject, &plan) } else { simulated }
+    }
+
+    /// Runs the clusters in this process and in a second one, and compares the runs. The second
+    /// process runs the same test, or the same `main`, up to this call.
+    ///
+    /// # Panics
+    /// If no cluster can have these settings, or the second process does not reach this call.
+    #[cfg(feature = "own")]
+    pub fn repeat(&self) -> splitbrain_own::Repeated {
+        let subject = &*(self.subject)(self);
+        splitbrain_own::repeat(subject, &self.plan(subject))
+            .unwrap_or_else(|why| panic!("the runs of {} cannot be repeated: {why}", self.name))
     }
 
     /// Repeats one run from its recipe, which is the text of a `recipe.json`.
@@ -204,9 +248,32 @@ impl<N: Node<Api: Judge>> Test<N> {
     /// # Panics
     /// If the text is no recipe, or is a recipe for another workload.
     pub fn replay(&self, recipe: &str) -> Simulated {
-        Simulated::replay(recipe, &|_| (self.subject)(&self.settings, &self.name))
+        Simulated::replay(recipe, &|_| (self.subject)(self))
     }
 
+    /// The same as [`main`](Self::main) for any node, even an opaque one. It lacks the commands
+    /// `explore` and `play`.
+    pub fn main_opaque(self) -> ExitCode {
+        let (subject, clusters) =
+            ((self.subject)(&self), self.clusters.or(&self.settings.clusters()));
+        let program = Program { subject: Some(subject), clusters, ..Program::new(typed()) };
+        splitbrain_runner::main(Ok(program), self.queue)
+    }
+
+    fn hosted(&self) -> Hosted<N> {
+        let rules = self.rules.iter().filter_map(|rule| rule.downcast_ref::<Rule<N>>());
+        let hosted = self.settings.subject(&self.name).ruled_by(rules.copied().collect());
+        #[cfg(feature = "own")]
+        let hosted = hosted.isolated(splitbrain_own::ISOLATION);
+        self.assumptions.into_iter().fold(hosted, Hosted::assuming)
+    }
+
+    fn plan(&self, subject: &dyn Subject) -> Plan {
+        self.clusters.or(&self.settings.clusters()).plan(subject.usual())
+    }
+}
+
+impl<N: Node<Api: Judge>> Test<N> {
     /// The main function of a program. It has the commands `sim`, `replay`, `explore`, `play`,
     /// `campaign` and `merge`, with the options of the program `splitbrain`; `--help` lists them.
     pub fn main(self) -> ExitCode
@@ -221,14 +288,14 @@ impl<N: Node<Api: Judge>> Test<N> {
         N: Shareable,
     {
         let program = Program::of::<N>(&self.name, &self.settings, &Code::NONE, typed);
-        let subject = Some((self.subject)(&self.settings, &self.name));
+        let subject = Some((self.subject)(&self));
         let program =
             program.map(|it| Program { subject, clusters: self.clusters.or(&it.clusters), ..it });
         splitbrain_runner::main(program, self.queue)
     }
 }
 
-impl<N: Node<Api: Judge>> Default for Test<N> {
+impl<N: OpaqueNode<Api: Judge>> Default for Test<N> {
     fn default() -> Self {
         Self::new()
     }

@@ -10,7 +10,7 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/architecture.md): each crate, and our crates that it may depend
 /// on.
-const ARROWS: [(&str, &[&str]); 28] = [
+const ARROWS: [(&str, &[&str]); 30] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("judges", &["core"]),
@@ -20,7 +20,9 @@ const ARROWS: [(&str, &[&str]); 28] = [
     ("explore", &["core"]),
     ("lab", &["core", "sim", "explore", "judges"]),
     ("runner", &["core", "sim", "explore", "judges", "lab"]),
-    ("splitbrain", &["core", "sim", "explore", "judges", "lab", "runner"]),
+    ("splitbrain", &["core", "sim", "explore", "judges", "lab", "runner", "own"]),
+    ("own", &["core", "judges", "lab", "seeded", "sim"]),
+    ("seeded", &["core"]),
     ("sources", &[]),
     ("builder", &["sources"]),
     ("formats", &["core", "judges", "lab", "runner", "sim"]),
@@ -106,7 +108,7 @@ fn manifests(tree: &Tree) -> Result<Vec<(&str, &str, String)>> {
     let mut found = Vec::new();
     for file in tree.ending("/Cargo.toml") {
         let folder = file.trim_end_matches("/Cargo.toml");
-        if !folder.starts_with("peers/") && folder != "fuzz" {
+        if !folder.starts_with("peers/") && !folder.starts_with("libraries") && folder != "fuzz" {
             let name = folder.strip_prefix("crates/").unwrap_or(folder);
             found.push((name, file, tree.text(file)?));
         }

@@ -19,7 +19,7 @@ pub(super) const FILE_BYTES_MAX: u64 = 1_000_000;
 
 /// The maximum number of names that the facade exports. A learner must know them before writing a
 /// node.
-pub(super) const FACADE_NAMES_MAX: usize = 37;
+pub(super) const FACADE_NAMES_MAX: usize = 38;
 
 /// Files below the I/O crates that may do some I/O: the file, the names, the reason. None of this
 /// can affect a verdict.

@@ -29,7 +29,7 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 18] = [
+const IO_CRATES: [&str; 21] = [
     "crates/maelstrom/",
     "crates/cli/",
     "crates/confine/",
@@ -37,7 +37,9 @@ const IO_CRATES: [&str; 18] = [
     "crates/builder/",
     "crates/course/src/commands",
     "crates/formats/",
+    "crates/own/",
     "crates/runner/",
+    "crates/seeded/",
     "crates/site/",
     "crates/trials/",
     "crates/viewer/",
@@ -46,6 +48,7 @@ const IO_CRATES: [&str; 18] = [
     "crates/sources/",
     "xtask/",
     "benches/",
+    "libraries/",
     "peers/",
     "fuzz/",
 ];

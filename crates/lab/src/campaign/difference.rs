@@ -5,7 +5,7 @@ use splitbrain_judges::show::visible::clock;
 use splitbrain_sim::advice_on_order;
 
 /// Says how two runs of the same recipe differ.
-pub(super) fn first_difference(one: &Trace, other: &Trace) -> String {
+pub fn first_difference(one: &Trace, other: &Trace) -> String {
     let same = |(event, again): &(&Event, &Event)| {
         event == again && said(one, event) == said(other, again)
     };

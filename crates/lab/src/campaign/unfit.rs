@@ -13,6 +13,7 @@ use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Run, Subject, run, run
 
 use super::difference::first_difference;
 use super::{Draw, Failure, Plan, shrunk};
+use crate::screen::ADVICE;
 
 /// The finding for a program that gives two results for the same input.
 pub(super) const NODE_NONDET: &str = "NODE-NONDET";
@@ -37,7 +38,12 @@ pub(super) fn nondeterminism(
         return Ok(None);
     }
     let finding = Finding::new(NODE_NONDET, difference(&one, &other));
-    let failure = failure(recipe, finding, one);
+    let source = subject.likely_source(&finding.sentence);
+    let mut failure = failure(recipe, finding, one);
+    if let Some(source) = source {
+        failure.run.verdict.remarks.push((ADVICE.into(), format!("likely source: {source}")));
+        return Ok(Some(failure));
+    }
     shrink_nondeterminism(subject, failure, plan.effort()).map(Some)
 }
 

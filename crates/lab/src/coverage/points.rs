@@ -85,7 +85,11 @@ impl<'a> Reader<'a> {
                 self.begin_handler(lane, START);
             }
             EventKind::TimerFire { timer } => {
-                self.begin_handler(lane, ("timer", name(trace.text(timer))));
+                let input = match trace.text(timer).strip_prefix(splitbrain_sim::SIGNAL) {
+                    Some(signal) => ("signal", signal),
+                    None => ("timer", name(trace.text(timer))),
+                };
+                self.begin_handler(lane, input);
             }
             EventKind::Deliver { from, message } => {
                 let kind = if is_node(from) { "message" } else { "request" };

@@ -22,11 +22,12 @@ pub(super) struct Parts<'a> {
 }
 
 impl Parts<'_> {
-    /// Whether this number of events leaves too few rows for a figure that must be shown.
+    /// Whether this number of events leaves too few rows for a figure that must be shown, and for a
+    /// detail of the most important event.
     pub(super) fn lacks_room(&self, always: usize, room: usize) -> bool {
-        self.shapes.is_telling()
-            && self.events(self.story, always, 0).len() + self.shapes.rows_of_first(self.columns).0
-                > room
+        let detail = usize::from(self.story.first().is_some_and(|line| !line.says.is_empty()));
+        let events = self.events(self.story, always, 0).len() + detail;
+        self.shapes.is_telling() && events + self.shapes.rows_of_first(self.columns).0 > room
     }
 
     /// At least `always` events unless a figure needs their room, and below them the figures.

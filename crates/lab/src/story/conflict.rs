@@ -128,7 +128,7 @@ impl StoryBuilder<'_> {
     }
 
     /// The rule that the handler of this event has broken.
-    fn violation(&self, last: EventId) -> Option<EventId> {
+    pub(super) fn violation(&self, last: EventId) -> Option<EventId> {
         let threads = self.threads;
         let same = |id: &EventId| threads.cause(*id) == threads.cause(last);
         let mut handler = (0..=last.0).rev().map(EventId).take_while(same);
@@ -136,7 +136,7 @@ impl StoryBuilder<'_> {
     }
 
     /// The event whose handler first reported a value for the subject of this broken rule.
-    fn reported(&self, broken: EventId) -> Option<EventId> {
+    pub(super) fn reported(&self, broken: EventId) -> Option<EventId> {
         let threads = self.threads;
         let about = |id: EventId| match threads.kind(id) {
             EventKind::Agree { rule, fact } => {

@@ -216,7 +216,10 @@ fn marked(evidence: &Evidence<'_>, threads: &Threads<'_>, id: EventId) -> Option
         }
         EventKind::Note { text: note } => plain('·', text(note)),
         EventKind::Reached { text: what } => plain('✓', text(what)),
-        EventKind::TimerFire { timer } => plain('◷', format!("timer {}", text(timer))),
+        EventKind::TimerFire { timer } => match text(timer).strip_prefix(splitbrain_sim::SIGNAL) {
+            Some(signal) => plain('◷', signal.into()),
+            None => plain('◷', format!("timer {}", text(timer))),
+        },
         EventKind::Synced { writes } => {
             plain('⤓', format!("{} durable", plural(writes.into(), "write")))
         }

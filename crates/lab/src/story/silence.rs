@@ -15,6 +15,7 @@ use std::time::Duration;
 use splitbrain_core::{EventId, EventKind};
 use splitbrain_judges::show::visible::{listed, plural, shown};
 
+use super::words::is_signal;
 use super::{StoryBuilder, weight};
 use crate::evidence::{Fate, Flight};
 
@@ -79,7 +80,9 @@ impl StoryBuilder<'_> {
         let receivers: Vec<String> = receivers.into_iter().map(|to| threads.name(to)).collect();
         let mut timers: BTreeMap<&str, u64> = BTreeMap::new();
         for id in (since.0..self.end.0).map(EventId).filter(|id| threads.lane(*id) == lane) {
-            if let EventKind::TimerFire { timer } = threads.kind(id) {
+            if let EventKind::TimerFire { timer } = threads.kind(id)
+                && !is_signal(threads, timer)
+            {
                 *timers.entry(threads.trace.text(timer)).or_default() += 1;
             }
         }

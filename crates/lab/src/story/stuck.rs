@@ -9,6 +9,7 @@ use splitbrain_core::{End, EventId, EventKind, SharedSort, StateChange, Time};
 use splitbrain_judges::show::visible::{listed, plural, shown};
 
 use super::excerpt::{excerpt, field_name};
+use super::words::is_signal;
 use super::{StoryBuilder, weight};
 use crate::evidence::Flight;
 
@@ -78,6 +79,7 @@ impl StoryBuilder<'_> {
         let mut groups: BTreeMap<(bool, Option<&str>, &str), Vec<EventId>> = BTreeMap::new();
         for (id, event) in (0..=self.end.0).map(EventId).zip(&threads.trace.events) {
             let kind = match event.kind {
+                EventKind::TimerFire { timer } if is_signal(threads, timer) => continue,
                 _ if event.at < since || threads.is_client(event.lane) => continue,
                 EventKind::Send { to, .. } if threads.is_client(to) && since > Time::ZERO => {
                     continue;

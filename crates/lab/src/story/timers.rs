@@ -13,6 +13,7 @@ use splitbrain_judges::show::visible::{clock, listed, plural, shown};
 use splitbrain_sim::LEADS;
 
 use super::details::POSTPONED;
+use super::words::{before_syncs, is_signal};
 use super::{StoryBuilder, weight};
 use crate::evidence::{Fate, Flight};
 
@@ -107,7 +108,8 @@ impl<'a> StoryBuilder<'a> {
     /// The handler that has changed a role. A node that works in batches announces the change
     /// later, when the timer of the batch expires.
     pub(super) fn handler_of_role(&self, role: EventId) -> Option<EventId> {
-        let (threads, cause) = (self.threads, self.threads.cause(role)?);
+        let (threads, cause) =
+            (self.threads, before_syncs(self.threads, self.threads.cause(role)?));
         let (Some(first), EventKind::Role { text }) =
             (self.postponed_by(cause), threads.kind(role))
         else {
@@ -155,7 +157,7 @@ impl<'a> StoryBuilder<'a> {
                     timers.remove(&(event.lane, kind(name)));
                     timers.insert((event.lane, name), Last::Set(expires_ns));
                 }
-                EventKind::TimerFire { timer } => {
+                EventKind::TimerFire { timer } if !is_signal(self.threads, timer) => {
                     timers.insert((event.lane, trace.text(timer)), Last::Expired(id));
                 }
                 EventKind::Crash { .. } => {

@@ -2,7 +2,7 @@
 
 use splitbrain_core::{Described, End, EventId, EventKind, LIES, Time, short_hashes};
 use splitbrain_judges::show::visible::{clock, plural, shown};
-use splitbrain_sim::GONE;
+use splitbrain_sim::{GONE, SIGNAL};
 
 use crate::evidence::{Evidence, Threads};
 
@@ -49,7 +49,10 @@ pub(crate) fn sentence(threads: &Threads<'_>, id: EventId) -> Option<String> {
         EventKind::Pause => format!("{name} pauses"),
         EventKind::Resume => format!("{name} resumes"),
         EventKind::FaultBegin { text: fault, .. } => format!("fault: {}", text(fault)),
-        EventKind::TimerFire { timer } => format!("timer {} of {name} expires", text(timer)),
+        EventKind::TimerFire { timer } => match trace.text(timer).strip_prefix(SIGNAL) {
+            Some(signal) => format!("{name}: {}", shown(signal, 60)),
+            None => format!("timer {} of {name} expires", text(timer)),
+        },
         EventKind::Send { .. } => {
             let flight = threads.flight(id)?;
             format!("{name} sends {} to {}", threads.label(flight), threads.name(flight.to))
@@ -88,12 +91,32 @@ pub(crate) fn reason(threads: &Threads<'_>, id: EventId) -> Option<String> {
     input(threads, threads.cause(id)?)
 }
 
+/// Whether this timer stands for a signal, such as a broken connection.
+pub(super) fn is_signal(threads: &Threads<'_>, timer: u32) -> bool {
+    threads.trace.text(timer).starts_with(SIGNAL)
+}
+
+/// The input that a handler works on. After a sync in the background, it is the input of the
+/// handler that began this sync.
+pub(super) fn before_syncs(threads: &Threads<'_>, mut handler: EventId) -> EventId {
+    let is_sync = |id: &EventId| matches!(threads.kind(*id), EventKind::Sync { .. });
+    while let EventKind::TimerFire { .. } = threads.kind(handler)
+        && let Some(earlier) =
+            threads.cause(handler).filter(is_sync).and_then(|it| threads.cause(it))
+    {
+        handler = earlier;
+    }
+    handler
+}
+
 /// The message or the timer that a handler gets in this event.
 pub(super) fn input(threads: &Threads<'_>, cause: EventId) -> Option<String> {
+    let cause = before_syncs(threads, cause);
     Some(match threads.kind(cause) {
-        EventKind::TimerFire { timer } => {
-            format!("its timer {} expired", shown(threads.trace.text(timer), 24))
-        }
+        EventKind::TimerFire { timer } => match threads.trace.text(timer).strip_prefix(SIGNAL) {
+            Some(signal) => shown(signal, 40),
+            None => format!("its timer {} expired", shown(threads.trace.text(timer), 24)),
+        },
         EventKind::Deliver { .. } => {
             let flight = threads.flight(cause)?;
             format!("{} from {}", threads.label(flight), threads.name(flight.from))

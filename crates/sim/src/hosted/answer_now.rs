@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use splitbrain_core::workload::Workload;
 use splitbrain_core::{Context, Effect, Node, NodeId, Request, RequestId};
 
-use super::{Call, Nodes, catch};
+use super::node::{Call, HostedNode, catch};
 use crate::clients::Answer;
 use crate::cluster::Clocks;
 
@@ -17,35 +16,33 @@ const HANDLERS_MAX: usize = 200;
 /// A copy of a node, and of its disk.
 type Copied<N> = (Option<N>, Context<N>);
 
-impl<N: Node<Api: Workload>> Nodes<N> {
-    /// Lets copies of the nodes answer the request. `clocks` are those of all nodes.
-    pub(super) fn answer_now(
-        &self,
-        node: NodeId,
-        request: Request<N>,
-        clocks: &[Clocks],
-    ) -> Option<Answer<N::Api>> {
-        let mut copies: BTreeMap<NodeId, Copied<N>> = BTreeMap::new();
-        let mut inputs = VecDeque::from([(node, Call::Request(ASKED, request))]);
-        for _ in 0..HANDLERS_MAX {
-            let (to, call) = inputs.pop_front()?;
-            let Some(hosted) = self.nodes.get(to.index()) else { continue };
-            let (state, cx) = copies.entry(to).or_insert_with(|| {
-                let mut cx = hosted.cx.clone();
-                cx.wind(clocks[to.index()].now, clocks[to.index()].wall);
-                (hosted.state.clone(), cx)
-            });
-            catch(|| call.run(state, cx)).ok()?;
-            for effect in cx.effects().drain(..) {
-                match effect {
-                    Effect::Reply { request: ASKED, answer, .. } => return Some(answer),
-                    Effect::Send { to: next, message, .. } => {
-                        inputs.push_back((next, Call::Message(to, message)));
-                    }
-                    _ => {}
+/// Lets copies of the nodes answer the request. `clocks` are those of all nodes.
+pub(super) fn answer_now<N: Node>(
+    nodes: &[HostedNode<N>],
+    node: NodeId,
+    request: Request<N>,
+    clocks: &[Clocks],
+) -> Option<Answer<N::Api>> {
+    let mut copies: BTreeMap<NodeId, Copied<N>> = BTreeMap::new();
+    let mut inputs = VecDeque::from([(node, Call::Request(ASKED, request))]);
+    for _ in 0..HANDLERS_MAX {
+        let (to, call) = inputs.pop_front()?;
+        let Some(hosted) = nodes.get(to.index()) else { continue };
+        let (state, cx) = copies.entry(to).or_insert_with(|| {
+            let mut cx = hosted.cx.clone();
+            cx.wind(clocks[to.index()].now, clocks[to.index()].wall);
+            (hosted.state.clone(), cx)
+        });
+        catch(|| call.run(state, cx)).ok()?;
+        for effect in cx.effects().drain(..) {
+            match effect {
+                Effect::Reply { request: ASKED, answer, .. } => return Some(answer),
+                Effect::Send { to: next, message, .. } => {
+                    inputs.push_back((next, Call::Message(to, message)));
                 }
+                _ => {}
             }
         }
-        None
     }
+    None
 }

@@ -96,10 +96,12 @@ pub(crate) fn provoked_by(
         recipe.faults = changing_partition(&recipe.config, rng);
         return Ok(recipe);
     }
-    let mut world = World::new(&recipe, subject.cluster(&recipe)?, Detail::Verdict);
-    world.adversary = Some(Box::new(Adversary::new(&recipe.config, attention, rng)));
-    world.go_until_faults_end();
-    let provoked = world.adversary.map_or_else(Vec::new, |adversary| adversary.provoked);
+    let provoked = super::with_cluster(subject, &recipe, |cluster| {
+        let mut world = World::new(&recipe, cluster, Detail::Verdict);
+        world.adversary = Some(Box::new(Adversary::new(&recipe.config, attention, rng)));
+        world.go_until_faults_end();
+        world.adversary.map_or_else(Vec::new, |adversary| adversary.provoked)
+    })?;
     recipe.faults.extend(provoked.into_iter().map(|provoked| provoked.injection));
     recipe.faults.shared_sort_by_key(|injection| injection.at);
     Ok(recipe)

@@ -23,6 +23,9 @@ use crate::recorder::{Cause, NO_EVENT, event_id};
 /// How long a client waits before it repeats a request that was refused or got no answer.
 pub(super) const RETRY_AFTER: u64 = 100_000_000;
 
+/// The same for a client that looks for the leader.
+const NEXT_NODE_AFTER: u64 = 10_000_000;
+
 /// How long a client waits before it requests the rest of an answer. It must not be zero.
 /// Otherwise, if a node always reports that more data follows, time would never reach the end of
 /// the run.
@@ -261,7 +264,11 @@ impl<'a> World<'a> {
         let is_health_check = self.is_health_check(plan);
         let is_ordinary = !(last || is_health_check) && order.is_none();
         let asks_next = is_ordinary && self.asks_next_node(client, kind);
-        if is_ordinary {
+        if asks_next && self.finds_leader {
+            // The search for the leader belongs to the operation that follows.
+            self.metrics.operations -= 1;
+            self.metrics.updates -= u64::from(!self.cluster.operations().is_query(operation));
+        } else if is_ordinary {
             self.count_outcome(operation, kind, self.now - begun);
             let fate = self.meter.is_some().then(|| self.fate(operation, is_answered));
             if let (Some(meter), Some(fate)) = (&mut self.meter, fate) {
@@ -286,13 +293,16 @@ impl<'a> World<'a> {
         } else if last && (refused || kind == AnswerKind::Indefinite) {
             // After a refusal ("not now"), the client sends the request to the next node. Real
             // clients find the leader in this way.
-            state.node_offset = (state.node_offset + u16::from(refused)) % self.recipe.config.nodes;
+            let moves_on = refused || self.finds_leader;
+            state.node_offset =
+                (state.node_offset + u16::from(moves_on)) % self.recipe.config.nodes;
             state.timeouts += u32::from(!refused);
             state.plans.push_front(plan);
             self.events.push(self.now + RETRY_AFTER, NO_EVENT, Due::Request { client });
         } else if asks_next || (order.is_some() && kind != AnswerKind::Ok) {
             state.plans.push_front(plan);
-            self.events.push(self.now + RETRY_AFTER, NO_EVENT, Due::Request { client });
+            let pause = if self.finds_leader { NEXT_NODE_AFTER } else { RETRY_AFTER };
+            self.events.push(self.now + pause, NO_EVENT, Due::Request { client });
         } else if last && self.cluster.operations().has_follow_up(operation) {
             state.follow_up_to = Some(operation);
             state.plans.push_front(plan);

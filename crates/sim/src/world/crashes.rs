@@ -116,10 +116,17 @@ impl World<'_> {
         host.resume_missed = false;
         host.role = None;
         host.timers.cancel_all();
+        host.disk.background.clear();
         let backlog = std::mem::take(&mut host.backlog);
         self.discard(pending.into_iter());
         for (input, _) in backlog {
             self.drop_input(node, input, event, DropReason::Down);
+        }
+        if self.broken.is_some() {
+            self.disconnect_all(node, event);
+        }
+        if self.has_rules {
+            self.check_rules(node, event);
         }
     }
 }

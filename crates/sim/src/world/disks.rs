@@ -3,13 +3,17 @@
 //! RULES       1. A failed sync is a crash, and the node loses all unsynced writes.
 //!             2. A fault that makes syncs slow affects the syncs that begin while it lasts. When
 //!                the fault ends, the rest of the sync takes its usual time.
+//!             3. Syncs in the background end in the order in which they began. They stay slow
+//!                after the end of a fault.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use splitbrain_core::{DiskFault, DiskLoss, EventKind, Key, NodeId};
 
 use super::World;
+use super::event_heap::Due;
 use crate::Latency;
+use crate::cluster::Signal;
 use crate::recorder::{Cause, Mark};
 
 /// The state of a node's disk, without its content: the faults that affect it.
@@ -26,6 +30,8 @@ pub(super) struct DiskState {
     sync_factor: u64,
     /// The damage to durable records, which the node finds at its next start.
     rot: Vec<u64>,
+    /// The syncs that are under way in the background: the end and the number of writes of each.
+    pub(super) background: VecDeque<(u64, u32)>,
 }
 
 impl DiskState {
@@ -38,6 +44,7 @@ impl DiskState {
             slow_by: Vec::new(),
             sync_factor: 1,
             rot: Vec::new(),
+            background: VecDeque::new(),
         }
     }
 
@@ -94,9 +101,9 @@ impl DiskState {
 }
 
 impl World<'_> {
-    /// Makes writes durable. Returns whether the sync took no time.
+    /// Makes writes durable. Returns whether the node can go on at once.
     pub(super) fn sync(&mut self, node: NodeId, writes: u32, cause: Cause) -> bool {
-        self.recorder.event(self.now, node.0, cause, EventKind::Sync { writes });
+        let event = self.recorder.event(self.now, node.0, cause, EventKind::Sync { writes });
         let host = &mut self.hosts[node.index()];
         host.has_unsynced = false;
         if let Some((fault, why)) = host.disk.failure() {
@@ -106,6 +113,13 @@ impl World<'_> {
         }
         let (usual, slower) = host.disk.draw_sync(&self.recipe.config.sync);
         let takes = self.health.sync_duration(usual).saturating_mul(slower);
+        if self.cluster.sync_in_background(node, writes) {
+            let earlier = host.disk.background.back().map_or(0, |(ends, _)| *ends);
+            let ends = self.now.saturating_add(takes).max(earlier);
+            host.disk.background.push_back((ends, writes));
+            self.events.push(ends, event, Due::Synced { node: node.0, boot: host.boot });
+            return true;
+        }
         if takes == 0 {
             self.finish_sync(node, writes, cause);
             return true;
@@ -113,6 +127,17 @@ impl World<'_> {
         (host.busy, host.syncing, host.pending_cause) = (true, writes, cause);
         self.resume_at(node, self.now.saturating_add(takes));
         false
+    }
+
+    /// Ends the oldest sync in the background, unless the node has crashed since it began.
+    pub(super) fn on_synced(&mut self, node: NodeId, boot: u32, cause: Cause) {
+        let host = &mut self.hosts[node.index()];
+        if host.boot == boot
+            && let Some((_, writes)) = host.disk.background.pop_front()
+        {
+            self.finish_sync(node, writes, cause);
+            self.signal(node, Signal::Synced, cause);
+        }
     }
 
     pub(super) fn finish_sync(&mut self, node: NodeId, writes: u32, cause: Cause) {

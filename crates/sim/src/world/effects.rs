@@ -106,6 +106,14 @@ impl World<'_> {
         }
     }
 
+    /// Checks the assertions over the whole cluster, after this event of a node.
+    #[cold]
+    pub(super) fn check_rules(&mut self, node: NodeId, cause: Cause) {
+        while let Some((name, why)) = self.cluster.broken_rule(&|it| self.hosts[it.index()].busy) {
+            self.report_violation(node, cause, name, &format!(": {why}"), NO_EVENT);
+        }
+    }
+
     /// Reports a failed assertion of a node. If the assertion contradicts an earlier one, `before`
     /// is the event of the earlier one.
     fn report_violation(

@@ -38,6 +38,12 @@ pub(super) enum Due {
     FaultEnd { fault: u32 },
     /// A sync or a slow handler ends, and the remaining effects follow.
     Resume { node: u16, boot: u32 },
+    /// A sync in the background ends.
+    Synced { node: u16, boot: u32 },
+    /// Two nodes try to connect.
+    Connect { one: u16, other: u16 },
+    /// A node hears that its connection is broken, or that it has a new one.
+    Connection { node: u16, peer: u16, is_up: bool, boot: u32 },
     /// A node restarts after a crash that no fault has caused.
     Restart { node: u16, boot: u32 },
     /// A node crashes and never restarts.

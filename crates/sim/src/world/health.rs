@@ -226,6 +226,9 @@ impl World<'_> {
             }
         }
         state.refusals = 0;
+        if self.finds_leader && kind == AnswerKind::Indefinite {
+            state.node_offset = (state.node_offset + 1) % nodes;
+        }
         let has_failed = match kind {
             AnswerKind::Ok => false,
             AnswerKind::Definite { retry: false } => self.is_needless_refusal(operation),
@@ -298,6 +301,7 @@ impl World<'_> {
     /// Whether requests without an answer are a finding in this run.
     fn judges_unanswered(&self) -> bool {
         !self.recipe.health_check.is_empty()
+            && !self.finds_leader
             && !self.target_finding.is_some_and(TargetFinding::is_for_the_judge)
     }
 

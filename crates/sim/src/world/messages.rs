@@ -26,8 +26,14 @@ impl World<'_> {
         let departs =
             if self.queues.is_some() { self.leave_sender(envelope) } else { Some(self.now) };
         let Some(departs) = departs else { return };
+        if self.broken.is_some() && self.hosts.get(to.index()).is_some_and(|host| !host.up) {
+            return self.drop_message(envelope, DropReason::Down);
+        }
         match self.network.send(departs, from, to, bytes) {
             Transit::Arrives { at, copy_at } => {
+                if self.broken.is_some() {
+                    self.connect(from, to);
+                }
                 self.events.push(at, cause, self.arrival(from, to, message));
                 if let Some(at) = copy_at {
                     self.duplicate(envelope, at);
@@ -101,7 +107,8 @@ impl World<'_> {
         self.metrics.lost += u64::from(self.now <= self.duration);
         let id = self.recorder.message(message);
         let kind = EventKind::Drop { to: to.0, message: id, reason };
-        self.recorder.event(self.now, from.0, cause, kind);
+        let event = self.recorder.event(self.now, from.0, cause, kind);
+        self.disconnect(from, to, event);
         if !self.recorder.keeps_messages() {
             self.cluster.forget(message);
         }

@@ -140,7 +140,8 @@ impl World<'_> {
                 self.metrics.lost += u64::from(self.now <= self.duration);
                 let id = self.recorder.message(message);
                 let kind = EventKind::Drop { to: node.0, message: id, reason };
-                self.recorder.event(self.now, from.0, cause, kind);
+                let event = self.recorder.event(self.now, from.0, cause, kind);
+                self.disconnect(from, node, event);
                 if !keep {
                     self.cluster.forget(message);
                 }
@@ -203,7 +204,7 @@ impl World<'_> {
         }
         drop(rest);
         self.acts = acts;
-        self.end_handler(node);
+        self.end_handler(node, event);
     }
 
     fn record_input(&mut self, node: NodeId, input: Input, cause: Cause) -> Cause {
@@ -253,11 +254,13 @@ impl World<'_> {
     /// Ends a handler after its last effect. If a fault waits for the end of this handler, the node
     /// then crashes.
     #[inline]
-    fn end_handler(&mut self, node: NodeId) {
+    fn end_handler(&mut self, node: NodeId, event: Cause) {
         let host = &mut self.hosts[node.index()];
         host.busy = false;
         if let Some(fault) = host.planned_crash.take_due() {
             self.crash_by_fault(node, fault, self.faults[fault as usize].event);
+        } else if self.has_rules {
+            self.check_rules(node, event);
         }
     }
 
@@ -324,7 +327,7 @@ impl World<'_> {
                 return;
             }
         }
-        self.end_handler(node);
+        self.end_handler(node, cause);
         self.handle_backlog(node);
     }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::{Finding, Time};
 
-use super::{CUT_OFF, NONDET, PANIC, Subject, World};
+use super::{CUT_OFF, NONDET, PANIC, Subject, World, with_cluster};
 use crate::{Detail, Recipe, Sent, alike};
 
 /// The source of a finding.
@@ -67,9 +67,15 @@ pub(crate) fn seek(
     target: TargetFinding<'_>,
     spent: &mut u64,
 ) -> Option<Found> {
-    let world = run_until_certain(subject, recipe, target)?;
+    run_until_certain(subject, recipe, target, |world| {
+        *spent += world.metrics.events;
+        found(&world, target)
+    })?
+}
+
+/// The finding in a world whose result is certain.
+fn found(world: &World<'_>, target: TargetFinding<'_>) -> Option<Found> {
     let events = world.metrics.events;
-    *spent += events;
     if world.findings.iter().any(|finding| finding.id == CUT_OFF) {
         return None;
     }
@@ -80,7 +86,7 @@ pub(crate) fn seek(
         let known = finding.operations.iter().filter_map(|id| world.operations.get(id.index()));
         known.map(|known| (known.plan as usize, known.ended)).collect::<Vec<_>>()
     };
-    let planned = recipe.operations.len();
+    let planned = world.recipe.operations.len();
     let named = |operations: Vec<(usize, _)>| {
         operations.into_iter().map(|(plan, _)| plan).filter(|plan| *plan < planned).collect()
     };
@@ -106,8 +112,10 @@ pub(crate) fn seek(
 pub(crate) fn without_load(subject: &dyn Subject, recipe: &Recipe, id: &str) -> Option<Recipe> {
     /// With more operations, shrinking would take longer than anybody wants to wait.
     const TRIES_MAX: usize = 50_000;
-    let world = run_until_certain(subject, recipe, TargetFinding { id, found_by: None })?;
-    let mut tries = (world.operations.len() <= TRIES_MAX).then(|| world.tries_as_planned())??;
+    let target = TargetFinding { id, found_by: None };
+    let mut tries = run_until_certain(subject, recipe, target, |world| {
+        (world.operations.len() <= TRIES_MAX).then(|| world.tries_as_planned())?
+    })??;
     let mut recipe = recipe.clone();
     let deployment = recipe.deployment.as_mut()?;
     deployment.load = None;
@@ -128,24 +136,26 @@ pub(crate) fn lost_and_duplicated(
     recipe: &Recipe,
     target: TargetFinding<'_>,
 ) -> (Vec<Sent>, Vec<Sent>) {
-    run_until_certain(subject, recipe, target)
-        .map(|world| world.network.lost_and_duplicated())
+    run_until_certain(subject, recipe, target, |world| world.network.lost_and_duplicated())
         .unwrap_or_default()
 }
 
-/// Runs `recipe` until the result is certain. Returns the world at that moment.
-fn run_until_certain<'a>(
+/// Runs `recipe` until the result is certain, and lets `read` look at the world at that moment.
+fn run_until_certain<'a, T: Send>(
     subject: &dyn Subject,
     recipe: &'a Recipe,
     target: TargetFinding<'a>,
-) -> Option<World<'a>> {
+    read: impl FnOnce(World<'a>) -> T + Send,
+) -> Option<T> {
     recipe.check().ok()?;
-    let mut cluster = subject.cluster(recipe).ok()?;
-    if !target.is(NONDET) {
-        cluster.trust_handlers();
-    }
-    let mut world = World::new(recipe, cluster, Detail::Verdict);
-    world.target_finding = Some(target);
-    world.run_to_end();
-    Some(world)
+    let read = with_cluster(subject, recipe, |mut cluster| {
+        if !target.is(NONDET) {
+            cluster.trust_handlers();
+        }
+        let mut world = World::new(recipe, cluster, Detail::Verdict);
+        world.target_finding = Some(target);
+        world.run_to_end();
+        read(world)
+    });
+    read.ok()
 }

@@ -72,13 +72,24 @@ pub fn staged(
         }
     }
     check(subject, &recipe)?;
-    let mut cluster = subject.cluster(&recipe)?;
+    let played = |cluster| play(cluster, &recipe, staging, has_load);
+    let (run, measures, found_at) = super::with_cluster(subject, &recipe, played)?;
+    Ok(Staged { recipe, run, measures, found_at })
+}
+
+/// The run with the reader's moves, its measures, and the time of its first finding.
+fn play(
+    mut cluster: Box<dyn crate::Cluster>,
+    recipe: &Recipe,
+    staging: Staging<'_>,
+    has_load: bool,
+) -> (Run, Option<Measures>, Option<Time>) {
     cluster.trust_handlers();
     if let Some(majority) = staging.majority {
         cluster.set_majority(majority);
     }
     let detail = if has_load { Detail::Verdict } else { Detail::Full };
-    let mut world = World::new(&recipe, cluster, detail);
+    let mut world = World::new(recipe, cluster, detail);
     world.states = Some(States::new(recipe.config.nodes, staging.has_fields));
     if has_load {
         world.record_sparsely();
@@ -107,8 +118,7 @@ pub fn staged(
             finding.events.clear();
         }
     }
-    let (measures, found_at) = (measures.filter(|_| has_load), found_at.map(Time::from_nanos));
-    Ok(Staged { recipe, run, measures, found_at })
+    (run, measures.filter(|_| has_load), found_at.map(Time::from_nanos))
 }
 
 /// Adds a move to the recipe, if it is a fault or an operation.

@@ -66,6 +66,8 @@ struct Waiting {
 pub(super) struct Standstill {
     /// The longest timer that a node has set.
     pub(super) longest_timer: u64,
+    /// The time that is allowed in any case.
+    least: u64,
     /// The time for a message and a sync.
     step: u64,
     loses_few: bool,
@@ -78,10 +80,12 @@ pub(super) struct Standstill {
 }
 
 impl Standstill {
-    pub(super) fn new(recipe: &Recipe) -> Self {
+    /// Opaque nodes count ticks, so their timers tell nothing. They get the time to settle.
+    pub(super) fn new(recipe: &Recipe, is_opaque: bool) -> Self {
         let Ratio(lost, of) = recipe.config.links.loss;
         Self {
             longest_timer: 0,
+            least: if is_opaque { super::nanos(recipe.config.settle) } else { LEAST },
             step: usual(recipe.config.links.latency) + usual(recipe.config.sync),
             loses_few: u64::from(lost) * u64::from(LOSS.1) <= u64::from(of) * u64::from(LOSS.0),
             given_up: 0,
@@ -95,7 +99,7 @@ impl Standstill {
     /// answer.
     fn allowed(&self, given_up: u64) -> u64 {
         let steps = MESSAGES + PER_UNANSWERED * given_up;
-        let timeouts = (self.longest_timer * TIMERS).max(LEAST);
+        let timeouts = (self.longest_timer * TIMERS).max(self.least);
         let timeouts = if self.loses_few { timeouts } else { timeouts.saturating_mul(2) }; // rule 5
         timeouts.saturating_add(self.step.saturating_mul(steps))
     }
@@ -121,7 +125,8 @@ impl World<'_> {
     /// repeated: if a later attempt succeeded, its values would look like those of the refused one.
     fn asks_every_node(&self) -> bool {
         let is_transaction = self.recipe.workload.starts_with("txn-");
-        self.recipe.keeps_asking && self.now >= self.duration && !is_transaction
+        let is_time = self.finds_leader || (self.recipe.keeps_asking && self.now >= self.duration);
+        is_time && !is_transaction
     }
 
     /// Chooses the next node for an ordinary request that was refused for the moment. Returns false
@@ -129,7 +134,15 @@ impl World<'_> {
     pub(super) fn asks_next_node(&mut self, client: u16, kind: AnswerKind) -> bool {
         let is_refused = kind == AnswerKind::Definite { retry: true } && self.asks_every_node();
         let refusals = self.clients[usize::from(client)].refusals + 1;
-        if !is_refused || refusals >= self.recipe.config.nodes {
+        let nodes = self.recipe.config.nodes;
+        if self.finds_leader {
+            let state = &mut self.clients[usize::from(client)];
+            let moves_on = !matches!(kind, AnswerKind::Ok | AnswerKind::Definite { retry: false });
+            state.node_offset = (state.node_offset + u16::from(moves_on)) % nodes;
+            state.refusals = if is_refused && refusals < nodes { refusals } else { 0 };
+            return state.refusals > 0;
+        }
+        if !is_refused || refusals >= nodes {
             self.return_to_planned_node(client);
             return false;
         }

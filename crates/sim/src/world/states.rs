@@ -7,9 +7,9 @@
 
 use splitbrain_core::{EventKind, NodeId, Printed, StateLog, Trace};
 
-use super::{Detail, Subject, World};
+use super::{Detail, Subject, World, with_cluster};
 use crate::Recipe;
-use crate::cluster::Input;
+use crate::cluster::{Cluster, Input};
 use crate::recorder::{Cause, NO_EVENT, event_id};
 
 /// Traces with more events get no changes.
@@ -92,19 +92,25 @@ impl World<'_> {
 /// Adds the changes of the nodes' states to the trace of this recipe. [`run`](crate::run) does this
 /// by itself if the run fails.
 pub fn add_state_changes(subject: &dyn Subject, recipe: &Recipe, trace: &mut Trace) {
-    let Some(Ok(mut cluster)) = (trace.events.len() <= EVENTS_MAX).then(|| subject.cluster(recipe))
-    else {
-        return;
-    };
-    if !cluster.can_answer_now() {
+    if trace.events.len() > EVENTS_MAX {
         return;
     }
-    cluster.trust_handlers();
-    let mut world = World::new(recipe, cluster, Detail::Events);
-    world.states = Some(States::new(recipe.config.nodes, true));
-    world.run_to_end();
-    // A node that is not deterministic has had another run.
-    if let Some(states) = world.states.filter(|_| world.recorder.digest() == trace.digest) {
-        states.write_to(trace);
-    }
+    _ = with_cluster(subject, recipe, |mut cluster| {
+        if !can_print(&*cluster) {
+            return;
+        }
+        cluster.trust_handlers();
+        let mut world = World::new(recipe, cluster, Detail::Events);
+        world.states = Some(States::new(recipe.config.nodes, true));
+        world.run_to_end();
+        // A node that is not deterministic has had another run.
+        if let Some(states) = world.states.filter(|_| world.recorder.digest() == trace.digest) {
+            states.write_to(trace);
+        }
+    });
+}
+
+/// Whether the states of these nodes can be observed.
+pub(super) fn can_print(cluster: &dyn Cluster) -> bool {
+    cluster.can_answer_now() || cluster.is_opaque()
 }

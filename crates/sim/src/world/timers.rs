@@ -9,7 +9,7 @@ use splitbrain_core::{EventKind, Key, NodeId, Time};
 
 use super::World;
 use super::event_heap::Due;
-use crate::cluster::{Input, Slot};
+use crate::cluster::{Input, Signal, Slot};
 use crate::recorder::{Cause, NO_EVENT};
 
 /// The deadline of a timer that is not set.
@@ -122,6 +122,15 @@ impl World<'_> {
                 return self.on_timer(node, timer, token);
             }
         }
+    }
+
+    /// Passes a signal to a node, as a timer that expires now.
+    pub(super) fn signal(&mut self, node: NodeId, signal: Signal, cause: Cause) {
+        let Some(timer) = self.cluster.signal(node, signal) else { return };
+        let state = self.hosts[node.index()].timers.get(timer);
+        (state.deadline, state.token, state.cause) = (self.now, state.token + 1, cause);
+        let token = state.token;
+        self.on_timer(node, timer, token);
     }
 
     pub(super) fn on_timer(&mut self, node: NodeId, timer: Slot, token: u32) {

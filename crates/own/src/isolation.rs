@@ -1,0 +1,79 @@
+//! Gives each run of an opaque node a thread of its own, and guesses why a run does not repeat.
+//!
+//! IDEA        `HashMap` and `rand` seed themselves once for each thread, and cannot be reset. A
+//!             new thread also forgets whatever else a library keeps there.
+
+use std::panic::resume_unwind;
+use std::thread;
+
+use splitbrain_sim::Isolation;
+
+#[cfg(feature = "seeded")]
+use splitbrain_seeded as system;
+
+/// Without the feature, the system stays as it is.
+#[cfg(not(feature = "seeded"))]
+mod system {
+    pub(super) const IS_SUPPORTED: bool = true;
+    pub(super) const fn seed_thread(_: u64) {}
+    pub(super) const fn set_clocks(_: u64, _: u64) {}
+    pub(super) const fn has_started_thread() -> bool {
+        false
+    }
+}
+
+/// The isolation of opaque nodes.
+pub const ISOLATION: Isolation = Isolation { around, wind: system::set_clocks, likely_source };
+
+/// The stack of a program's main thread. Futures are large in a build without optimisation.
+const STACK_BYTES: usize = 8 << 20;
+
+fn around(seed: u64, run: &mut (dyn FnMut() + Send)) {
+    thread::scope(|scope| {
+        let seeded = || {
+            system::seed_thread(seed);
+            run();
+        };
+        let thread = thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, seeded);
+        thread.expect("the system starts a thread").join().unwrap_or_else(|why| resume_unwind(why));
+    });
+}
+
+/// The likely source of this difference between two runs in one process.
+pub(crate) fn likely_source(difference: &str) -> &'static str {
+    if !cfg!(feature = "seeded") {
+        "HashMap, rand or the system's clock: switch on splitbrain's feature `seeded`"
+    } else if !system::IS_SUPPORTED {
+        "HashMap, rand or the system's clock: the feature `seeded` needs Linux with glibc"
+    } else if system::has_started_thread() {
+        "a thread that the node has started, as spawn_blocking and tokio::fs do"
+    } else if has_address(difference) {
+        ADDRESS
+    } else if difference.contains(OTHER_ORDER) {
+        "a map whose hasher has a seed of its own, such as ahash or foldhash (hashbrown)"
+    } else if cfg!(feature = "tokio") {
+        "a static that outlives a run, fastrand, or tokio::select! without `biased;`"
+    } else {
+        "a static that outlives a run, or a generator with a seed of its own, such as fastrand"
+    }
+}
+
+/// The same for runs that are equal within a process, and differ from those of another one.
+pub(crate) fn likely_source_of_process(difference: &str) -> &'static str {
+    if has_address(difference) {
+        ADDRESS
+    } else if difference.contains(OTHER_ORDER) {
+        "a hasher that is seeded once in each process, such as ahash or foldhash (hashbrown)"
+    } else {
+        "something that each process has once: a hasher's seed, an address, or the process id"
+    }
+}
+
+const ADDRESS: &str = "an address in memory, printed or used as a key";
+/// These words are in a difference if the same things happen in another order.
+const OTHER_ORDER: &str = "another order";
+
+fn has_address(text: &str) -> bool {
+    let digits = |rest: &str| rest.bytes().take_while(u8::is_ascii_hexdigit).count();
+    text.split("0x").skip(1).any(|rest| digits(rest) == 12)
+}

@@ -1,0 +1,24 @@
+//! For code that was not written for splitbrain. Use it through `splitbrain::own`.
+//!
+//! PROBLEM     A library owns its storage, draws its own random numbers, and may run on tokio. Its
+//!             API is none of our workloads.
+//! IDEA        Each of these gets a small adapter to an opaque node. Clusters, judges, shrinking
+//!             and stories stay as they are.
+//! READ NEXT   stored.rs → model.rs → isolation.rs → repeat.rs → tasks.rs
+
+mod isolation;
+mod model;
+mod repeat;
+mod stored;
+#[cfg(feature = "tokio")]
+mod tasks;
+
+#[doc(hidden)]
+pub use isolation::ISOLATION;
+pub use model::{Linearizable, Model};
+pub use repeat::Repeated;
+#[doc(hidden)]
+pub use repeat::repeat;
+pub use stored::Stored;
+#[cfg(feature = "tokio")]
+pub use tasks::{Async, AsyncNode, Disconnected, Io};

@@ -1,0 +1,172 @@
+//! An API of one's own, from a sequential model of it.
+//!
+//! PROBLEM     A new API needs a workload, a judge, a specification, and words for its findings.
+//! IDEA        All of them follow from two functions: one draws a request, one answers it.
+
+use std::cmp::Ordering;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::marker::PhantomData;
+
+use splitbrain_core::workload::{Draw, Wire, Workload};
+use splitbrain_core::{Api, Data, History, Operation, OperationId, Outcome, Rng, Verdict};
+use splitbrain_judges::linearizability::{Asked, Entry, OperationText, Words, judge_object};
+use splitbrain_judges::spec::Spec;
+use splitbrain_judges::{Budget, Judge};
+
+/// A single copy of a service, which executes one request at a time. Its default is its state
+/// before the first request. A node that serves it has the API [`Linearizable`].
+pub trait Model: Clone + Eq + Hash + Debug + Default + 'static {
+    /// A request of a client.
+    type Request: Data + Wire;
+    /// Its result. A refusal that depends on the state, such as "empty", is a response, too.
+    type Response: Data + Wire;
+
+    /// The name of the workload in saved runs.
+    const NAME: &'static str = "model";
+
+    /// Draws a request. No other request of the run has the number `unique`: use it as the value
+    /// to write, so that each response tells which writes it has seen.
+    fn generate(rng: &mut Rng, unique: u64) -> Self::Request;
+
+    /// Executes a request.
+    fn apply(&mut self, request: &Self::Request) -> Self::Response;
+
+    /// Whether the request never changes any state. This makes the judge faster.
+    fn is_query(request: &Self::Request) -> bool {
+        let _ = request;
+        false
+    }
+
+    /// The key of the request, if requests with different keys never affect one another. Each key
+    /// is then judged alone, which is much faster.
+    fn key(request: &Self::Request) -> Option<u64> {
+        let _ = request;
+        None
+    }
+}
+
+/// The API of the model `M`. Its judge looks for an order of all operations that agrees with their
+/// times, and in which the model gives the same responses.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Linearizable<M>(PhantomData<fn() -> M>);
+
+impl<M: Model> Api for Linearizable<M> {
+    type Request = M::Request;
+    type Response = M::Response;
+}
+
+impl<M: Model> Workload for Linearizable<M> {
+    const NAME: &'static str = M::NAME;
+
+    fn generate(draw: Draw) -> M::Request {
+        M::generate(&mut draw.rng(), u64::from(draw.index) + 1)
+    }
+
+    fn last(draw: Draw) -> Option<M::Request> {
+        Some(Self::generate(draw))
+    }
+
+    fn is_query(request: &M::Request) -> bool {
+        M::is_query(request)
+    }
+
+    fn describe_request(request: &M::Request) -> String {
+        format!("{request:?}")
+    }
+
+    fn describe_response(response: &M::Response) -> String {
+        Some(format!("{response:?}")).filter(|text| text != "()").unwrap_or_default()
+    }
+}
+
+/// The search gives up after so many configurations. It knows nothing about the model, so some
+/// histories are too hard for any limit, and more clusters find more than a longer search.
+const STATES_MAX: u64 = 200_000;
+
+impl<M: Model> Judge for Linearizable<M> {
+    fn judge(history: &History<Self>) -> Verdict {
+        let (mut entries, mut operations) = (Vec::new(), Vec::new());
+        for (id, operation) in (0..).map(OperationId).zip(&history.operations) {
+            let (response, returned) = match &operation.outcome {
+                Outcome::Ok(response) => (Some(response.clone()), operation.completed),
+                Outcome::Unknown if !M::is_query(&operation.request) => (None, None),
+                Outcome::Unknown | Outcome::Failed { .. } => continue,
+            };
+            let (invoked, returned) = (operation.invoked.order, returned.map(|it| it.order));
+            entries.push(Entry { call: (operation.request.clone(), response), invoked, returned });
+            operations.push((id, operation));
+        }
+        let budget = Budget { states: STATES_MAX, ..Budget::default() };
+        let (spec, words) = (Self(PhantomData), Names(operations));
+        let mut verdict = judge_object(&spec, &entries, &words, budget, Asked::Verdict);
+        if entries.iter().all(|entry| entry.returned.is_none()) {
+            verdict.undecided.push("no operation was answered".into());
+        }
+        verdict
+    }
+}
+
+impl<M: Model> Spec for Linearizable<M> {
+    type State = M;
+    type Call = (M::Request, Option<M::Response>);
+    type Next = Option<M>;
+
+    fn initial(&self) -> M {
+        M::default()
+    }
+
+    fn step(&self, state: &M, (request, seen): &Self::Call) -> Option<M> {
+        let mut next = state.clone();
+        let response = next.apply(request);
+        assert!(
+            !M::is_query(request) || next == *state,
+            "the model calls {request:?} a query, but this request changes it"
+        );
+        seen.as_ref().is_none_or(|seen| *seen == response).then_some(next)
+    }
+
+    fn is_pure(&self, (request, _): &Self::Call) -> bool {
+        M::is_query(request)
+    }
+
+    fn part(&self, (request, _): &Self::Call) -> Option<u64> {
+        M::key(request)
+    }
+
+    fn describe(&self, state: &M, _: &dyn Words) -> String {
+        format!("the model is {state:?}")
+    }
+}
+
+impl<M: Model> Ord for Linearizable<M> {
+    fn cmp(&self, _: &Self) -> Ordering {
+        Ordering::Equal
+    }
+}
+
+impl<M: Model> PartialOrd for Linearizable<M> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+/// The operation of each entry.
+struct Names<'a, M: Model>(Vec<(OperationId, &'a Operation<Linearizable<M>>)>);
+
+impl<M: Model> Words for Names<'_, M> {
+    fn id(&self, entry: usize) -> OperationId {
+        self.0[entry].0
+    }
+
+    fn operation(&self, entry: usize) -> OperationText {
+        let operation = self.0[entry].1;
+        let answer = operation.response().map(Linearizable::<M>::describe_response);
+        OperationText {
+            what: format!("{}'s {:?} on {}", operation.process, operation.request, operation.node),
+            answer: answer.unwrap_or_default(),
+            invoked: Some(operation.invoked.at),
+            completed: operation.completed.map(|stamp| stamp.at),
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! Nodes that are written with `async`, on the real tokio.
+//!
+//! PROBLEM     Libraries call `tokio::spawn` and `tokio::time` themselves, so no executor of our
+//!             own can run them.
+//! IDEA        Each node has a runtime with one thread and a paused clock. A handler advances this
+//!             clock, passes its input on, and runs all tasks until each of them waits. What they
+//!             have asked of their [`Io`] becomes the effects of the handler.
+//! RULES       A crash drops the runtime. A panic in any task fails the handler.
+//! CAVEATS     tokio does not tell when its next timer expires. So the clock advances in ticks, and
+//!             a timer may be late by one tick. Tasks that are ready run in tokio's fixed order.
+//! READ NEXT   tasks/io.rs
+
+mod io;
+
+use std::fmt::{self, Debug};
+use std::sync::Arc;
+use std::time::Duration;
+
+use splitbrain_core::opaque::OpaqueNode;
+use splitbrain_core::workload::Workload;
+use splitbrain_core::{
+    Api, Context, ErrorCode, NodeId, RequestId, Shapes, Time, ms, with_hidden_panics,
+};
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::{Notify, SetOnce};
+use tokio::time::Instant;
+
+use crate::Stored;
+use io::Envelope;
+pub use io::{Disconnected, Io};
+
+/// A server that is written with `async`. The simulator runs it as [`Async`]. Each request and
+/// each call has a task of its own.
+pub trait AsyncNode: Send + Sync + Sized + 'static {
+    /// The requests and responses that the node serves.
+    type Api: Workload;
+    /// What a node asks of another one: see [`Io::call`].
+    type Call: Clone + Debug + Send + 'static;
+    /// The result of a call.
+    type Reply: Debug + Send + 'static;
+    /// The value on the disk: see [`Io::disk`].
+    type Disk: Default + Send + Sync + 'static;
+
+    /// The steps in which the clock advances while nothing arrives. Choose a tenth of the shortest
+    /// timeout that matters; shorter steps make the test slower.
+    const TICK: Duration = ms(10);
+
+    /// Starts the node, for the first time and after every crash. Requests and calls wait until
+    /// it has returned.
+    fn start(io: Io<Self>) -> impl Future<Output = Self> + Send;
+
+    /// Answers a request of a client.
+    fn on_request(
+        &self,
+        id: RequestId,
+        request: <Self::Api as Api>::Request,
+    ) -> impl Future<Output = Result<<Self::Api as Api>::Response, ErrorCode>> + Send;
+
+    /// Handles a call of another node. With `None`, the caller gets no reply.
+    fn on_call(
+        &self,
+        from: NodeId,
+        call: Self::Call,
+    ) -> impl Future<Output = Option<Self::Reply>> + Send;
+
+    /// The current role, such as `leader`. Stories tell its changes, and faults aim at it.
+    fn role(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Names the parts of the state that stories and pictures show.
+    fn show_shapes(&self, shapes: &mut Shapes) {
+        let _ = shapes;
+    }
+}
+
+/// The node `N` with its runtime.
+pub struct Async<N: AsyncNode> {
+    runtime: Runtime,
+    /// The runtime notifies it when all tasks wait.
+    idle: Arc<Notify>,
+    node: Arc<SetOnce<N>>,
+    io: Io<N>,
+    /// The start, on the node's clock and on tokio's.
+    started: (Time, Instant),
+    role: Option<&'static str>,
+}
+
+/// The only timer of an async node.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Tick;
+
+impl<N: AsyncNode> Async<N> {
+    /// The node, once its start has returned.
+    pub fn node(&self) -> Option<&N> {
+        self.node.get()
+    }
+
+    /// Advances the clock, passes an input on, and runs all tasks until they wait.
+    fn step(&mut self, cx: &mut Context<Self>, input: impl FnOnce(&Self)) {
+        let now = self.started.1 + cx.now().since(self.started.0);
+        let mut role = None;
+        with_hidden_panics(|| {
+            self.runtime.block_on(async {
+                tokio::time::advance(now.saturating_duration_since(Instant::now())).await;
+                input(self);
+                self.idle.notified().await;
+                role = self.node().and_then(N::role);
+            });
+        });
+        if let Some(name) = role.filter(|_| role != self.role) {
+            self.role = role;
+            cx.role(name);
+        }
+        self.io.hand_over(cx);
+    }
+}
+
+impl<N: AsyncNode> OpaqueNode for Async<N> {
+    type Api = N::Api;
+    type Message = Envelope<N::Call, N::Reply>;
+    type Timer = Tick;
+    type Disk = Stored<N::Disk>;
+
+    fn start(cx: &mut Context<Self>) -> Self {
+        let idle = Arc::new(Notify::new());
+        let (mut builder, parked) = (Builder::new_current_thread(), Arc::clone(&idle));
+        builder.enable_time().start_paused(true).on_thread_park(move || parked.notify_waiters());
+        // It is drawn in any case, so that the flag changes no other random number.
+        let _seed = cx.choose(u32::MAX).to_le_bytes();
+        #[cfg(tokio_unstable)]
+        builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&_seed));
+        let runtime = builder.build().expect("a runtime without I/O needs nothing of the system");
+        let started = (cx.now(), runtime.block_on(async { Instant::now() }));
+        let io = Io::new(cx);
+        let mut this = Self { runtime, idle, node: Arc::default(), io, started, role: None };
+        cx.set_timer(Tick, Duration::ZERO..=N::TICK);
+        this.step(cx, |this| {
+            let (node, io) = (Arc::clone(&this.node), this.io.clone());
+            tokio::spawn(async move { _ = node.set(N::start(io).await) });
+        });
+        this
+    }
+
+    fn on_request(
+        &mut self,
+        cx: &mut Context<Self>,
+        id: RequestId,
+        request: <N::Api as Api>::Request,
+    ) {
+        self.step(cx, |this| {
+            let (node, io) = (Arc::clone(&this.node), this.io.clone());
+            tokio::spawn(async move {
+                io.answer(id, node.wait().await.on_request(id, request).await);
+            });
+        });
+    }
+
+    fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Self::Message) {
+        self.step(cx, |this| {
+            let Some((number, call)) = this.io.receive(message) else { return };
+            let (node, io) = (Arc::clone(&this.node), this.io.clone());
+            tokio::spawn(async move {
+                let reply = node.wait().await.on_call(from, call).await;
+                if let (Some(number), Some(reply)) = (number, reply) {
+                    io.reply(from, number, reply);
+                }
+            });
+        });
+    }
+
+    fn on_timer(&mut self, cx: &mut Context<Self>, _: Tick) {
+        cx.set_timer(Tick, N::TICK);
+        self.step(cx, |_| ());
+    }
+
+    fn on_disconnect(&mut self, cx: &mut Context<Self>, peer: NodeId) {
+        self.step(cx, |this| this.io.fail_calls(peer));
+    }
+
+    fn syncs_in_background(&self) -> bool {
+        true
+    }
+
+    fn on_synced(&mut self, cx: &mut Context<Self>) {
+        self.step(cx, |this| this.io.end_syncs());
+    }
+
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        let _context = self.runtime.enter();
+        self.node().inspect(|node| node.show_shapes(shapes));
+    }
+}
+
+impl<N: AsyncNode> Debug for Async<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Async").field("role", &self.role).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,16 @@
+//! For code that was not written for splitbrain: see `docs/own-systems.md`.
+//!
+//! | your code has | use |
+//! |---|---|
+//! | a state without `Clone`, `Eq` or `Hash` | [`OpaqueNode`] |
+//! | a storage object that owns its data | [`Stored`] |
+//! | `HashMap`, `rand`, `Instant` or `SystemTime` | the feature `seeded` |
+//! | `async` and tokio | the feature `tokio`, with `AsyncNode` |
+//! | an API of its own | [`Model`] |
+//! | several types of nodes | [`Mixed`] |
+
+pub use splitbrain_core::Rng;
+pub use splitbrain_core::opaque::{Mixed, OpaqueNode};
+#[cfg(feature = "tokio")]
+pub use splitbrain_own::{Async, AsyncNode, Disconnected, Io};
+pub use splitbrain_own::{Linearizable, Model, Repeated, Stored};

@@ -1,0 +1,25 @@
+//! raft-rs in simulated clusters.
+
+use splitbrain::settings::Asking;
+use splitbrain_libraries::raft_rs::Server;
+
+fn test() -> splitbrain::Test<Server> {
+    splitbrain::Test::new().named("raft-rs").clients(Asking::FindLeader)
+}
+
+fn main() -> std::process::ExitCode {
+    test().main_opaque()
+}
+
+#[test]
+fn it_passes_with_snapshots_and_changes_of_members() {
+    let simulated = test().coverage().run();
+    simulated.assert_valid();
+    let text = simulated.to_string();
+    assert!(text.contains("sends a snapshot") && text.contains("changes the members"), "{text}");
+}
+
+#[test]
+fn its_runs_repeat() {
+    test().repeat().assert_valid();
+}
