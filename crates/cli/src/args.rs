@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
 use splitbrain_course::commands;
-use splitbrain_runner::{campaign, explore, replay, sim};
+use splitbrain_runner::{campaign, compare, explore, replay, sim};
 
 use crate::options::{self, table::Words};
 
@@ -42,6 +42,18 @@ pub(crate) enum Command {
         node: String,
         #[command(flatten)]
         words: Words<sim::Sim>,
+    },
+    /// Check that a node answers as often, as fast and as cheaply as another one
+    #[command(after_help = "Examples:\n  splitbrain compare multi-paxos raft\n  \
+                            splitbrain compare swim/old-suspicion-kills\n  \
+                            splitbrain compare raft --save raft.json\n  \
+                            splitbrain compare raft --baseline raft.json")]
+    Compare {
+        /// The old node and the new one. A copy alone is compared with its original
+        #[arg(value_name = "NODE", required = true, num_args = 1..=2)]
+        nodes: Vec<String>,
+        #[command(flatten)]
+        words: Words<compare::Compare>,
     },
     /// Explore every possible run of a built-in node, within bounds
     #[command(
@@ -174,7 +186,7 @@ pub(crate) enum Command {
     /// Make a program of one built-in node, for machines without a compiler
     #[command(
         after_help = "Example:\n  splitbrain build raft\n  ./raft campaign --seeds 0..1000000 --out results\n\n\
-                      The program has the commands sim, replay, explore, play, campaign and merge."
+                      The program has the commands sim, replay, explore, play, compare, campaign and merge."
     )]
     Build(crate::build::Build),
     /// Make a film for the stage of 'splitbrain view'

@@ -52,10 +52,12 @@ pub(crate) fn simulate(name: &str, words: &[String], library: &dyn NodeLibrary) 
         Command::Campaign(campaign) if campaign.queue.is_some() => Job::Queued,
         _ => Job::Long,
     };
-    if splitbrain_builder::find(name)?.is_some() {
-        catalog::simulated(name)?;
+    let mut words = words.to_vec();
+    let is_built_in = splitbrain_builder::find(name)?.is_some();
+    if is_built_in && catalog::simulated(name)?.kind == Kind::Bug && words[0] == "sim" {
+        words.extend(std::env::current_exe()?.to_str().map(|it| format!("--compare-with={it}")));
     }
-    run(name, job, words, library)
+    run(name, job, &words, library)
 }
 
 /// `splitbrain explore`.

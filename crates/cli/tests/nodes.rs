@@ -52,6 +52,24 @@ fn has(text: &str, part: &str) {
     assert!(text.contains(part), "{part:?} is not in:\n{text}");
 }
 
+#[test]
+fn a_bug_that_passes_is_compared_with_its_node() {
+    let (desk, bug) = (Desk::new("compare"), "swim/old-suspicion-kills");
+    let screen = desk.run(&format!("sim {bug}"), 1);
+    has(&screen, "no error in 200 clusters");
+    has(&screen, "is worse than swim");
+    has(&desk.run("replay latest", 0), bug);
+    has(&desk.run(&format!("compare {bug} swim --json"), 0), "\"verdict\": \"no worse\"");
+    has(&desk.run("compare swim --save old.json --seeds 5..45 --nodes 3", 0), "40 clusters");
+    has(&desk.run("compare swim --baseline old.json --luck 1", 0), "its baseline in 40 clusters");
+    has(&desk.run("compare swim --baseline old.json --seeds 0..9", 3), "only the seeds 5..45");
+    has(&desk.run("compare swim --baseline old.json --nodes 4", 3), "not run in the same clusters");
+    has(&desk.run("compare swim abd", 3), "but abd serves lin-kv");
+    fs::write(desk.0.join("notes"), "mine").unwrap();
+    has(&desk.run("compare swim --save notes --seed 0", 3), "exists, and is no baseline");
+    has(&desk.run("compare swim --baseline notes", 3), "notes: this is no baseline");
+}
+
 /// The folder of a node's program in the cache, which is emptied.
 fn forgotten(label: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("../programs/{label}.dev1"));

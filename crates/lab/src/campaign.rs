@@ -22,12 +22,14 @@ use splitbrain_sim::{
 };
 
 mod difference;
+mod each_seed;
 mod needs;
 mod tracing;
 mod unfit;
 
 #[doc(hidden)]
 pub use difference::first_difference;
+pub(crate) use each_seed::each_seed;
 pub(crate) use tracing::{for_a_story, is_under_load, traced};
 use unfit::{First, NODE_NONDET, confirmed, nondeterminism, try_first};
 

@@ -18,10 +18,10 @@ mod text;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::Time;
+use splitbrain_core::{Injection, Time};
 use splitbrain_sim::measures::Amount;
 
-pub(crate) use scale::{round_up, short};
+pub(crate) use scale::{round_up, same_scale, short};
 
 /// Panels of values above one axis. All its numbers are in thousandths of their units.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -44,6 +44,9 @@ pub struct Panel {
     unit: String,
     series: Vec<Series>,
     bound: Option<u64>,
+    /// The scale reaches at least this value.
+    #[serde(skip)]
+    least_top: u64,
 }
 
 /// What the axis of a chart counts.
@@ -109,6 +112,14 @@ impl Chart {
         self
     }
 
+    /// The same chart, shaded during these faults.
+    pub(crate) fn with_faults(self, faults: &[Injection]) -> Self {
+        faults.iter().fold(self, |chart, fault| {
+            let name = fault.fault.to_string();
+            chart.band(fault.at, fault.ends(), name.split(',').next().unwrap_or(&name))
+        })
+    }
+
     /// The same chart with a mark at this moment.
     #[must_use]
     pub fn mark(mut self, at: Time, name: &str) -> Self {
@@ -146,7 +157,8 @@ impl Chart {
 impl Panel {
     /// An empty panel.
     pub fn new(title: &str) -> Self {
-        Self { title: title.into(), unit: String::new(), series: Vec::new(), bound: None }
+        let (unit, series) = Default::default();
+        Self { title: title.into(), unit, series, bound: None, least_top: 0 }
     }
 
     /// The same panel with a unit behind the numbers of its scale, such as `/s`, `ms` or `%`.

@@ -10,10 +10,11 @@
 //! READ NEXT   campaign.rs → evidence.rs → story.rs → diagram.rs → screen.rs → exercise.rs;
 //!             shapes.rs for the nodes' states; scenario_text.rs for scenarios; trace_file.rs for
 //!             files; coverage.rs; measured.rs → chart.rs → sweep.rs for runs under load;
-//!             task.rs for functions
+//!             task.rs for functions; comparison.rs for two nodes
 
 mod campaign;
 pub mod chart;
+pub mod comparison;
 mod coverage;
 mod diagram;
 mod evidence;

@@ -4,6 +4,7 @@
 //! This is the only module of the crate that talks to a terminal. Like campaign.rs, it reads a
 //! clock. The program and a learner's own binary share it.
 
+mod compared;
 mod measured;
 
 use std::io::{self, IsTerminal, Write};

@@ -6,6 +6,7 @@ use splitbrain_lab::{write_err, write_out};
 
 use crate::campaign::{self, Campaign, Merge, Queue};
 use crate::columns::entry;
+use crate::compare::{self, Compare};
 use crate::error::{Result, bail};
 use crate::explore::{self, Explore};
 use crate::nearest::nearest;
@@ -28,17 +29,19 @@ pub enum Command {
     Play(Play),
     Campaign(Campaign),
     Merge(Merge),
+    Compare(Compare),
 }
 
 /// Makes a command from its options.
 type Make = fn(&Given) -> Result<Command>;
 
 /// The first command is the default.
-const COMMANDS: [(&Usage, Make); 6] = [
+const COMMANDS: [(&Usage, Make); 7] = [
     (&sim::USAGE, |given| Sim::read(given).map(Command::Sim)),
     (&replay::USAGE, |given| Replay::read(given).map(Command::Replay)),
     (&explore::USAGE, |given| Explore::read(given).map(Box::new).map(Command::Explore)),
     (&play::USAGE, |given| Play::read(given).map(Command::Play)),
+    (&compare::USAGE, |given| Compare::read(given).map(Command::Compare)),
     (&campaign::USAGE, |given| Campaign::read(given).map(Command::Campaign)),
     (&campaign::MERGE, |given| Merge::read(given).map(Command::Merge)),
 ];
@@ -84,6 +87,7 @@ impl Command {
             Self::Play(play) => play.run(program),
             Self::Campaign(campaign) => campaign.run(program, queue),
             Self::Merge(merge) => merge.run(),
+            Self::Compare(compare) => compare.run(program),
         }
     }
 }

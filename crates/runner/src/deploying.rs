@@ -28,14 +28,13 @@ pub(crate) const OPTIONS: &[Opt] = &[
         "RATES",
         "Users per second, who do not wait for one another: 160, or phases such as 160,480,160 or calm=160,spike=480. Each phase has 10 seconds, or its share of --time-limit. There are few clusters, and no faults without --faults",
     ),
-    Opt::flag(
-        "sweep",
-        "Find the capacity: show goodput and latency at ten rates, without faults. --time-limit is the time at each rate",
-    )
-    .excluding(&["rate", "seeds", "faults", "coverage", "shrink"]),
     Opt::value("timeout", "MILLIS", "How long a user waits for one try [default: 1000]"),
     Opt::value("tries", "N", "How often a user tries [default: 1]"),
-    Opt::value("backoff", "MILLIS", "The pause before a user's second try; it then doubles [default: 0]"),
+    Opt::value(
+        "backoff",
+        "MILLIS",
+        "The pause before a user's second try; it then doubles [default: 0]",
+    ),
     Opt::flag("jitter", "Draw each pause between zero and its length"),
     Opt::value("keys", "N", "Number of keys that users ask for [default: the workload's own]"),
     Opt::value(
@@ -48,18 +47,36 @@ pub(crate) const OPTIONS: &[Opt] = &[
         "MICROS",
         "Microseconds that each handler takes [default: 0; in a sweep 1000, unless the node has work of its own]",
     ),
-    Opt::value("backlog", "N", "How many requests and messages can wait for a busy node; further ones are lost"),
+    Opt::value(
+        "backlog",
+        "N",
+        "How many requests and messages can wait for a busy node; further ones are lost",
+    ),
     Opt::value("bandwidth", "BYTES", "Bytes per second that each machine can send, and receive"),
-    Opt::value("regions", "NAMES", "Regions, such as europe,asia; the nodes are dealt out to them in turn"),
+    Opt::value(
+        "regions",
+        "NAMES",
+        "Regions, such as europe,asia; the nodes are dealt out to them in turn",
+    ),
     Opt::value("region-latency", "MILLIS", "The further latency between two regions [default: 50]")
         .requiring("regions"),
-    Opt::value("set", "NAME=N", "The number of nodes in a part, or the value of a parameter of the node"),
+    Opt::value(
+        "set",
+        "NAME=N",
+        "The number of nodes in a part, or the value of a parameter of the node",
+    ),
     Opt::value(
         "deployment",
         "FILE",
         "A deployment or a list of them, as JSON of at most 1 MiB, in place of the node's own; other options change it",
     ),
 ];
+
+pub(crate) const SWEEP: Opt = Opt::flag(
+        "sweep",
+        "Find the capacity: show goodput and latency at ten rates, without faults. --time-limit is the time at each rate",
+    )
+    .excluding(&["rate", "seeds", "faults", "coverage", "shrink"]);
 
 /// What the user wants of the deployments.
 #[derive(Default, Debug)]
@@ -88,10 +105,12 @@ pub(crate) struct Deploying {
 impl Deploying {
     pub(crate) fn read(given: &Given) -> Result<Self> {
         let apart = given.number("region-latency", 0..=60_000)?.unwrap_or(REGION_MS);
+        let is_sweep = !given.words(|name| name == SWEEP.name).is_empty();
+        let first = OPTIONS.iter().map(|option| option.name).find(|name| given.has(name));
         Ok(Self {
-            first: OPTIONS.iter().map(|option| option.name).find(|name| given.has(name)),
+            first: is_sweep.then_some(SWEEP.name).or(first),
             first_of_users: OF_USERS.into_iter().find(|name| given.has(name)),
-            is_sweep: given.has("sweep"),
+            is_sweep,
             time_limit_ms: given.number("time-limit", 1..=3_600_u64)?.map(|it| it * 1_000),
             rates: given.list("rate", rate)?,
             timeout_ms: given.number("timeout", 1..=3_600_000)?,

@@ -27,10 +27,12 @@ mod nearest;
 pub mod options;
 mod progress;
 mod saved;
+mod setup;
 
 // The commands.
 pub mod campaign;
 mod command;
+pub mod compare;
 pub mod explore;
 pub mod play;
 pub mod replay;
@@ -47,5 +49,5 @@ pub use model::{Code, SmallCluster};
 pub use nearest::nearest;
 pub use program::{Program, Stop, Typed, built_in};
 pub use progress::{SHRINK_OF_PROCESSES, watched};
-pub use saved::{HISTORY, is_history, read_recipe, read_text, text_of};
+pub use saved::{HISTORY, is_history, read_baseline, read_recipe, read_text, text_of};
 pub use settings::{Settings, Tolerates};

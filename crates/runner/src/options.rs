@@ -225,6 +225,15 @@ impl Given {
         number.map(Some).ok_or_else(|| invalid(option, text, &why()).into())
     }
 
+    /// The options with the wanted names, each as one word.
+    pub(crate) fn words(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+        let word = |(Opt { name, value: has_value, .. }, value): &(&Opt, String)| match has_value {
+            Some(_) => format!("--{name}={value}"),
+            None => format!("--{name}"),
+        };
+        self.values.iter().filter(|(option, _)| is_wanted(option.name)).map(word).collect()
+    }
+
     /// The only word without an option.
     pub(crate) fn operand(&self) -> Result<Option<String>> {
         if let Some(word) = self.operands.get(1) {

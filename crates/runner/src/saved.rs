@@ -4,9 +4,10 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
+use splitbrain_lab::comparison::Baseline;
 use splitbrain_sim::Recipe;
 
-use crate::error::{Context, Result};
+use crate::error::{Context, Result, bail};
 
 /// The recipe in a file.
 ///
@@ -18,6 +19,21 @@ pub fn read_recipe(file: &Path) -> Result<Recipe> {
         Err(_) if is_history(&text) => Err(HISTORY).context(file.display()),
         read => read.context(file.display()),
     }
+}
+
+/// The baseline in a file; `-` is the standard input.
+///
+/// # Errors
+/// When the file cannot be read, or is no baseline.
+pub fn read_baseline(file: &Path) -> Result<Baseline> {
+    let text = match file.to_str() {
+        Some("-") => std::io::read_to_string(std::io::stdin().take(Recipe::BYTES_MAX + 1))?,
+        _ => read_text(file)?,
+    };
+    if text.len() as u64 > Recipe::BYTES_MAX {
+        bail!("{}: a baseline has at most {} MiB", file.display(), Recipe::BYTES_MAX >> 20);
+    }
+    Baseline::from_json(&text).context(file.display())
 }
 
 /// The error for a history in the place of a run or a recipe.

@@ -8,19 +8,14 @@ use splitbrain_sim::{Config, Deployed, Subject, Variety, run_unjudged};
 
 use crate::clusters::{self, Clusters};
 use crate::deploying::{self, Deploying};
-use crate::error::{Result, bail};
+use crate::error::Result;
 use crate::options::{Given, JSON, Opt, Usage, WORKLOAD};
 use crate::program::{Program, expect_workload};
-use crate::sweep;
+use crate::{setup, sweep};
 
-/// The number of clusters under a load, unless the node has its own; and the number of users from
-/// which one cluster is enough.
-const SEEDS_UNDER_LOAD: u64 = 4;
-const MANY_USERS: u64 = 100_000;
-
-/// The options that do not work with a deployment, or with a load.
-const NOT_DEPLOYED: [&str; 2] = ["swarm", "adversary"];
-const NOT_UNDER_LOAD: [&str; 2] = ["clients", "operations"];
+/// With fewer clusters, a planted bug that passes is not compared with its node.
+#[cfg(unix)]
+const COMPARED_FROM: u64 = 50;
 
 /// The command and its options.
 pub const USAGE: Usage = Usage {
@@ -31,6 +26,7 @@ pub const USAGE: Usage = Usage {
         &[WORKLOAD],
         clusters::OPTIONS,
         deploying::OPTIONS,
+        &[deploying::SWEEP],
         &[
             Opt::value("shrink", "RUNS", "Maximum number of runs for shrinking [default: 5000]"),
             Opt::flag(
@@ -43,6 +39,8 @@ pub const USAGE: Usage = Usage {
             Opt::value("config", "JSON", ""),
             // The programs of 0.1.0 take this option of `replay` with every command.
             Opt::value("events", "N", ""),
+            // The program `splitbrain`, which compares a planted bug with its node if it passes.
+            Opt::value("compare-with", "PROGRAM", ""),
         ],
     ],
 };
@@ -84,7 +82,7 @@ impl Sim {
         let subject = &Deployed::new(own, &deployments);
         let harder = format!("{} {{}}", program.typed.with_node("sim"));
         let session = Session { harder, ..program.session(self.json) };
-        let plan = self.plan(program, own, &deployments)?;
+        let plan = setup::plan(&self.given, program, &deployments, 0)?;
         for remark in remarks.into_iter().chain(self.unread(own, &deployments, &plan)) {
             write_err(&format!("note: {remark}\n"))?;
         }
@@ -101,39 +99,21 @@ impl Sim {
             return Ok(report.validity().exit_status());
         }
         let run = if self.coverage { Session::run_with_coverage } else { Session::run };
-        Ok(run(&session, subject, &plan, (program.stop)()?)?.validity().exit_status())
-    }
-
-    /// The clusters of the node `own` in these deployments.
-    fn plan(&self, program: &Program, own: &dyn Subject, all: &[Deployment]) -> Result<Plan> {
-        let typed = |names: &[&'static str]| names.iter().copied().find(|it| self.given.has(it));
-        let mut clusters = self.clusters.or(&program.clusters);
-        if let Some(option) = typed(&NOT_DEPLOYED).filter(|_| !all.is_empty()) {
-            bail!("--{option} cannot be used with a deployment; --faults adds random faults");
+        let report = run(&session, subject, &plan, (program.stop)()?)?;
+        #[cfg(unix)]
+        if let Some(splitbrain) = self.given.text("compare-with")
+            && report.validity() == splitbrain_core::Validity::Valid
+            && report.worlds >= COMPARED_FROM
+            && !self.json
+        {
+            use std::os::unix::process::CommandExt as _;
+            let is_shared = |name: &str| crate::compare::USAGE.options().any(|it| it.name == name);
+            let mut compare = std::process::Command::new(splitbrain);
+            splitbrain_lab::write_out("\n")?;
+            let words = self.given.words(is_shared);
+            return Err(compare.args(["compare", own.name()]).args(words).exec().into());
         }
-        if let Some(part) = all.iter().flat_map(|it| &it.parts).last() {
-            let name = shown(&part.name, 40);
-            if self.given.has("nodes") {
-                bail!("the parts decide the number of nodes: use --set, such as --set {name}=3");
-            }
-        }
-        if !is_under_load(all) {
-            return Ok(clusters.plan(own.usual()));
-        }
-        if let Some(option) = typed(&NOT_UNDER_LOAD) {
-            bail!("--{option} cannot be used under load, where users arrive at a --rate");
-        }
-        let mut usual = own.usual();
-        if !is_under_load(own.deployments()) {
-            // The node's usual clusters are many, and hostile. That would hide what the load does.
-            let fault_plan = usual.fault_plan.filter(|_| self.given.has("faults"));
-            usual = Config { fault_plan, ..usual.calm() };
-            clusters.seeds.clone_from(&self.clusters.seeds);
-        }
-        let few = if all.iter().any(|it| users(it) >= MANY_USERS) { 1 } else { SEEDS_UNDER_LOAD };
-        clusters.seeds.get_or_insert(0..few * all.len() as u64);
-        clusters.variety.get_or_insert(Variety::None);
-        Ok(clusters.plan(usual))
+        Ok(report.validity().exit_status())
     }
 
     /// A remark on each parameter of `--set` that the node does not declare, if the first cluster
@@ -158,14 +138,4 @@ impl Sim {
         };
         names.filter(is_unread).map(remark).collect()
     }
-}
-
-fn is_under_load(deployments: &[Deployment]) -> bool {
-    deployments.iter().any(|deployment| deployment.load.is_some())
-}
-
-/// The average number of users in a cluster.
-fn users(deployment: &Deployment) -> u64 {
-    let phases = deployment.load.iter().flat_map(|load| &load.phases);
-    phases.map(|it| it.ms.saturating_mul(it.rate.into()) / 1_000).fold(0, u64::saturating_add)
 }

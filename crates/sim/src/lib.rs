@@ -50,7 +50,7 @@ pub use recipe::{Config, Planned, Recipe, RecipeError, Variety};
 pub use shrink::{Effort, Shrunk, alike, shrink, shrink_until, without_node};
 pub use world::{
     CUT_OFF, ClockError, Detail, GONE, LEADS, RUNAWAY, Recorded, Run, Staged, Staging, Subject,
-    add_state_changes, provoked, run, run_afresh, run_measured, run_unjudged, run_with_states,
-    staged,
+    Timeline, add_state_changes, provoked, run, run_afresh, run_measured, run_unjudged,
+    run_with_states, run_with_timeline, staged,
 };
 pub use worlds::{Tolerance, draw_world};

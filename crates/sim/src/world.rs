@@ -53,6 +53,7 @@ mod seek;
 mod stage;
 mod standstill;
 mod states;
+mod timeline;
 mod timers;
 mod truth;
 mod turning_point;
@@ -78,6 +79,7 @@ pub use stage::{Staged, Staging, staged};
 use standstill::Standstill;
 use states::States;
 pub use states::add_state_changes;
+pub use timeline::{Timeline, run_with_timeline};
 use truth::Outage;
 use turning_point::{Asked, Wrong};
 use users::Users;
@@ -375,6 +377,8 @@ pub(crate) struct World<'a> {
     asked: Option<Box<Asked>>,
     /// The changes of the nodes' states, if they are recorded.
     states: Option<Box<States>>,
+    /// The course of the run, if it is compared with another one.
+    timeline: Option<Box<Timeline>>,
     /// The moves of a run on the stage.
     moves: &'a Moves,
     /// The time of the first finding of the world itself.
@@ -437,6 +441,7 @@ impl<'a> World<'a> {
             target_finding: None,
             asked: None,
             states: None,
+            timeline: None,
             moves: &[],
             found_at: None,
             outages: Vec::new(),

@@ -38,6 +38,7 @@
 //! has tests of its own: see [`task`].
 
 mod collections;
+mod compared;
 pub mod encoded;
 mod exercise;
 mod explored;

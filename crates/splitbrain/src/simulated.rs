@@ -68,7 +68,7 @@ pub fn replay<N: Node<Api: Judge>>(recipe: &str) -> Simulated {
 }
 
 /// Nobody sees the progress of a test, and nobody stops it.
-const UNWATCHED: Control<'_> = Control { progress: &|_| (), stop: &NEVER };
+pub(crate) const UNWATCHED: Control<'_> = Control { progress: &|_| (), stop: &NEVER };
 static NEVER: AtomicBool = AtomicBool::new(false);
 
 fn session() -> Session {

@@ -22,6 +22,7 @@ use splitbrain_sim::{
     Asking, Assumptions, Config, Delivery, Hosted, Judging, Rule, Subject, Variety, View,
 };
 
+use crate::compared::{Compared, Contender};
 use crate::simulated::Simulated;
 
 /// The test of the node `N`, with its settings. It runs the same clusters as `splitbrain sim`, and
@@ -243,6 +244,24 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
             .unwrap_or_else(|why| panic!("the runs of {} cannot be repeated: {why}", self.name))
     }
 
+    /// Checks that the node is no worse than when this baseline was written: it answers as often,
+    /// as fast and as cheaply. If the file is missing, it is written, and the result is not valid.
+    /// So to accept a change, delete the file, run the test, and commit the new file.
+    ///
+    /// # Panics
+    /// If the file cannot be read or written, or is a baseline of other clusters.
+    pub fn compare(&self, baseline: impl AsRef<Path>) -> Compared {
+        self.contender().against_file(baseline.as_ref())
+    }
+
+    /// Checks that the node is no worse than the `old` one in the same clusters.
+    ///
+    /// # Panics
+    /// If the two tests have different clusters.
+    pub fn compare_with<O: OpaqueNode<Api = N::Api>>(&self, old: &Test<O>) -> Compared {
+        self.contender().against(&old.contender().measure())
+    }
+
     /// Repeats one run from its recipe, which is the text of a `recipe.json`.
     ///
     /// # Panics
@@ -260,6 +279,11 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
         splitbrain_runner::main(Ok(program), self.queue)
     }
 
+    fn contender(&self) -> Contender {
+        let subject = (self.subject)(self);
+        Contender { plan: self.plan(&*subject), subject }
+    }
+
     fn hosted(&self) -> Hosted<N> {
         let rules = self.rules.iter().filter_map(|rule| rule.downcast_ref::<Rule<N>>());
         let hosted = self.settings.subject(&self.name).ruled_by(rules.copied().collect());
@@ -275,7 +299,8 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
 
 impl<N: Node<Api: Judge>> Test<N> {
     /// The main function of a program. It has the commands `sim`, `replay`, `explore`, `play`,
-    /// `campaign` and `merge`, with the options of the program `splitbrain`; `--help` lists them.
+    /// `compare`, `campaign` and `merge`, with the options of the program `splitbrain`; `--help`
+    /// lists them.
     pub fn main(self) -> ExitCode
     where
         N: Shareable,

@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches};
 use splitbrain_runner::options::Usage;
-use splitbrain_runner::{campaign, explore, replay, sim};
+use splitbrain_runner::{campaign, compare, explore, replay, sim};
 
 /// A command with a table of options.
 pub(crate) trait Table {
@@ -14,6 +14,10 @@ pub(crate) trait Table {
 
 impl Table for sim::Sim {
     const USAGE: Usage = sim::USAGE;
+}
+
+impl Table for compare::Compare {
+    const USAGE: Usage = compare::USAGE;
 }
 
 impl Table for explore::Explore {

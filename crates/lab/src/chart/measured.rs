@@ -55,10 +55,7 @@ impl Chart {
         if chart.phases.len() == 1 {
             chart.phases.clear();
         }
-        for fault in &measures.faults {
-            let name = fault.fault.to_string();
-            chart = chart.band(fault.at, fault.ends(), name.split(',').next().unwrap_or(&name));
-        }
+        let chart = chart.with_faults(&measures.faults);
         match missed.and_then(|limit| measures.trouble_begins(limit)) {
             Some(Time::ZERO) => chart.mark(Time::ZERO, "it is wrong from the start"),
             Some(at) => chart.mark(at, &format!("it goes wrong at {}", seconds(at))),

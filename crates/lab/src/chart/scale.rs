@@ -5,7 +5,7 @@ use super::{Axis, Chart, Panel};
 impl Panel {
     /// The round value at the top of the panel.
     pub(super) fn top(&self) -> u64 {
-        let most = self.peak().max(self.bound.unwrap_or(0));
+        let most = self.peak().max(self.bound.unwrap_or(0)).max(self.least_top);
         if most == 0 { 1_000 } else { round_up(most, &[10, 12, 15, 20, 25, 30, 40, 50, 60, 80]) }
     }
 
@@ -16,6 +16,12 @@ impl Panel {
             unit => short(value) + unit,
         }
     }
+}
+
+/// The same panels, with one scale.
+pub(crate) fn same_scale(panels: [Panel; 2]) -> [Panel; 2] {
+    let least_top = panels[0].peak().max(panels[1].peak());
+    panels.map(|panel| Panel { least_top, ..panel })
 }
 
 impl Chart {

@@ -128,8 +128,7 @@ impl<'a> World<'a> {
             if let Some(meter) = &mut self.meter {
                 meter.tries(self.now, true);
             }
-            self.metrics.operations += 1;
-            self.metrics.updates += u64::from(!self.cluster.operations().is_query(operation));
+            self.count_request(operation);
         }
         let lane = self.recorder.lane(process);
         let event = self.recorder.event(self.now, lane, NO_EVENT, EventKind::Invoke { operation });
@@ -316,6 +315,14 @@ impl<'a> World<'a> {
         }
     }
 
+    pub(super) fn count_request(&mut self, operation: OperationId) {
+        self.metrics.operations += 1;
+        self.metrics.updates += u64::from(!self.cluster.operations().is_query(operation));
+        if let Some(timeline) = &mut self.timeline {
+            timeline.on_request(self.now);
+        }
+    }
+
     fn count_outcome(&mut self, operation: OperationId, kind: AnswerKind, took: u64) {
         match kind {
             AnswerKind::Ok => {
@@ -323,6 +330,9 @@ impl<'a> World<'a> {
                 let writes = !self.cluster.operations().is_query(operation);
                 self.metrics.written += u64::from(writes);
                 self.metrics.latency.record(took);
+                if let Some(timeline) = &mut self.timeline {
+                    timeline.on_success(self.now, took);
+                }
             }
             AnswerKind::Definite { .. } => self.metrics.failed += 1,
             AnswerKind::Indefinite => self.metrics.unknown += 1,

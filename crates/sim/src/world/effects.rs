@@ -87,6 +87,9 @@ impl World<'_> {
         let working = self.now <= self.duration;
         self.metrics.messages += u64::from(working);
         self.metrics.bytes += if working { bytes } else { 0 };
+        if let Some(timeline) = &mut self.timeline {
+            timeline.on_message(self.now);
+        }
         let idle = self.now >= self.idle_from && self.now < self.last_at;
         self.metrics.idle_messages += u64::from(idle);
     }

@@ -133,13 +133,12 @@ impl World<'_> {
         else {
             return users.free.push(seat);
         };
-        self.metrics.operations += 1;
-        self.metrics.updates += u64::from(!operations.is_query(operation));
         (self.order, users.index, user.tries) = (self.order + 1, index + 1, user.tries + 1);
         if let Some(meter) = &mut self.meter {
             meter.tries(user.arrived, user.tries == 1);
         }
         let timeout = users.load.timeout_ms * 1_000_000;
+        self.count_request(operation);
         let lane = self.recorder.lane_of_users();
         let event = self.recorder.event(self.now, lane, NO_EVENT, EventKind::Invoke { operation });
         let message = self.recorder.request(operation);

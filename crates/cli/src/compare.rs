@@ -1,0 +1,50 @@
+//! `splitbrain compare`: two built-in nodes in the same clusters.
+//!
+//! IDEA        Each node is a program of its own. The old one writes a baseline, and the new one
+//!             reads it.
+
+use std::io::Write as _;
+use std::process::{ExitStatus, Stdio};
+
+use anyhow::{Context, Result, bail, ensure};
+use splitbrain_runner::{COULD_NOT_RUN, Command};
+
+use crate::nodes::{self, Job};
+use crate::{catalog, compiled};
+
+/// Compares the last of the `names` with the one before it, with its original, or with a baseline.
+pub(crate) fn compare(names: &[String], words: &[String]) -> Result<u8> {
+    let Command::Compare(options) = Command::parse(words)? else { unreachable!("it is named") };
+    let new = catalog::simulated(names.last().context("name a node")?)?;
+    let has_file = options.baseline.is_some() || options.save.is_some();
+    let old = match names {
+        [_] if has_file => {
+            return compiled::hand_over(nodes::command(&new.name, Job::Short)?.args(words));
+        }
+        [_] if new.patch.is_some() => &new.original,
+        [_] => bail!("name a second node, or add --save FILE or --baseline FILE"),
+        _ if has_file => bail!("--save and --baseline are for one node"),
+        [old, ..] if std::path::Path::new(old).is_file() && catalog::find(old).is_err() => {
+            bail!("{old} is a file: splitbrain compare {} --baseline {old}", new.name)
+        }
+        _ => &names[0],
+    };
+    let old = catalog::simulated(old)?;
+    let ((one, its), (other, workload)) = ((&old.name, &old.workload), (&new.name, &new.workload));
+    ensure!(its == workload, "{one} serves the workload {its}, but {other} serves {workload}");
+    let (mut first, mut second) =
+        (nodes::command(one, Job::Short)?, nodes::command(other, Job::Short)?);
+    first.args(["compare", "--save=-"]).args(options.options).args(options.threads);
+    let baseline = first.stderr(Stdio::inherit()).output()?;
+    if !baseline.status.success() {
+        return Ok(code(baseline.status));
+    }
+    let mut second = second.args(words).arg("--baseline=-").stdin(Stdio::piped()).spawn()?;
+    // If the program ends before it has read all, it says why.
+    let _ = second.stdin.take().map(|mut input| input.write_all(&baseline.stdout));
+    Ok(code(second.wait()?))
+}
+
+fn code(status: ExitStatus) -> u8 {
+    status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(COULD_NOT_RUN)
+}

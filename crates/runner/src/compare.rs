@@ -1,0 +1,130 @@
+//! `compare`: whether a node is worse than its baseline, in the same clusters.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use splitbrain_core::Validity;
+use splitbrain_judges::show::visible::{plural, shown};
+use splitbrain_lab::comparison::{Baseline, Comparison, TOLERANCE_PERCENT};
+use splitbrain_lab::{Step, write_err, write_out};
+use splitbrain_sim::Deployed;
+
+use crate::clusters::{self, Clusters};
+use crate::deploying::{self, Deploying};
+use crate::error::{Context, Result, bail};
+use crate::options::{Given, JSON, Opt, Usage};
+use crate::program::Program;
+use crate::saved::read_baseline;
+use crate::setup;
+
+/// The number of clusters under a load, unless the user or the node has chosen seeds.
+const SEEDS_UNDER_LOAD: u64 = 20;
+
+/// The options that choose no clusters, so a baseline does not remember them.
+const OWN: &[Opt] = &[
+    Opt::value("baseline", "FILE", "Compare with this baseline, in its clusters"),
+    Opt::value("save", "FILE", "Write the node's figures into this file, as a baseline")
+        .excluding(&["baseline"]),
+    Opt::value("tolerance", "PERCENT", "A smaller difference does not count [default: 2]"),
+    Opt::value("luck", "N", "Give the new node other random delays, to see what chance does"),
+    JSON,
+];
+
+/// The command and its options.
+pub const USAGE: Usage = Usage {
+    name: "compare",
+    about: "Check that the node answers as often, as fast and as cheaply as its baseline",
+    operand: None,
+    groups: &[OWN, clusters::OPTIONS, deploying::OPTIONS],
+};
+
+/// What the user has asked for.
+#[derive(Debug)]
+pub struct Compare {
+    /// The file with the baseline.
+    pub baseline: Option<PathBuf>,
+    /// The file for a new baseline.
+    pub save: Option<PathBuf>,
+    /// The options that choose the clusters.
+    pub options: Vec<String>,
+    /// The option for the number of threads.
+    pub threads: Option<String>,
+    tolerance: u32,
+    luck: u64,
+    json: bool,
+}
+
+impl Compare {
+    pub(crate) fn read(given: &Given) -> Result<Self> {
+        Clusters::read(given).and(Deploying::read(given))?;
+        let is_own = |name: &str| name == "threads" || OWN.iter().any(|it| it.name == name);
+        Ok(Self {
+            baseline: given.text("baseline").map(PathBuf::from),
+            save: given.text("save").map(PathBuf::from),
+            options: given.words(|name| !is_own(name)),
+            threads: given.words(|name| name == "threads").pop(),
+            tolerance: given.number("tolerance", 0..=10_000)?.unwrap_or(TOLERANCE_PERCENT),
+            luck: given.number("luck", 0..=u64::MAX)?.unwrap_or(0),
+            json: given.has("json"),
+        })
+    }
+
+    pub(crate) fn run(&self, program: &Program) -> Result<u8> {
+        let (own, session) = (program.subject()?, program.session(self.json));
+        let old = self.baseline.as_deref().map(read_baseline).transpose()?;
+        if old.is_none() && self.save.is_none() {
+            bail!("write a baseline with --save FILE, and later compare with --baseline FILE");
+        }
+        old.iter().try_for_each(|old| old.check_workload(own.name(), own.workload()))?;
+        let options = [old.as_ref().map_or(&[][..], Baseline::options), &self.options].concat();
+        let given = USAGE.read(&[&options, self.threads.as_slice()].concat())?;
+        let (deployments, _) = Deploying::read(&given)?.apply(own.deployments())?;
+        let subject = &Deployed::new(own, &deployments);
+        let mut plan = setup::plan(&given, program, &deployments, SEEDS_UNDER_LOAD)?;
+        if let Some(seeds) = old.as_ref().map(Baseline::seeds) {
+            let asked = Clusters::read(&given)?.seeds.unwrap_or(seeds.clone());
+            if asked.start < seeds.start || asked.end > seeds.end {
+                bail!("the baseline has only the seeds {seeds:?}");
+            }
+            plan.seeds = asked;
+        }
+        let new = session.baseline(subject, &plan, self.luck, (program.stop)()?)?;
+        if new.seeds() != plan.seeds {
+            write_err("stopped before the last cluster\n")?;
+            return Ok(Validity::Unknown.exit_status());
+        }
+        let sim = |seed| {
+            let is_kept = |name: &str| !name.starts_with("seed") && name != "threads";
+            let words = [vec![program.typed.with_node("sim")], given.words(is_kept)].concat();
+            format!("{} --seed {seed}", words.join(" "))
+        };
+        let Some(old) = old else { return self.save(&new.with_options(options), &sim) };
+        let comparison = Comparison::of(&old, &new, self.tolerance)?;
+        let what = || "the smallest failing run".into();
+        let next = new.failure().map(|(seed, _)| Step { command: sim(seed), what: what() });
+        let worst =
+            comparison.worst_seed().map(|it| Baseline::recipe(subject, &plan, self.luck, it));
+        let worst = worst.as_ref().map(|recipe| (subject as _, recipe));
+        session.tell_comparison(&comparison, worst, next.into_iter().collect())?;
+        Ok(comparison.validity().exit_status())
+    }
+
+    fn save(&self, baseline: &Baseline, sim: &dyn Fn(u64) -> String) -> Result<u8> {
+        let file = self.save.as_deref().unwrap_or(Path::new(""));
+        if file == Path::new("-") {
+            return Ok(write_out(&baseline.to_json()).map(|()| 0)?);
+        }
+        // A mistyped name must not destroy another file.
+        let is_other = |text: &[u8]| !String::from_utf8_lossy(text).contains("splitbrain-baseline");
+        if fs::read(file).is_ok_and(|text| !text.is_empty() && is_other(&text)) {
+            bail!("{} exists, and is no baseline", file.display());
+        }
+        fs::write(file, baseline.to_json()).context(file.display())?;
+        let clusters = plural(baseline.seeds().count() as u64, "cluster");
+        write_err(&format!("{} has the figures of {clusters}\n", file.display()))?;
+        if let Some((seed, id)) = baseline.failure() {
+            write_err(&format!("note: the node fails with {}: {}\n", shown(id, 40), sim(seed)))?;
+        }
+        Ok(0)
+    }
+}
