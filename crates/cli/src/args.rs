@@ -51,7 +51,7 @@ pub(crate) enum Command {
     Compare {
         /// The old node and the new one. A copy alone is compared with its original
         #[arg(value_name = "NODE", required = true, num_args = 1..=2)]
-        nodes: Vec<String>,
+        names: Vec<String>,
         #[command(flatten)]
         words: Words<compare::Compare>,
     },

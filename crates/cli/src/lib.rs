@@ -140,7 +140,7 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Explore { node, words }) => {
             nodes::explore(node.as_deref(), &words.0, library)
         }
-        Some(Command::Compare { nodes, words }) => compare::compare(&nodes, &words.0),
+        Some(Command::Compare { names, words }) => compare::compare(&names, &words.0),
         Some(Command::Init { folder }) => course::init(&folder),
         Some(Command::Watch { exercise }) => course::watch(exercise.as_deref(), beside),
         Some(Command::Hint { exercise }) => course::hint(exercise.as_deref()),

@@ -59,7 +59,7 @@ fn a_bug_that_passes_is_compared_with_its_node() {
     has(&screen, "no error in 200 clusters");
     has(&screen, "is worse than swim");
     has(&desk.run("replay latest", 0), bug);
-    has(&desk.run(&format!("compare {bug} swim --json"), 0), "\"verdict\": \"no worse\"");
+    has(&desk.run(&format!("compare swim {bug} --json"), 1), "\"verdict\": \"worse\"");
     has(&desk.run("compare swim --save old.json --seeds 5..45 --nodes 3", 0), "40 clusters");
     has(&desk.run("compare swim --baseline old.json --luck 1", 0), "its baseline in 40 clusters");
     has(&desk.run("compare swim --baseline old.json --seeds 0..9", 3), "only the seeds 5..45");

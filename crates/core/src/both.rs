@@ -89,6 +89,13 @@ where
             Either::Other(node) => node.show_shapes(&disk.1, shapes),
         }
     }
+
+    fn open_work(&self) -> Vec<String> {
+        match &self.0 {
+            Either::Given(node) => node.open_work(),
+            Either::Other(node) => node.open_work(),
+        }
+    }
 }
 
 impl<G, N> Both<G, N>

@@ -212,6 +212,7 @@ trait AnyNode<A: Api>: Any + Send + fmt::Debug {
     fn handle(&mut self, cx: &mut Context<Erased<A>>, call: Call<A>);
     fn lies(&self, message: &ErasedData) -> Vec<ErasedData>;
     fn show_shapes(&self, disk: &ErasedDisk, shapes: &mut Shapes);
+    fn open_work(&self) -> Vec<String>;
 }
 
 impl<N: Erasable> AnyNode<N::Api> for N {
@@ -246,6 +247,10 @@ impl<N: Erasable> AnyNode<N::Api> for N {
     fn show_shapes(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
         let typed = disk.0.as_deref().and_then(|disk| (disk as &dyn Any).downcast_ref());
         Node::show_shapes(self, typed.unwrap_or(&N::Disk::default()), shapes);
+    }
+
+    fn open_work(&self) -> Vec<String> {
+        Node::open_work(self)
     }
 }
 
@@ -352,5 +357,9 @@ impl<A: Api> Node for Erased<A> {
 
     fn show_shapes(&self, disk: &ErasedDisk, shapes: &mut Shapes) {
         self.0.show_shapes(disk, shapes);
+    }
+
+    fn open_work(&self) -> Vec<String> {
+        self.0.open_work()
     }
 }

@@ -110,4 +110,10 @@ pub trait Node: Clone + Eq + Hash + Debug + Sized + 'static {
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let _ = (disk, shapes);
     }
+
+    /// Names the work that the node has begun, such as `transaction 7`. When all faults have ended
+    /// and all clients are done, each of these must end: see `LIVE-OPEN-WORK`.
+    fn open_work(&self) -> Vec<String> {
+        Vec::new()
+    }
 }

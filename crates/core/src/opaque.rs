@@ -84,6 +84,11 @@ pub trait OpaqueNode: Sized + 'static {
         let _ = (disk, shapes);
     }
 
+    /// See [`Node::open_work`].
+    fn open_work(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// A message as stories show it. By default, this is its `Debug` text from its innermost
     /// variant on. The first word is the name of the message.
     fn show_message(message: &Self::Message) -> String {
@@ -119,6 +124,10 @@ pub trait WithValue {
 }
 
 /// A [`Disk`] that need not be copied, compared or hashed. The methods are for engines.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is no disk",
+    note = "use `()`, a `Wal`, or `splitbrain::own::Stored<{Self}>`"
+)]
 pub trait OpaqueDisk: Debug + Default + 'static {
     /// See [`Disk::unsynced`].
     fn unsynced_writes(&self) -> u32;
@@ -130,6 +139,7 @@ pub trait OpaqueDisk: Debug + Default + 'static {
     fn damage_record(&mut self, pick: u64) -> bool;
 }
 
+#[diagnostic::do_not_recommend]
 impl<D: Disk> OpaqueDisk for D {
     #[inline]
     fn unsynced_writes(&self) -> u32 {
@@ -172,6 +182,9 @@ impl<N: Node> OpaqueNode for N {
     }
     fn show_shapes(&self, disk: &<N as Node>::Disk, shapes: &mut Shapes) {
         Node::show_shapes(self, disk, shapes);
+    }
+    fn open_work(&self) -> Vec<String> {
+        Node::open_work(self)
     }
     fn show_message(message: &<N as Node>::Message) -> String {
         format!("{message:?}")

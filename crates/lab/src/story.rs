@@ -17,6 +17,7 @@
 
 mod conflict;
 mod details;
+mod endings;
 mod excerpt;
 mod listing;
 mod messages;
@@ -39,7 +40,7 @@ use splitbrain_core::{
 use crate::evidence::{Evidence, Fate, Flight, Threads};
 use splitbrain_judges::COUNTED_TWICE;
 use splitbrain_judges::show::visible::shown;
-use splitbrain_sim::{LEADS, RUNAWAY};
+use splitbrain_sim::{GOAL_MISSED, LEADS, OPEN_WORK, RUNAWAY};
 
 pub(crate) use details::Changes;
 use details::is_increment;
@@ -130,6 +131,7 @@ impl Story {
             ("LIVE-NO-PROGRESS" | "LIVE-UNAVAILABLE" | "LIVE-STANDSTILL", _) => {
                 builder.add_standstill();
             }
+            (GOAL_MISSED | OPEN_WORK, _) => builder.add_last_changes(),
             ("LIVE-UNANSWERED", _) => builder.add_forgotten_request(),
             ("LEDGER-DOUBLE-SPEND" | "duplicate-elements", _) => builder.add_doubled_value(),
             ("CACHE-STALE" | "CACHE-EXPIRED", _) => builder.add_way_of_row(),

@@ -9,6 +9,7 @@
 mod isolation;
 mod model;
 mod repeat;
+mod scheduled;
 mod stored;
 #[cfg(feature = "tokio")]
 mod tasks;
@@ -19,6 +20,7 @@ pub use model::{Linearizable, Model};
 pub use repeat::Repeated;
 #[doc(hidden)]
 pub use repeat::repeat;
+pub use scheduled::Scheduled;
 pub use stored::Stored;
 #[cfg(feature = "tokio")]
 pub use tasks::{Async, AsyncNode, Disconnected, Io};

@@ -82,7 +82,7 @@ impl<M: Model> Workload for Linearizable<M> {
 
 /// The search gives up after so many configurations. It knows nothing about the model, so some
 /// histories are too hard for any limit, and more clusters find more than a longer search.
-const STATES_MAX: u64 = 200_000;
+const STATES_MAX: u64 = 20_000;
 
 impl<M: Model> Judge for Linearizable<M> {
     fn judge(history: &History<Self>) -> Verdict {
@@ -99,7 +99,10 @@ impl<M: Model> Judge for Linearizable<M> {
         }
         let budget = Budget { states: STATES_MAX, ..Budget::default() };
         let (spec, words) = (Self(PhantomData), Names(operations));
-        let mut verdict = judge_object(&spec, &entries, &words, budget, Asked::Verdict);
+        let mut verdict = match has_plain_order(&spec, &entries) {
+            true => Verdict::default(),
+            false => judge_object(&spec, &entries, &words, budget, Asked::Verdict),
+        };
         if entries.iter().all(|entry| entry.returned.is_none()) {
             verdict.undecided.push("no operation was answered".into());
         }
@@ -107,9 +110,37 @@ impl<M: Model> Judge for Linearizable<M> {
     }
 }
 
+/// Whether the order of the requests, or that of the answers, explains the history. Both agree with
+/// the times. One of them is right for most single servers, whose histories may be too hard for the
+/// search: nothing shows the order of two pushes until they are popped.
+fn has_plain_order<M: Model>(spec: &Linearizable<M>, entries: &[Entry<Call<M>>]) -> bool {
+    /// Each operation without an answer doubles the number of states, until answers rule them out.
+    const STATES_KEPT: usize = 64;
+    let explains = |place: fn(&Entry<Call<M>>) -> u32| {
+        let mut order: Vec<_> = entries.iter().collect();
+        order.sort_by_key(|entry| place(entry));
+        let mut states = vec![M::default()];
+        for entry in order {
+            let after: Vec<M> = states.iter().filter_map(|it| spec.step(it, &entry.call)).collect();
+            let skipped = std::mem::replace(&mut states, after);
+            for state in skipped.into_iter().filter(|_| entry.returned.is_none()) {
+                if !states.contains(&state) {
+                    states.push(state);
+                }
+            }
+            states.truncate(STATES_KEPT);
+        }
+        !states.is_empty()
+    };
+    explains(|entry| entry.invoked) || explains(|entry| entry.returned.unwrap_or(entry.invoked))
+}
+
+/// A request, and its response if it has one.
+type Call<M> = (<M as Model>::Request, Option<<M as Model>::Response>);
+
 impl<M: Model> Spec for Linearizable<M> {
     type State = M;
-    type Call = (M::Request, Option<M::Response>);
+    type Call = Call<M>;
     type Next = Option<M>;
 
     fn initial(&self) -> M {

@@ -12,6 +12,7 @@
 
 mod io;
 
+use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,6 +73,11 @@ pub trait AsyncNode: Send + Sync + Sized + 'static {
     fn show_shapes(&self, shapes: &mut Shapes) {
         let _ = shapes;
     }
+
+    /// See [`Node::open_work`](splitbrain_core::Node::open_work).
+    fn open_work(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// The node `N` with its runtime.
@@ -84,6 +90,8 @@ pub struct Async<N: AsyncNode> {
     /// The start, on the node's clock and on tokio's.
     started: (Time, Instant),
     role: Option<&'static str>,
+    /// The peers whose connection is broken.
+    unreachable: BTreeSet<NodeId>,
 }
 
 /// The only timer of an async node.
@@ -133,7 +141,8 @@ impl<N: AsyncNode> OpaqueNode for Async<N> {
         let runtime = builder.build().expect("a runtime without I/O needs nothing of the system");
         let started = (cx.now(), runtime.block_on(async { Instant::now() }));
         let io = Io::new(cx);
-        let mut this = Self { runtime, idle, node: Arc::default(), io, started, role: None };
+        let (node, role, unreachable) = Default::default();
+        let mut this = Self { runtime, idle, node, io, started, role, unreachable };
         cx.set_timer(Tick, Duration::ZERO..=N::TICK);
         this.step(cx, |this| {
             let (node, io) = (Arc::clone(&this.node), this.io.clone());
@@ -171,10 +180,18 @@ impl<N: AsyncNode> OpaqueNode for Async<N> {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, _: Tick) {
         cx.set_timer(Tick, N::TICK);
-        self.step(cx, |_| ());
+        // A call that failed at once would let a task that tries again run for ever.
+        self.step(cx, |this| this.unreachable.iter().for_each(|peer| this.io.fail_calls(*peer)));
     }
 
     fn on_disconnect(&mut self, cx: &mut Context<Self>, peer: NodeId) {
+        self.unreachable.insert(peer);
+        self.step(cx, |this| this.io.fail_calls(peer));
+    }
+
+    fn on_reconnect(&mut self, cx: &mut Context<Self>, peer: NodeId) {
+        self.unreachable.remove(&peer);
+        // The calls since the last tick, or since a restart, may be lost, too.
         self.step(cx, |this| this.io.fail_calls(peer));
     }
 
@@ -189,6 +206,11 @@ impl<N: AsyncNode> OpaqueNode for Async<N> {
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let _context = self.runtime.enter();
         self.node().inspect(|node| node.show_shapes(shapes));
+    }
+
+    fn open_work(&self) -> Vec<String> {
+        let _context = self.runtime.enter();
+        self.node().map(N::open_work).unwrap_or_default()
     }
 }
 

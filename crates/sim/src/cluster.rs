@@ -262,6 +262,18 @@ pub trait Cluster {
         None
     }
 
+    /// The name and the message of a goal that has not held at any call of this function.
+    #[doc(hidden)]
+    fn missed_goal(&mut self) -> Option<(&'static str, String)> {
+        None
+    }
+
+    /// The open work of all nodes that are up.
+    #[doc(hidden)]
+    fn open_work(&self) -> Vec<(NodeId, String)> {
+        Vec::new()
+    }
+
     /// Stops `node`: its state is lost and its timers are cancelled. Its newest `undone` writes
     /// never happened, because the crash came first. `loss` decides which of its other unsynced
     /// writes survive. Returns how many of these were lost.

@@ -72,6 +72,7 @@ pub struct Hosted<N: OpaqueNode<Api: Workload>> {
     start: Start<N>,
     assumptions: Option<Assumptions>,
     rules: Vec<Rule<N>>,
+    goals: Vec<Rule<N>>,
     isolation: Option<Isolation>,
 }
 
@@ -90,6 +91,7 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
             start: N::start,
             assumptions: None,
             rules: Vec::new(),
+            goals: Vec::new(),
             isolation: None,
         }
     }
@@ -155,6 +157,13 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
         self
     }
 
+    /// Returns the same node with these assertions, each of which must hold once after the faults.
+    #[must_use]
+    pub fn aiming_at(mut self, goals: Vec<Rule<N>>) -> Self {
+        self.goals = goals;
+        self
+    }
+
     /// Returns the same node with runs that are isolated in this way, unless it is a value.
     #[doc(hidden)]
     #[must_use]
@@ -202,6 +211,7 @@ impl<N: OpaqueNode<Api: Workload>> Subject for Hosted<N> {
         nodes.clients.judge_faults = self.judge_faults;
         nodes.assumptions = self.assumptions.unwrap_or_default();
         nodes.rules.clone_from(&self.rules);
+        nodes.goals.clone_from(&self.goals);
         nodes.isolation = self.isolation;
         if let Some(deployment) = &recipe.deployment {
             let layout = Arc::new(deployment.layout(recipe.config.nodes));
@@ -262,6 +272,7 @@ struct Nodes<N: OpaqueNode<Api: Workload>> {
     copies: Option<Copies<N>>,
     assumptions: Assumptions,
     rules: Vec<Rule<N>>,
+    goals: Vec<Rule<N>>,
     isolation: Option<Isolation>,
 }
 
@@ -303,6 +314,7 @@ impl<N: OpaqueNode<Api: Workload>> Nodes<N> {
             copies: Copies::new(),
             assumptions: Assumptions::default(),
             rules: Vec::new(),
+            goals: Vec::new(),
             isolation: None,
         })
     }
@@ -465,6 +477,18 @@ impl<N: OpaqueNode<Api: Workload>> Cluster for Nodes<N> {
 
     fn broken_rule(&mut self, is_busy: &dyn Fn(NodeId) -> bool) -> Option<(&'static str, String)> {
         rules::take_broken(&mut self.rules, &self.nodes, is_busy)
+    }
+
+    fn missed_goal(&mut self) -> Option<(&'static str, String)> {
+        rules::keep_missed(&mut self.goals, &self.nodes)
+    }
+
+    fn open_work(&self) -> Vec<(NodeId, String)> {
+        let mut all = Vec::new();
+        for HostedNode { state, cx, .. } in &self.nodes {
+            all.extend(state.iter().flat_map(N::open_work).map(|work| (cx.id(), work)));
+        }
+        all
     }
 
     fn crash(&mut self, node: NodeId, undone: u32, loss: DiskLoss) -> u32 {

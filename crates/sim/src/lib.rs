@@ -49,8 +49,8 @@ pub use nondeterminism::advice_on_order;
 pub use recipe::{Config, Planned, Recipe, RecipeError, Variety};
 pub use shrink::{Effort, Shrunk, alike, shrink, shrink_until, without_node};
 pub use world::{
-    CUT_OFF, ClockError, Detail, GONE, LEADS, RUNAWAY, Recorded, Run, Staged, Staging, Subject,
-    Timeline, add_state_changes, provoked, run, run_afresh, run_measured, run_unjudged,
-    run_with_states, run_with_timeline, staged,
+    CUT_OFF, ClockError, Detail, GOAL_MISSED, GONE, LEADS, OPEN_WORK, RUNAWAY, Recorded, Run,
+    Staged, Staging, Subject, Timeline, add_state_changes, provoked, run, run_afresh, run_measured,
+    run_unjudged, run_with_states, run_with_timeline, staged,
 };
 pub use worlds::{Tolerance, draw_world};

@@ -37,7 +37,7 @@ use splitbrain_core::{
 use crate::measures::LIMIT_MISSED;
 use crate::recipe::stream;
 use crate::world::{Found, RUNAWAY, TargetFinding, lost_and_duplicated, seek, without_load};
-use crate::{Detail, Planned, Recipe, Run, Subject, run};
+use crate::{Detail, GOAL_MISSED, OPEN_WORK, Planned, Recipe, Run, Subject, run};
 
 mod resample;
 mod without_node;
@@ -447,7 +447,7 @@ impl Shrinker<'_> {
     /// Without a last phase, the cluster needs no time to settle.
     fn end_at_finding(&mut self) {
         let at = self.found.at;
-        if at >= self.best.last_at() {
+        if at >= self.best.last_at() || self.needs_to_settle() {
             return;
         }
         self.attempt(|recipe| {
@@ -464,7 +464,7 @@ impl Shrinker<'_> {
     /// guarantees are checked only in the last phase. If the finding remains without a last phase,
     /// it does not depend on these guarantees.
     fn drop_last_phase(&mut self) {
-        if !self.best.operations.iter().any(|plan| plan.last) {
+        if !self.best.operations.iter().any(|plan| plan.last) || self.needs_to_settle() {
             return;
         }
         let Ok(spelled_out) = self.best.spelled_out(self.subject) else { return };
@@ -478,6 +478,11 @@ impl Shrinker<'_> {
             recipe.config.duration = at.since(Time::ZERO);
             recipe.config.settle = Duration::ZERO;
         });
+    }
+
+    /// Whether a correct node could have the finding if it had less time to settle.
+    fn needs_to_settle(&self) -> bool {
+        [GOAL_MISSED, OPEN_WORK].contains(&self.target.id)
     }
 
     /// Removes pieces of a list, from the end to the start. Each round halves the length of the

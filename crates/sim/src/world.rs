@@ -39,6 +39,7 @@ mod connections;
 mod crashes;
 mod disks;
 mod effects;
+mod endings;
 mod event_heap;
 mod faults;
 mod health;
@@ -66,6 +67,8 @@ use clients::{Client, Invocation};
 use connections::Broken;
 pub use crashes::GONE;
 use effects::Fact;
+use endings::Endings;
+pub use endings::{GOAL_MISSED, OPEN_WORK};
 use event_heap::{Due, Entry, EventHeap};
 use faults::FaultState;
 use health::HealthCheck;
@@ -368,6 +371,7 @@ pub(crate) struct World<'a> {
     stopped: bool,
     health: HealthCheck,
     standstill: Standstill,
+    endings: Option<Endings>,
     /// Watches the run and adds faults to it. Only `provoked_by` sets it.
     adversary: Option<Box<Adversary>>,
     /// The only finding that the caller looks for, if there is one. The run ends as soon as it is
@@ -437,6 +441,7 @@ impl<'a> World<'a> {
             last_at: duration + settle,
             stopped: false,
             health: HealthCheck::new(recipe),
+            endings: None,
             adversary: None,
             target_finding: None,
             asked: None,
@@ -465,7 +470,11 @@ impl<'a> World<'a> {
         while let Some(entry) = self.events.pop() {
             let is_late = entry.at > end && !self.health.is_under_way();
             let is_over = is_late || (entry.at > self.last_at && self.is_done());
-            if self.stopped || (is_over && !self.waits_for_answers(entry.at)) {
+            if self.stopped
+                || (is_over
+                    && !self.waits_for_answers(entry.at)
+                    && !self.waits_for_endings(entry.at))
+            {
                 break;
             }
             self.now = entry.at;
@@ -486,6 +495,7 @@ impl<'a> World<'a> {
         self.report_unanswered_last_requests();
         self.report_failed_health_check();
         self.report_unanswered_requests();
+        self.report_unfinished();
     }
 
     /// Handles the events until all faults have ended.

@@ -6,6 +6,7 @@
 //! | a storage object that owns its data | [`Stored`] |
 //! | `HashMap`, `rand`, `Instant` or `SystemTime` | the feature `seeded` |
 //! | `async` and tokio | the feature `tokio`, with `AsyncNode` |
+//! | timers with values of its own | [`Scheduled`] |
 //! | an API of its own | [`Model`] |
 //! | several types of nodes | [`Mixed`] |
 
@@ -13,4 +14,4 @@ pub use splitbrain_core::Rng;
 pub use splitbrain_core::opaque::{Mixed, OpaqueNode};
 #[cfg(feature = "tokio")]
 pub use splitbrain_own::{Async, AsyncNode, Disconnected, Io};
-pub use splitbrain_own::{Linearizable, Model, Repeated, Stored};
+pub use splitbrain_own::{Linearizable, Model, Repeated, Scheduled, Stored};

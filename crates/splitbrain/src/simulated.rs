@@ -7,7 +7,9 @@ use std::sync::atomic::AtomicBool;
 
 use splitbrain_core::{Node, Validity, Verdict};
 use splitbrain_judges::Judge;
-use splitbrain_lab::{Control, Coverage, Measured, Plan, Session, Style, campaign, judging};
+use splitbrain_lab::{
+    Control, Coverage, Measured, Plan, Session, Style, campaign, judging, write_err,
+};
 use splitbrain_runner::cores;
 use splitbrain_sim::measures::{Amount, Measures, Reading, Tally};
 use splitbrain_sim::{Config, Effort, Hosted, Recipe, Subject};
@@ -136,6 +138,14 @@ impl Simulated {
     #[track_caller]
     pub fn assert_valid(&self) {
         assert!(self.is_valid(), "\n{self}");
+        let report = self.measured.report();
+        if let (undecided @ 1.., Some(why)) = &report.undecided {
+            // A test that passes hides what `eprintln!` writes.
+            let (name, all) = (&report.program, report.worlds);
+            _ = write_err(&format!(
+                "note: {name}: no verdict in {undecided} of {all} clusters: {why}\n"
+            ));
+        }
     }
 }
 

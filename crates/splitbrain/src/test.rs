@@ -64,6 +64,7 @@ pub struct Test<N> {
     pub(crate) assumptions: Option<Assumptions>,
     /// Each is a `Rule<N>`, a type that only a node `N` can name.
     rules: AssertUnwindSafe<Vec<Box<dyn Any + Send + Sync>>>,
+    goals: AssertUnwindSafe<Vec<Box<dyn Any + Send + Sync>>>,
     /// Makes the node for the simulator.
     subject: fn(&Self) -> Box<dyn Subject>,
     node: PhantomData<fn() -> N>,
@@ -83,6 +84,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
             queue: None,
             assumptions: Some(Assumptions::default()),
             rules: AssertUnwindSafe(Vec::new()),
+            goals: AssertUnwindSafe(Vec::new()),
             subject: |test| Box::new(test.hosted()),
             node: PhantomData,
         }
@@ -117,6 +119,13 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     /// panics, as `assert!` does, the run fails with `ALWAYS-VIOLATED` and the panic's message.
     pub fn always(mut self, name: &'static str, rule: fn(&[View<'_, N>])) -> Self {
         self.rules.push(Box::new((name, rule)));
+        self
+    }
+
+    /// Checks that a rule over all nodes holds at some moment after all faults have ended and the
+    /// clients are done. If `goal` keeps panicking, the run fails with `LIVE-GOAL-MISSED`.
+    pub fn eventually(mut self, name: &'static str, goal: fn(&[View<'_, N>])) -> Self {
+        self.goals.push(Box::new((name, goal)));
         self
     }
 
@@ -285,8 +294,9 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     }
 
     fn hosted(&self) -> Hosted<N> {
-        let rules = self.rules.iter().filter_map(|rule| rule.downcast_ref::<Rule<N>>());
-        let hosted = self.settings.subject(&self.name).ruled_by(rules.copied().collect());
+        let [rules, goals] = [&self.rules, &self.goals]
+            .map(|all| all.iter().filter_map(|it| it.downcast_ref::<Rule<N>>().copied()).collect());
+        let hosted = self.settings.subject(&self.name).ruled_by(rules).aiming_at(goals);
         #[cfg(feature = "own")]
         let hosted = hosted.isolated(splitbrain_own::ISOLATION);
         self.assumptions.into_iter().fold(hosted, Hosted::assuming)

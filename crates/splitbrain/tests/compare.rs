@@ -1,12 +1,13 @@
 //! Comparisons: nodes that pass, but are worse; and baselines as people keep them.
 
+use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::{env, fs, process};
 
 use splitbrain::workload::echo::{Echo, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Test, ms};
-use splitbrain_core::{Key, caught};
+use splitbrain_core::Key;
 use splitbrain_lab::comparison::{Baseline, Comparison};
 use splitbrain_lab::{Control, Plan, Style};
 
@@ -56,7 +57,8 @@ impl<const FLAW: u8> Node for Greeter<FLAW> {
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, wants_reply: bool) {
-        cx.always(FLAW != WRONG || cx.now().as_millis() < 4_000, "no greeting is late");
+        let is_late = cx.now().as_millis() >= 4_000;
+        cx.always(FLAW != WRONG || !is_late, "no greeting is late");
         self.is_ready = true;
         if wants_reply && FLAW != SLOW_START {
             cx.send(from, false);
@@ -125,7 +127,8 @@ fn a_baseline_is_written_once_and_then_holds() {
         fs::write(&file, bytes).unwrap();
         test::<GOOD>().compare(&file).assert_valid();
     }
-    let said = caught(|| test::<GOOD>().nodes(2).compare(&file)).unwrap_err();
+    let panic = catch_unwind(|| test::<GOOD>().nodes(2).compare(&file)).unwrap_err();
+    let said = panic.downcast_ref::<String>().unwrap();
     assert!(said.contains("not run in the same clusters"), "{said}");
     fs::remove_file(file).unwrap();
 }
@@ -135,7 +138,7 @@ fn baseline(luck: u64, seeds: u64) -> Baseline {
     let mut plan = Plan { seeds: 0..seeds, ..Plan::standard(1) };
     plan.config.operations = 40;
     let subject = splitbrain::subject::<Greeter<GOOD>>("greeter");
-    Baseline::measure(&subject, &plan, luck, control).unwrap()
+    Baseline::measure(&subject, &plan, luck, control).expect("the clusters can run")
 }
 
 #[test]

@@ -2,10 +2,10 @@
 
 #![cfg(feature = "own")]
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
-use splitbrain::own::{Linearizable, Mixed, Model, OpaqueNode, Rng, Stored};
+use splitbrain::own::{Linearizable, Mixed, Model, OpaqueNode, Rng, Scheduled, Stored};
 use splitbrain::settings::{Asking, Delivery, View};
 use splitbrain::workload::echo::{Echo, Request, Response};
 use splitbrain::{Context, ErrorCode, NodeId, RequestId, Shapes, Test, ms};
@@ -183,4 +183,92 @@ fn links_keep_their_guarantees() {
     Test::<Counter<2>>::new().links(Delivery::Ordered).run().assert_valid();
     assert_eq!(finding(&Test::<Counter<3>>::new().links(Delivery::Ordered)).0, "ALWAYS-VIOLATED");
     Test::<Counter<3>>::new().links(Delivery::Connections).run().assert_valid();
+}
+
+/// n1 takes a lock for each request, until n2 confirms. With `FLAW` 1, it asks only once; with 2, a
+/// restart forgets the timer; with 3, it is correct, but always has some lock.
+struct Locker<const FLAW: u8> {
+    locks: BTreeSet<u64>,
+}
+
+impl<const FLAW: u8> Locker<FLAW> {
+    fn lock(&mut self, cx: &mut Context<Self>, lock: u64) {
+        self.locks.insert(lock);
+        cx.disk.write(move |locks| locks.insert(lock));
+        cx.sync();
+        Scheduled::set(cx, lock, ms(1));
+    }
+}
+
+impl<const FLAW: u8> OpaqueNode for Locker<FLAW> {
+    type Api = Echo;
+    type Message = u64;
+    type Timer = Scheduled<u64>;
+    type Disk = Stored<BTreeSet<u64>>;
+
+    fn start(cx: &mut Context<Self>) -> Self {
+        let locks = cx.disk.read().clone();
+        locks.iter().filter(|_| FLAW != 2).for_each(|lock| Scheduled::set(cx, *lock, ms(1)));
+        Self { locks }
+    }
+    fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
+        let Request::Echo { echo } = request;
+        cx.reply(id, Response::EchoOk { echo });
+        if cx.id() == NodeId(0) && self.locks.len() < 3 {
+            let lock = cx.now().as_nanos();
+            self.lock(cx, lock);
+        }
+    }
+    fn on_timer(&mut self, cx: &mut Context<Self>, timer: Scheduled<u64>) {
+        let lock = timer.into_inner();
+        if self.locks.contains(&lock) {
+            cx.send(NodeId(1), lock);
+            if FLAW != 1 {
+                Scheduled::set(cx, lock, ms(200));
+            }
+        }
+    }
+    fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, lock: u64) {
+        if from == NodeId(0) {
+            return cx.send(from, lock);
+        }
+        cx.disk.write(move |locks| locks.remove(&lock));
+        if self.locks.remove(&lock) && FLAW == 3 && self.locks.is_empty() {
+            self.lock(cx, lock + 1);
+        }
+    }
+    fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        shapes.value("locks", format!("{:?}", self.locks));
+    }
+    fn open_work(&self) -> Vec<String> {
+        self.locks.iter().map(|lock| format!("lock {lock}")).collect()
+    }
+}
+
+fn lockers<const FLAW: u8>() -> Test<Locker<FLAW>> {
+    Test::new().nodes(2).seeds(0..80)
+}
+
+#[test]
+fn open_work_must_end() {
+    lockers::<0>().run().assert_valid();
+    lockers::<3>().run().assert_valid();
+    for (id, screen) in [finding(&lockers::<1>()), finding(&lockers::<2>())] {
+        assert_eq!(id, "LIVE-OPEN-WORK");
+        assert!(screen.contains("n1 keeps lock") && screen.contains("locks gains"), "{screen}");
+    }
+}
+
+#[test]
+fn a_goal_must_hold_once_after_the_faults() {
+    fn free<const FLAW: u8>(nodes: &[View<'_, Locker<FLAW>>]) {
+        assert!(nodes[0].state().is_some_and(|it| it.locks.is_empty()), "n1 has a lock");
+    }
+    lockers::<0>().eventually("all is free", free).run().assert_valid();
+    let (id, screen) = finding(&lockers::<3>().eventually("all is free", free));
+    assert_eq!(id, "LIVE-GOAL-MISSED");
+    assert!(
+        screen.contains("\"all is free\" fails") && screen.contains("n1 has a lock"),
+        "{screen}"
+    );
 }

@@ -29,6 +29,8 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
         &["std::thread", "Instant"],
         "each thread runs some of the seeds; the measured time is printed, and affects no verdict",
     ),
+    ("crates/lab/src/campaign/each_seed.rs", &["std::thread"], "the same, without a time"),
+    ("crates/splitbrain/src/compared.rs", &["fs::"], "a test writes its first baseline"),
     (
         "crates/lab/src/coverage.rs",
         &["std::thread", "Instant"],

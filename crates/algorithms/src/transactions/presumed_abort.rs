@@ -222,6 +222,11 @@ impl Node for PresumedAbort {
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         self.shard.show_shapes(shapes);
     }
+
+    fn open_work(&self) -> Vec<String> {
+        let coordinated = self.open.keys().chain(self.unconfirmed.keys()).copied();
+        self.shard.in_doubt().chain(coordinated).map(|txn| txn.name()).collect()
+    }
 }
 
 impl PresumedAbort {

@@ -227,6 +227,15 @@ impl Node for PresumedCommit {
         shapes.table("balances", &self.balances);
         shapes.value("in doubt", self.prepared.len());
     }
+
+    fn open_work(&self) -> Vec<String> {
+        self.prepared
+            .keys()
+            .chain(self.open.keys())
+            .chain(self.aborted.keys())
+            .map(Txn::name)
+            .collect()
+    }
 }
 
 /// The node that keeps an account.

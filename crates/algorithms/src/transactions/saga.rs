@@ -225,6 +225,10 @@ impl Node for Saga {
         shapes.value("counter", self.counted.values().sum::<i64>());
         shapes.value("open sagas", self.open.len());
     }
+
+    fn open_work(&self) -> Vec<String> {
+        self.open.keys().map(Txn::name).collect()
+    }
 }
 
 /// The coordinator.

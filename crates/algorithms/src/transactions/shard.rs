@@ -30,6 +30,13 @@ pub struct Txn {
     pub number: u64,
 }
 
+impl Txn {
+    /// Its name as open work, such as `transaction 7 of n2 (boot 1)`.
+    pub fn name(&self) -> String {
+        format!("transaction {} of {} (boot {})", self.number, self.coordinator, self.boot)
+    }
+}
+
 /// The lists of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Shard {

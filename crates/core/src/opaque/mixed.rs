@@ -99,6 +99,13 @@ where
         }
     }
 
+    fn open_work(&self) -> Vec<String> {
+        match &self.0 {
+            Either::Given(node) => node.open_work(),
+            Either::Other(node) => node.open_work(),
+        }
+    }
+
     fn show_message(message: &Self::Message) -> String {
         A::show_message(message)
     }

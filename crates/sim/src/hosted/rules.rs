@@ -58,12 +58,32 @@ pub(super) fn take_broken<N: OpaqueNode>(
     nodes: &[HostedNode<N>],
     is_busy: &dyn Fn(NodeId) -> bool,
 ) -> Option<(&'static str, String)> {
-    let mut views = Vec::with_capacity(nodes.len());
-    for HostedNode { state, cx, .. } in nodes {
-        let state = state.as_ref().filter(|_| !is_busy(cx.id()));
-        views.push(View { id: cx.id(), state, disk: &cx.disk });
-    }
+    let views = views(nodes, is_busy);
     let fails = |(at, (_, rule)): (usize, &Rule<N>)| Some((at, caught(|| rule(&views)).err()?));
     let (at, why) = rules.iter().enumerate().find_map(fails)?;
     Some((rules.remove(at).0, why))
+}
+
+/// Removes the goals that hold. Returns the name and the message of the first other one.
+pub(super) fn keep_missed<N: OpaqueNode>(
+    goals: &mut Vec<Rule<N>>,
+    nodes: &[HostedNode<N>],
+) -> Option<(&'static str, String)> {
+    // A node that waits for a sync must not be overlooked.
+    let (views, mut first) = (views(nodes, &|_| false), None);
+    goals.retain(|(name, goal)| {
+        caught(|| goal(&views)).map_err(|why| _ = first.get_or_insert((*name, why))).is_err()
+    });
+    first
+}
+
+fn views<'a, N: OpaqueNode>(
+    nodes: &'a [HostedNode<N>],
+    is_busy: &dyn Fn(NodeId) -> bool,
+) -> Vec<View<'a, N>> {
+    let view = |HostedNode { state, cx, .. }: &'a HostedNode<N>| {
+        let state = state.as_ref().filter(|_| !is_busy(cx.id()));
+        View { id: cx.id(), state, disk: &cx.disk }
+    };
+    nodes.iter().map(view).collect()
 }
