@@ -1,7 +1,6 @@
 //! The store on openraft 0.9, on the real tokio. Its log is synced in the background.
 
-use std::sync::{Arc, Mutex};
-use std::{collections::BTreeMap, io::Cursor, ops::RangeBounds};
+use std::{collections::BTreeMap, io::Cursor, ops::RangeBounds, sync::Arc, sync::Mutex};
 
 use openraft::error::{InstallSnapshotError, RPCError, RaftError, Unreachable};
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
@@ -118,7 +117,7 @@ impl RaftNetwork<Types> for Parts {
     -> Sent<InstallSnapshotResponse<u64>, InstallSnapshotError> { unreachable!() }
 }
 
-pub struct Server(Raft<Types>, pub Parts);
+pub struct Server(Raft<Types>, pub Parts, tokio::sync::Mutex<()>);
 
 impl AsyncNode for Server {
     type Api = LinKv;
@@ -134,14 +133,17 @@ impl AsyncNode for Server {
         let raft = Raft::new(number(io.id()), config.into(), it.clone(), it.clone(), it.clone());
         let (raft, all) = (raft.await.unwrap(), io.nodes().map(|it| (number(it), EmptyNode {})));
         _ = raft.initialize(BTreeMap::from_iter(all)).await;
-        Self(raft, it)
+        Self(raft, it, ().into())
     }
 
     async fn on_request(&self, id: RequestId, request: Request) -> Answer {
         if self.role() != Some("leader") {
             Err(ErrorCode::TEMPORARILY_UNAVAILABLE)
         } else if let Request::Read { .. } = request {
-            self.0.ensure_linearizable().await.map_err(|_| ErrorCode::TEMPORARILY_UNAVAILABLE)?;
+            let ids = self.0.get_read_log_id().await.or(Err(ErrorCode::TEMPORARILY_UNAVAILABLE))?;
+            // As `ensure_linearizable`, but in turn: a `watch` wakes its tasks in random order.
+            let (_turn, wait) = (self.2.lock().await, self.0.wait(None));
+            wait.applied_index_at_least(ids.0.index(), "").await.or(Err(ErrorCode::TIMEOUT))?;
             self.1.machine.lock().unwrap().1.execute(&request)
         } else {
             let written = self.0.client_write(Command(id, request)).await;

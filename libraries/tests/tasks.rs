@@ -51,7 +51,7 @@ impl<const BUG: u8> AsyncNode for Server<BUG> {
 }
 
 fn test<const BUG: u8>() -> Test<Async<Server<BUG>>> {
-    Test::new().clients(Asking::FindLeader)
+    Test::new().links(Delivery::Connections).clients(Asking::FindLeader)
 }
 
 #[test]

@@ -49,6 +49,9 @@ pub(crate) fn likely_source(difference: &str) -> &'static str {
         "a thread that the node has started, as spawn_blocking and tokio::fs do"
     } else if has_address(difference) {
         ADDRESS
+    } else if difference.contains(OTHER_ORDER) && cfg!(feature = "tokio") {
+        "several tasks that wait on a tokio::sync::watch, tokio::select! without `biased;`, or a \
+         hasher with a seed of its own, such as ahash or foldhash (hashbrown)"
     } else if difference.contains(OTHER_ORDER) {
         "a map whose hasher has a seed of its own, such as ahash or foldhash (hashbrown)"
     } else if cfg!(feature = "tokio") {

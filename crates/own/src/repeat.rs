@@ -79,7 +79,7 @@ pub fn repeat(subject: &dyn Subject, plan: &Plan) -> io::Result<Repeated> {
         let recipe = plan.recipe(subject, seed).with_health_check();
         run(subject, &recipe, detail).map_err(io::Error::other)
     };
-    let digests = |seeds: std::ops::Range<u64>| -> io::Result<Vec<String>> {
+    let digests = |seeds: &mut dyn Iterator<Item = u64>| -> io::Result<Vec<String>> {
         seeds.map(|seed| Ok(once(seed, Detail::Verdict)?.digest.to_string())).collect()
     };
     let asked = std::env::var(VARIABLE).unwrap_or_default();
@@ -87,15 +87,16 @@ pub fn repeat(subject: &dyn Subject, plan: &Plan) -> io::Result<Repeated> {
         let mut result = MARK.as_bytes().to_vec();
         match seed.parse() {
             Ok(seed) => trace(once(seed, Detail::Full)?).write(&mut result)?,
-            Err(_) => result.extend(digests(plan.seeds.clone())?.join("\n").bytes()),
+            // In the same order, a static that counts would have the same values in both processes.
+            Err(_) => result.extend(digests(&mut plan.seeds.clone().rev())?.join("\n").bytes()),
         }
         io::stdout().write_all(&result).and_then(|()| io::stdout().flush())?;
         std::process::exit(0);
     }
     let second = start(&format!("{call} all"))?;
-    let (here, there) = (digests(plan.seeds.clone()), result(second));
+    let (here, there) = (digests(&mut plan.seeds.clone()), result(second));
     let (here, there) = (here?, there?);
-    let mut there = there.lines();
+    let mut there = there.lines().rev();
     let pairs = plan.seeds.clone().zip(&here);
     let differ: Vec<u64> =
         pairs.filter(|(_, here)| there.next() != Some(here)).map(|(seed, _)| seed).collect();
