@@ -26,6 +26,8 @@ const QUEUE: Option<Queue> = None;
 
 /// From this number of clusters on, full optimisation saves more time than it takes.
 const LONG_JOB: u64 = 10_000;
+/// The same for the seconds of `--for`.
+const LONG_JOB_S: u64 = 120;
 
 /// The workloads whose judges `cargo splitbrain` lacks.
 const TRANSACTIONS: [&str; 3] = ["kafka", "txn-list-append", "txn-rw-register"];
@@ -48,6 +50,7 @@ pub(crate) enum Job {
 /// `splitbrain sim` and `splitbrain campaign`.
 pub(crate) fn simulate(name: &str, words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
     let job = match Command::parse(words)? {
+        Command::Sim(sim) if sim.time.is_some_and(|it| it.as_secs() >= LONG_JOB_S) => Job::Long,
         Command::Sim(sim) if sim.clusters.count() < LONG_JOB => Job::Short,
         Command::Campaign(campaign) if campaign.queue.is_some() => Job::Queued,
         _ => Job::Long,

@@ -7,26 +7,30 @@
 //!             found a later failure first.
 //! RULES       The report counts only the worlds up to the first failure. The first world runs
 //!             twice, and the two runs are compared event by event: see unfit.rs.
+//! READ NEXT   campaign/chunks.rs → budget.rs → needs.rs
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use splitbrain_core::{Finding, Validity, Verdict};
-use splitbrain_sim::measures::{Measures, Pool};
+use splitbrain_sim::measures::Pool;
 use splitbrain_sim::{
     Config, Detail, Effort, Metrics, Recipe, RecipeError, Run, Shrunk, Subject, Variety,
-    draw_world, run, run_measured, shrink_until,
+    draw_world, run, shrink_until,
 };
 
+mod budget;
+mod chunks;
 mod difference;
 mod each_seed;
 mod needs;
 mod tracing;
 mod unfit;
 
+pub use budget::Budget;
+use chunks::{Sum, Work};
 #[doc(hidden)]
 pub use difference::first_difference;
 pub(crate) use each_seed::each_seed;
@@ -69,12 +73,8 @@ impl Plan {
         Effort { runs: self.shrink_budget, threads: self.threads, alone: self.alone }
     }
 
-    /// The worlds that a thread takes as its next chunk, from `start` on. Near the end, it takes
-    /// only a few, so that all threads end at about the same time.
-    fn chunk(&self, start: u64) -> Range<u64> {
-        let left = self.seeds.end.saturating_sub(start);
-        let share = left / (4 * self.threads.max(1) as u64);
-        start..start + share.clamp(1, CHUNK_MAX).min(left)
+    const fn worlds(&self) -> u64 {
+        self.seeds.end.saturating_sub(self.seeds.start)
     }
 
     /// The recipe of the world with this seed.
@@ -92,7 +92,7 @@ impl Plan {
 pub struct Progress {
     /// The number of worlds that have run.
     pub done: u64,
-    /// The number of worlds in the campaign.
+    /// The number of worlds in the campaign. With a [`Budget`], it is an estimate.
     pub worlds: u64,
     /// The time since the campaign began; zero while runs are explored.
     pub elapsed: Duration,
@@ -126,7 +126,7 @@ pub struct Report {
     pub workload: String,
     /// The number of worlds that ran to their end, up to the first failure.
     pub worlds: u64,
-    /// The number of worlds that the campaign was asked to run.
+    /// The number of worlds that the campaign was asked to run. A [`Budget`] may add more.
     pub wanted: u64,
     /// The number of worlds that could not be judged, and the reason for the first of them.
     pub undecided: (u64, Option<String>),
@@ -185,47 +185,6 @@ impl Report {
     }
 }
 
-/// The maximum number of worlds in a chunk.
-const CHUNK_MAX: u64 = 8;
-
-/// The result of a chunk, up to its first failure.
-#[derive(Default)]
-struct Chunk {
-    worlds: u64,
-    undecided: u64,
-    why_undecided: Option<String>,
-    metrics: Metrics,
-    digests: Vec<u64>,
-    /// The measures, by the position of the deployment.
-    pools: BTreeMap<u64, Pool>,
-    failed: Option<(u64, Run)>,
-}
-
-impl Chunk {
-    /// Adds the measures of a world.
-    fn measure(&mut self, subject: &dyn Subject, recipe: &Recipe, measures: &Measures) {
-        let turn = recipe.seed.checked_rem(subject.deployments().len() as u64).unwrap_or(0);
-        let limits = recipe.deployment.as_ref().map_or(&[][..], |it| &it.limits);
-        self.pools.entry(turn).or_default().add(&Pool::of(recipe.seed, measures, limits));
-    }
-
-    /// Adds the run of the next world.
-    fn add(&mut self, seed: u64, run: Run) {
-        self.worlds += 1;
-        self.metrics.add(&run.metrics);
-        self.digests.push(run.digest);
-        match run.verdict.validity() {
-            Validity::Valid => {}
-            Validity::Unknown => {
-                self.undecided += 1;
-                let why = &mut self.why_undecided;
-                *why = why.take().or_else(|| run.verdict.undecided.into_iter().next());
-            }
-            Validity::Invalid => self.failed = Some((seed, run)),
-        }
-    }
-}
-
 /// Runs the campaign.
 ///
 /// # Errors
@@ -248,7 +207,7 @@ pub fn campaign_measured(
     plan: &Plan,
     control: Control<'_>,
 ) -> Result<(Report, Vec<Pool>), RecipeError> {
-    run_all(subject, plan, control, &|seed| plan.recipe(subject, seed))
+    run_all(subject, plan, Budget::Seeds, control, &|seed| plan.recipe(subject, seed))
 }
 
 /// Runs the campaign; each world ends with a [health check](Recipe::health_check).
@@ -260,12 +219,21 @@ pub fn campaign_with_health_check(
     plan: &Plan,
     control: Control<'_>,
 ) -> Result<Report, RecipeError> {
-    run_all(subject, plan, control, &|seed| plan.recipe(subject, seed).with_health_check())
-        .map(|(report, _)| report)
+    campaign_within(subject, plan, Budget::Seeds, control).map(|(report, _)| report)
+}
+
+/// Runs the campaign with health checks, and goes on until the budget is spent.
+pub(crate) fn campaign_within(
+    subject: &dyn Subject,
+    plan: &Plan,
+    budget: Budget,
+    control: Control<'_>,
+) -> Result<(Report, Vec<Pool>), RecipeError> {
+    run_all(subject, plan, budget, control, &|seed| plan.recipe(subject, seed).with_health_check())
 }
 
 /// A function that returns the time since this call.
-#[expect(clippy::disallowed_methods, reason = "the elapsed time is only shown")]
+#[expect(clippy::disallowed_methods, reason = "the elapsed time changes no run")]
 pub(crate) fn stopwatch() -> impl Fn() -> Duration {
     let begun = Instant::now();
     move || begun.elapsed()
@@ -274,80 +242,55 @@ pub(crate) fn stopwatch() -> impl Fn() -> Duration {
 /// Makes the recipe of a world from its seed.
 type Draw<'a> = &'a (dyn Fn(u64) -> Recipe + Sync);
 
-#[expect(clippy::disallowed_methods, reason = "the elapsed time is only shown")]
 fn run_all(
     subject: &dyn Subject,
     plan: &Plan,
+    budget: Budget,
     control: Control<'_>,
     draw: Draw<'_>,
 ) -> Result<(Report, Vec<Pool>), RecipeError> {
-    let begun = Instant::now();
+    let elapsed = &stopwatch();
     let turns = 0..subject.deployments().len() as u64;
     for turn in turns.clone() {
         draw_world(subject, plan.variety, &plan.config, turn)?;
     }
-    let worlds = plan.seeds.end.saturating_sub(plan.seeds.start);
+    let worlds = plan.worlds();
     let reuses = subject.reuses_processes();
     let first = if reuses { try_first(subject, plan.seeds.start, draw)? } else { First::Passed };
-    let (unfit, chunks) = match first {
-        First::Passed => (None, run_chunks(subject, plan, control, draw, begun)?),
-        First::Failed(run) => {
-            let mut chunk = Chunk::default();
-            chunk.add(plan.seeds.start, *run);
-            (None, BTreeMap::from([(plan.seeds.start, chunk)]))
-        }
-        First::Unfit(failure) => (Some(*failure), BTreeMap::new()),
+    let (unfit, sum) = match first {
+        First::Passed => (None, Work { subject, plan, budget, control, draw, elapsed }.run()?),
+        First::Failed(run) => (None, Sum::of(plan.seeds.start, *run)),
+        First::Unfit(failure) => (Some(*failure), Sum::default()),
     };
-    let (mut total, digest) = sum(chunks);
+    let (digest, mut total) = (sum.digest(), sum.total);
+    // Before the first world has run twice, the campaign is not complete.
+    let is_unchecked = !reuses && control.is_stopped() && total.worlds <= worlds;
     let unfit = match unfit {
-        None if !reuses && !control.is_stopped() => nondeterminism(subject, plan, draw)?,
+        None if !reuses && !is_unchecked => nondeterminism(subject, plan, draw)?,
         unfit => unfit,
     };
-    // Before the first world has run twice, the campaign is not complete.
-    let unchecked = u64::from(!reuses && control.is_stopped());
     let failure = match (unfit, total.failed) {
         (Some(failure), _) => Some(failure),
         (None, Some((seed, run))) => {
-            let (done, elapsed) = (seed - plan.seeds.start, begun.elapsed());
-            (control.progress)(Progress::of(done, worlds, elapsed, true));
+            let done = seed - plan.seeds.start;
+            (control.progress)(Progress::of(done, worlds.max(done), elapsed(), true));
             let failure = shrink_failure(subject, draw(seed), run, plan.effort(), control.stop)?;
-            Some(needs::with_needs(subject, confirmed(subject, failure)?))
+            Some(needs::with_needs(subject, plan, confirmed(subject, failure)?))
         }
         (None, None) => None,
     };
     let report = Report {
         program: subject.name().into(),
         workload: subject.workload().into(),
-        worlds: total.worlds.min(worlds - unchecked),
+        worlds: if is_unchecked { total.worlds.min(worlds - 1) } else { total.worlds },
         wanted: worlds,
         undecided: (total.undecided, total.why_undecided),
         metrics: total.metrics,
         digest,
         failure,
-        elapsed: begun.elapsed(),
+        elapsed: elapsed(),
     };
     Ok((report, turns.map(|turn| total.pools.remove(&turn).unwrap_or_default()).collect()))
-}
-
-/// The sum of the chunks up to the first failure, and the digest of their worlds.
-fn sum(chunks: BTreeMap<u64, Chunk>) -> (Chunk, u64) {
-    let mut total = Chunk::default();
-    let mut digest = splitbrain_core::Fingerprint::default();
-    for chunk in chunks.into_values() {
-        total.worlds += chunk.worlds;
-        total.undecided += chunk.undecided;
-        total.why_undecided = total.why_undecided.or(chunk.why_undecided);
-        total.metrics.add(&chunk.metrics);
-        chunk.digests.iter().for_each(|world| digest.word(*world));
-        for (turn, pool) in &chunk.pools {
-            total.pools.entry(*turn).or_default().add(pool);
-        }
-        if chunk.failed.is_some() {
-            total.failed = chunk.failed;
-            break;
-        }
-    }
-    (total, std::hash::Hasher::finish(&digest))
 }
 
 impl Control<'_> {
@@ -356,132 +299,10 @@ impl Control<'_> {
     }
 }
 
-/// The progress of all threads.
-struct Tally<'a> {
-    control: Control<'a>,
-    begun: Instant,
-    worlds: u64,
-    done: AtomicU64,
-    /// The time of the last report, in milliseconds since the beginning.
-    reported_ms: AtomicU64,
-    first_failure: AtomicU64,
-}
-
-impl Tally<'_> {
-    /// Whether the world `seed` need not run: the user ends the campaign, or an earlier world has
-    /// failed.
-    fn may_skip(&self, seed: u64) -> bool {
-        self.control.is_stopped() || seed > self.first_failure.load(Ordering::Relaxed)
-    }
-
-    /// Reports the progress, if `now` is set or the last report was some time ago.
-    fn report(&self, now: bool) {
-        /// The time between two reports while a chunk is under way. Most chunks take less.
-        const BETWEEN_MS: u64 = 100;
-        let elapsed = self.begun.elapsed();
-        let at = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
-        if now || at.saturating_sub(self.reported_ms.load(Ordering::Relaxed)) >= BETWEEN_MS {
-            self.reported_ms.store(at, Ordering::Relaxed);
-            let (done, worlds) = (self.done.load(Ordering::Relaxed), self.worlds);
-            (self.control.progress)(Progress::of(done, worlds, elapsed, false));
-        }
-    }
-}
-
-fn run_chunks(
-    subject: &dyn Subject,
-    plan: &Plan,
-    control: Control<'_>,
-    draw: Draw<'_>,
-    begun: Instant,
-) -> Result<BTreeMap<u64, Chunk>, RecipeError> {
-    let chunks: Mutex<BTreeMap<u64, Chunk>> = Mutex::default();
-    let error: Mutex<Option<RecipeError>> = Mutex::default();
-    let next = AtomicU64::new(plan.seeds.start);
-    let worlds = plan.seeds.end.saturating_sub(plan.seeds.start);
-    let tally = Tally {
-        control,
-        begun,
-        worlds,
-        done: AtomicU64::new(0),
-        reported_ms: AtomicU64::new(0),
-        first_failure: AtomicU64::new(u64::MAX),
-    };
-    // If the only world fails and shrinking is off, the report shows this run. So the run records
-    // everything, and no second run is needed.
-    let is_shown = worlds == 1 && plan.shrink_budget == 0 && subject.deployments().is_empty();
-    let detail = if is_shown { Detail::Full } else { Detail::Verdict };
-    let work = || {
-        while !control.is_stopped() {
-            let take = |start| Some(plan.chunk(start).end);
-            let taken = next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
-            let seeds = plan.chunk(taken.unwrap_or(plan.seeds.end));
-            let start = seeds.start;
-            // Worlds after the first failure do not count.
-            if seeds.is_empty() || tally.may_skip(start) {
-                return;
-            }
-            match run_chunk(subject, draw, seeds, detail, &tally) {
-                Ok(chunk) => {
-                    if let Some((seed, _)) = &chunk.failed {
-                        tally.first_failure.fetch_min(*seed, Ordering::Relaxed);
-                    }
-                    tally.report(true);
-                    lock(&chunks).insert(start, chunk);
-                }
-                Err(why) => {
-                    *lock(&error) = Some(why);
-                    return;
-                }
-            }
-        }
-    };
-    std::thread::scope(|scope| {
-        for _ in 1..plan.threads.max(1) {
-            scope.spawn(work);
-        }
-        work();
-    });
-    match lock(&error).take() {
-        Some(why) => Err(why),
-        None => Ok(std::mem::take(&mut *lock(&chunks))),
-    }
-}
-
-/// Locks the mutex, even if a thread panicked while it held the lock: a chunk is inserted in a
-/// single step, so the map is always complete.
+/// Locks the mutex, even if a thread panicked while it held the lock: that panic ends the
+/// campaign anyway.
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}
-
-fn run_chunk(
-    subject: &dyn Subject,
-    draw: Draw<'_>,
-    seeds: Range<u64>,
-    detail: Detail,
-    tally: &Tally<'_>,
-) -> Result<Chunk, RecipeError> {
-    let mut chunk = Chunk::default();
-    for seed in seeds {
-        if tally.may_skip(seed) {
-            break;
-        }
-        let recipe = draw(seed);
-        let (run, measures) = run_measured(subject, &recipe, detail)?;
-        if run.is_cut_off() {
-            break;
-        }
-        if let Some(measures) = &measures {
-            chunk.measure(subject, &recipe, measures);
-        }
-        chunk.add(seed, run);
-        tally.done.fetch_add(1, Ordering::Relaxed);
-        tally.report(false);
-        if chunk.failed.is_some() {
-            break;
-        }
-    }
-    Ok(chunk)
 }
 
 /// Runs a recipe that fails, and shrinks it with this effort. [`Effort::NONE`] skips the shrinking.

@@ -37,7 +37,7 @@ pub mod trace_file;
 #[doc(hidden)]
 pub use campaign::first_difference;
 pub use campaign::{
-    Control, Failure, Plan, Progress, Report, campaign, campaign_measured,
+    Budget, Control, Failure, Plan, Progress, Report, campaign, campaign_measured,
     campaign_with_health_check, examine,
 };
 pub use coverage::Coverage;

@@ -15,8 +15,8 @@ use splitbrain_sim::measures::{
 use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Run, Subject, run_measured};
 
 use crate::campaign::{
-    Control, Failure, Plan, Report, campaign_measured, campaign_with_health_check, examine,
-    is_under_load, stopwatch, traced,
+    Budget, Control, Failure, Plan, Report, campaign_within, examine, is_under_load, stopwatch,
+    traced,
 };
 use crate::chart::Chart;
 pub(crate) use screen::share;
@@ -41,8 +41,8 @@ pub(crate) struct Shown {
 }
 
 impl Measured {
-    /// Runs a campaign as [`campaign_with_health_check`] does. It also fails if its clusters
-    /// together miss a limit of their deployment.
+    /// Runs a campaign as [`campaign_with_health_check`](crate::campaign_with_health_check) does.
+    /// It also fails if its clusters together miss a limit of their deployment.
     ///
     /// # Errors
     /// When the program cannot run in these worlds.
@@ -51,10 +51,23 @@ impl Measured {
         plan: &Plan,
         control: Control<'_>,
     ) -> Result<Self, RecipeError> {
+        Self::campaign_within(subject, plan, Budget::Seeds, control)
+    }
+
+    /// Does the same, and goes on with further seeds until the budget is spent.
+    ///
+    /// # Errors
+    /// When the program cannot run in these worlds.
+    pub fn campaign_within(
+        subject: &dyn Subject,
+        plan: &Plan,
+        budget: Budget,
+        control: Control<'_>,
+    ) -> Result<Self, RecipeError> {
+        let (report, pools) = campaign_within(subject, plan, budget, control)?;
         if subject.deployments().is_empty() {
-            return campaign_with_health_check(subject, plan, control).map(Self::from);
+            return Ok(report.into());
         }
-        let (report, pools) = campaign_measured(subject, plan, control)?;
         let names = subject.deployments().iter().map(|deployment| deployment.name.clone());
         let pools = names.zip(pools).filter(|(_, pool)| pool.clusters() > 0).collect();
         let measured = Self { report, pools, shown: None };

@@ -114,6 +114,8 @@ pub const CAUSES: usize = 5;
 
 /// The name of the remarks that the screen of a failure shows.
 pub(crate) const ADVICE: &str = "advice";
+/// The name of the remarks that each name a trait which the failure needs.
+pub(crate) const TRAIT: &str = "trait";
 
 /// The maximum number of decisive events.
 const CAUSES_MAX: usize = 7;
@@ -193,6 +195,7 @@ impl Screen<'_> {
         lines.extend(self.history(columns, &story.operations));
         let (mut smallest, mut faults) = (self.smallest(columns), self.faults(columns));
         faults.extend(self.gone());
+        faults.extend(self.traits(columns));
         let advice = self.verdict.remarks.iter().filter(|(name, _)| name == ADVICE);
         faults.extend(advice.flat_map(|(_, text)| indented(text, columns, 2)));
         let mut metrics = Vec::from_iter(self.metrics_in_brief(requests));
@@ -280,6 +283,7 @@ impl Screen<'_> {
     fn tried(&self) -> String {
         let Counts { seed, worlds, worlds_planned, .. } = self.counts;
         let tried = match seed {
+            Some(seed) if worlds > worlds_planned => format!("seed {}", count(seed)),
             Some(seed) if seed <= worlds_planned => {
                 format!("seed {} of {}", count(seed), count(worlds_planned))
             }
@@ -449,6 +453,11 @@ impl Screen<'_> {
     fn next(&self) -> Vec<Line> {
         next_lines(&self.next)
     }
+}
+
+/// The traits of its world that a failure needs.
+pub(crate) fn needed_traits(verdict: &Verdict) -> Vec<&str> {
+    verdict.remarks.iter().filter(|(name, _)| name == TRAIT).map(|(_, it)| it.as_str()).collect()
 }
 
 /// The commands that the user can type next, below an empty line.

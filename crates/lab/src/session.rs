@@ -18,14 +18,16 @@ use splitbrain_core::{Trace, Validity, Verdict};
 use splitbrain_judges::show::visible::{count, plural};
 use splitbrain_sim::{Effort, Histogram, Recipe, Run, Subject};
 
-use crate::campaign::{Control, Failure, Plan, Progress, Report, campaign};
+use crate::campaign::{Budget, Control, Failure, Plan, Progress, Report, campaign};
 use crate::coverage::Coverage;
 use crate::diagram::same_as_text;
 use crate::evidence::{Evidence, evidence};
 use crate::lies::with_lies_marked;
 use crate::measured::Measured;
 use crate::runs::{self, Keep};
-use crate::screen::{CAUSES, Counts, Latency, Metrics, ROWS, Requests, Screen, Step};
+use crate::screen::{
+    CAUSES, Counts, Latency, Metrics, ROWS, Requests, Screen, Step, needed_traits,
+};
 use crate::session_error::SessionError;
 use crate::shapes::all_shapes;
 use crate::story::transcript;
@@ -98,9 +100,7 @@ impl Session {
         plan: &Plan,
         stop: &AtomicBool,
     ) -> Result<Report, SessionError> {
-        let measured = self.checked_campaign(subject, plan, stop)?;
-        self.tell_with(&measured, Some(subject), None)?;
-        Ok(measured.into_report())
+        self.run_within(subject, plan, Budget::Seeds, false, stop)
     }
 
     /// Does the same as [`run`](Self::run), and also reports the [`Coverage`] of the worlds up to
@@ -114,27 +114,31 @@ impl Session {
         plan: &Plan,
         stop: &AtomicBool,
     ) -> Result<Report, SessionError> {
-        let measured = self.checked_campaign(subject, plan, stop)?;
-        let seeds = plan.seeds.start..plan.seeds.start + measured.report().worlds;
-        let meter = Meter::new(self.progress);
-        let control = Control { progress: &|progress| meter.show(progress), stop };
-        let coverage = Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, control)?;
-        meter.clear();
-        self.tell_with(&measured, Some(subject), Some(&coverage))?;
-        Ok(measured.into_report())
+        self.run_within(subject, plan, Budget::Seeds, true, stop)
     }
 
-    fn checked_campaign(
+    /// Does the same as one of these two, and goes on until the budget is spent.
+    ///
+    /// # Errors
+    /// When the program cannot run in these worlds.
+    #[doc(hidden)]
+    pub fn run_within(
         &self,
         subject: &dyn Subject,
         plan: &Plan,
+        budget: Budget,
+        has_coverage: bool,
         stop: &AtomicBool,
-    ) -> Result<Measured, SessionError> {
+    ) -> Result<Report, SessionError> {
         let meter = Meter::new(self.progress);
         let control = Control { progress: &|progress| meter.show(progress), stop };
-        let measured = Measured::campaign(subject, plan, control)?;
+        let measured = Measured::campaign_within(subject, plan, budget, control)?;
+        let seeds = plan.seeds.start..plan.seeds.start + measured.report().worlds;
+        let covered = || Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, control);
+        let coverage = has_coverage.then(covered).transpose()?;
         meter.clear();
-        Ok(measured)
+        self.tell_with(&measured, Some(subject), coverage.as_ref())?;
+        Ok(measured.into_report())
     }
 
     /// Runs a campaign and shows its progress.
@@ -385,6 +389,7 @@ pub fn describe(report: &Report) -> Value {
             "seed": failure.seed,
             "finding": failure.finding,
             "findings": run.verdict.findings,
+            "traits": needed_traits(&run.verdict),
             "shrunk": failure.shrunk.as_ref().map(|shrunk| json!({
                 "minimal": shrunk.minimal,
                 "runs": shrunk.runs,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use splitbrain_core::{FaultKind, SharedSort};
 use splitbrain_judges::consistency::Model;
-use splitbrain_lab::Plan;
+use splitbrain_lab::{Budget, Plan};
 use splitbrain_sim::{Config, Latency, Variety};
 
 use crate::error::Result;
@@ -21,6 +21,10 @@ pub struct Clusters {
     pub variety: Option<Variety>,
     /// The number of nodes in all clusters.
     pub nodes: Option<u16>,
+    /// The work of a test without given seeds, if it is not the standard one.
+    pub budget: Option<Budget>,
+    /// Whether the node supports other sizes than its usual one.
+    pub(crate) has_sizes: bool,
     clients: Option<u16>,
     operations: Option<u32>,
     time_limit_s: Option<u64>,
@@ -34,7 +38,7 @@ pub(crate) const OPTIONS: &[Opt] = &[
     Opt::value(
         "seeds",
         "FIRST..END",
-        "The seeds; each gives one simulated cluster [default: 0..200]",
+        "The seeds; each gives one simulated cluster [default: 0..200; sim goes on for about five seconds]",
     ),
     Opt::value("seed", "SEED", "Run this seed only"),
     Opt::flag(
@@ -49,7 +53,7 @@ pub(crate) const OPTIONS: &[Opt] = &[
     Opt::value(
         "nodes",
         "N",
-        "Number of nodes [default: the node's own; for most nodes 5, and for one seed in six another number from 1 to 7]",
+        "Number of nodes [default: drawn for each cluster; for most nodes 1 to 7]",
     ),
     Opt::value(
         "clients",
@@ -100,6 +104,8 @@ impl Clusters {
                 (false, false) => None,
             },
             nodes: given.number("nodes", 1..=1_000)?,
+            budget: None,
+            has_sizes: false,
             clients: given.number("clients", 1..=10_000)?,
             operations: given.number("operations", 0..=1_000_000)?,
             time_limit_s: given.number("time-limit", 1..=3_600)?,
@@ -117,11 +123,18 @@ impl Clusters {
             seeds: self.seeds.clone().or(program.seeds.clone()),
             variety: self.variety.or(program.variety),
             nodes: self.nodes.or(program.nodes),
+            budget: self.budget.or(program.budget),
+            has_sizes: program.has_sizes,
             ..self.clone()
         }
     }
 
-    /// The number of clusters.
+    /// How long a test goes on after the seeds of its plan.
+    pub fn budget(&self) -> Budget {
+        if self.seeds.is_some() { Budget::Seeds } else { self.budget.unwrap_or(Budget::STANDARD) }
+    }
+
+    /// The number of clusters, without those that a budget adds.
     pub fn count(&self) -> u64 {
         let Range { start, end } = self.seeds.clone().unwrap_or(Plan::standard(1).seeds);
         end.saturating_sub(start)
@@ -197,9 +210,13 @@ impl Clusters {
         }
         let standard = Plan::standard(self.threads.unwrap_or_else(cores));
         let mixed = if self.asks_for_settings() { Variety::Temper } else { Variety::Mixed };
+        let mut config = config.with_events_scaled_from(&usual);
+        if self.has_sizes && self.nodes.is_none() {
+            config.nodes = Config::ANY_SIZE;
+        }
         Plan {
             seeds: self.seeds.clone().unwrap_or(standard.seeds.clone()),
-            config: config.with_events_scaled_from(&usual),
+            config,
             variety: self.variety.unwrap_or(mixed),
             ..standard
         }

@@ -1,5 +1,7 @@
 //! What a node promises, and the clusters that it needs.
 
+use std::ops::RangeInclusive;
+
 use serde::Deserialize;
 use splitbrain_core::opaque::OpaqueNode;
 use splitbrain_core::{FaultKind, ms};
@@ -10,7 +12,7 @@ use splitbrain_sim::{Config, FaultPlan, Hosted, Judging, Tolerance, Variety};
 
 use crate::changes::Changes;
 use crate::clusters::{Clusters, consistency_model};
-use crate::error::Result;
+use crate::error::{Result, bail};
 use crate::model::SmallCluster;
 
 /// Something that a node survives, though a correct node need not. A node is tested for it only if
@@ -27,7 +29,7 @@ pub enum Tolerates {
     SteadyLeader,
     /// Snapshots replace old requests, so a long history slows nothing down.
     LongHistory,
-    /// Fewer than a third of the nodes may lie. The clusters then have four nodes.
+    /// Fewer than a third of the nodes may lie. The clusters then have four to seven nodes.
     Liars,
 }
 
@@ -42,6 +44,8 @@ pub struct Settings {
     pub is_final: bool,
     /// Its usual clusters.
     pub config: Config,
+    /// The numbers of nodes that it supports, if its usual clusters name one of them.
+    pub sizes: Option<RangeInclusive<u16>>,
     /// The cluster in which it is explored.
     pub explore: SmallCluster,
     /// Its deployments. The seeds take turns among them.
@@ -63,6 +67,7 @@ struct Described {
     promises: Vec<String>,
     #[serde(rename = "final")]
     is_final: bool,
+    sizes: Option<[u16; 2]>,
     clusters: Changes<()>,
     deployment: Vec<Deployment>,
     explore: SmallCluster,
@@ -75,6 +80,7 @@ impl Default for Settings {
             promises: Vec::new(),
             is_final: false,
             config: Config { nodes: Config::ANY_SIZE, ..Config::standard() },
+            sizes: None,
             explore: SmallCluster::default(),
             deployments: Vec::new(),
             seeds: None,
@@ -89,12 +95,13 @@ impl Settings {
     /// # Errors
     /// When a key or a value is unknown.
     pub fn from_json(text: &str) -> Result<Self> {
-        let Described { tolerates, promises, is_final, clusters, deployment, explore } =
+        let Described { tolerates, promises, is_final, sizes, clusters, deployment, explore } =
             serde_json::from_str(text)?;
         let mut settings = Self { is_final, explore, ..Self::default() };
         tolerates.into_iter().for_each(|what| settings.tolerate(what));
         promises.iter().try_for_each(|model| settings.promise(model))?;
-        clusters.apply(&mut settings.config);
+        settings.change(|config| clusters.apply(config));
+        sizes.into_iter().try_for_each(|[least, most]| settings.support(least..=most))?;
         (settings.seeds, settings.variety) = (clusters.seeds, clusters.variety);
         settings.deployments = [deployment, clusters.deployments].concat();
         Ok(settings)
@@ -106,7 +113,32 @@ impl Settings {
         let mut clusters = Clusters::default();
         clusters.seeds = self.seeds.or(is_loaded.then_some(SEEDS_UNDER_LOAD)).map(|end| 0..end);
         clusters.variety = self.variety.or(is_loaded.then_some(Variety::None));
+        clusters.has_sizes = self.sizes.is_some();
         clusters
+    }
+
+    /// Changes the usual clusters. If their number of nodes changes, all clusters have this number.
+    pub fn change(&mut self, change: impl FnOnce(&mut Config)) {
+        let nodes = self.config.nodes;
+        change(&mut self.config);
+        self.sizes.take_if(|_| self.config.nodes != nodes);
+    }
+
+    /// Declares that the node works in clusters of these sizes.
+    ///
+    /// # Errors
+    /// When no cluster can have them.
+    pub fn support(&mut self, sizes: RangeInclusive<u16>) -> Result<()> {
+        let (least, most, config) = (*sizes.start(), *sizes.end(), &mut self.config);
+        if least == 0 || least > most || most > 1_000 {
+            bail!("the sizes are {least} to {most}, and must be a range within 1 to 1000");
+        }
+        let is_any = config.nodes == Config::ANY_SIZE;
+        let usual = if is_any { Config::standard().nodes } else { config.nodes };
+        config.nodes = usual.clamp(least, most);
+        config.clients = (config.clients / usual).max(1).saturating_mul(config.nodes);
+        self.sizes = Some(sizes);
+        Ok(())
     }
 
     /// Declares that the node survives this.
@@ -119,6 +151,7 @@ impl Settings {
             Tolerates::Liars => {
                 // The smallest cluster that survives a liar.
                 (self.config.nodes, self.config.clients) = (4, 12);
+                self.sizes = Some(4..=7);
                 self.config.faults =
                     [FaultKind::Partition, FaultKind::Crash, FaultKind::Lie].into();
                 self.config.fault_interval = ms(400);
@@ -149,6 +182,7 @@ impl Settings {
             .promising(self.promises.clone().leak())
             .tolerating(self.tolerance)
             .deployed(self.deployments.clone())
+            .sized(self.sizes.clone())
             .living_in(Some(self.config.clone()))
     }
 }

@@ -58,7 +58,7 @@ pub(crate) fn plan(
     Ok(clusters.plan(usual))
 }
 
-fn is_under_load(deployments: &[Deployment]) -> bool {
+pub(crate) fn is_under_load(deployments: &[Deployment]) -> bool {
     deployments.iter().any(|deployment| deployment.load.is_some())
 }
 

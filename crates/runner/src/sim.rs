@@ -1,8 +1,10 @@
 //! `sim`: a node in many simulated clusters, until it fails in one.
 
+use std::time::Duration;
+
 use splitbrain_core::ms;
 use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::{Plan, Session, write_err};
+use splitbrain_lab::{Budget, Plan, Session, write_err};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Deployed, Subject, Variety, run_unjudged};
 
@@ -28,6 +30,8 @@ pub const USAGE: Usage = Usage {
         deploying::OPTIONS,
         &[deploying::SWEEP],
         &[
+            Opt::value("for", "TIME", "Go on with further seeds for this time: 30s, 10m or 8h")
+                .excluding(&["seeds", "seed", "sweep"]),
             Opt::value("shrink", "RUNS", "Maximum number of runs for shrinking [default: 5000]"),
             Opt::flag(
                 "coverage",
@@ -50,6 +54,8 @@ pub const USAGE: Usage = Usage {
 pub struct Sim {
     /// The clusters.
     pub clusters: Clusters,
+    /// The time for which further seeds run.
+    pub time: Option<Duration>,
     deploying: Box<Deploying>,
     given: Given,
     workload: Option<String>,
@@ -64,6 +70,7 @@ impl Sim {
         Ok(Self {
             clusters: Clusters::read(given)?,
             deploying: Box::new(Deploying::read(given)?),
+            time: given.value("for", time)?,
             given: given.clone(),
             workload: given.text("workload"),
             config: given.value("config", |text| {
@@ -98,8 +105,17 @@ impl Sim {
             session.tell(&report)?;
             return Ok(report.validity().exit_status());
         }
-        let run = if self.coverage { Session::run_with_coverage } else { Session::run };
-        let report = run(&session, subject, &plan, (program.stop)()?)?;
+        let (plan, budget) = match self.time {
+            Some(time) => {
+                let first = plan.seeds.start;
+                let seeds = first..first.saturating_add(deployments.len().max(1) as u64);
+                (Plan { seeds, ..plan }, Budget::Time(time))
+            }
+            None if setup::is_under_load(&deployments) => (plan, Budget::Seeds),
+            None => (plan, self.clusters.or(&program.clusters).budget()),
+        };
+        let report =
+            session.run_within(subject, &plan, budget, self.coverage, (program.stop)()?)?;
         #[cfg(unix)]
         if let Some(splitbrain) = self.given.text("compare-with")
             && report.validity() == splitbrain_core::Validity::Valid
@@ -137,5 +153,31 @@ impl Sim {
             format!("--set {} changes nothing: is it a part or a parameter?", shown(name, 24))
         };
         names.filter(is_unread).map(remark).collect()
+    }
+}
+
+fn time(text: &str) -> Result<Duration, String> {
+    let text = text.trim().to_ascii_lowercase();
+    let seconds =
+        [("s", 1), ("m", 60), ("min", 60), ("h", 3_600)].into_iter().find_map(|(unit, of)| {
+            let number: u32 = text.strip_suffix(unit)?.trim_end().parse().ok()?;
+            (number > 0).then(|| u64::from(number) * of)
+        });
+    let usage = "takes a whole number above 0 with a unit, such as 30s, 10m or 8h";
+    seconds.map(Duration::from_secs).ok_or_else(|| usage.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_has_a_unit() {
+        for (text, seconds) in [("30s", 30), ("10m", 600), ("10 min", 600), ("8H", 28_800)] {
+            assert_eq!(time(text), Ok(Duration::from_secs(seconds)));
+        }
+        for text in ["", "10", "0s", "500ms", "1.5h", "-1s", "1h30m", "99999999999h"] {
+            assert!(time(text).is_err(), "{text}");
+        }
     }
 }

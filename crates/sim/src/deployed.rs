@@ -6,6 +6,7 @@ use splitbrain_core::{Fault, Key, NodeId, SharedSort, Target, Time, ms};
 
 use crate::deployment::Deployment;
 use crate::recipe::stream;
+use crate::traits::with_own_size;
 use crate::{Cluster, Config, Planned, Recipe, RecipeError, Subject, Tolerance, Variety};
 
 /// A program with other deployments than its own.
@@ -56,6 +57,10 @@ impl Subject for Deployed<'_> {
         self.subject.usual()
     }
 
+    fn sizes(&self) -> Option<std::ops::RangeInclusive<u16>> {
+        self.subject.sizes()
+    }
+
     fn deployments(&self) -> &[Deployment] {
         self.deployments
     }
@@ -97,6 +102,7 @@ pub fn draw_deployed(
     config: &Config,
     seed: u64,
 ) -> Result<Recipe, RecipeError> {
+    let config = &with_own_size(subject, config);
     let is_tempered =
         variety == Variety::Temper || (variety != Variety::None && deployment.load.is_none());
     let config = match (deployment.calm, is_tempered) {

@@ -3,6 +3,7 @@
 
 use std::any::{Any, type_name};
 use std::fmt::Debug;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -66,6 +67,7 @@ pub struct Hosted<N: OpaqueNode<Api: Workload>> {
     models: &'static [&'static str],
     tolerance: Tolerance,
     usual: Option<Config>,
+    sizes: Option<RangeInclusive<u16>>,
     deployments: Vec<Deployment>,
     judge_faults: JudgeFaults<N::Api>,
     encoding: Option<Encoding<N::Message>>,
@@ -85,6 +87,7 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
             models: &[],
             tolerance: Tolerance::default(),
             usual: None,
+            sizes: None,
             deployments: Vec::new(),
             judge_faults: |_, _| Verdict::NOTHING,
             encoding: None,
@@ -115,6 +118,13 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     #[must_use]
     pub fn living_in(mut self, usual: Option<Config>) -> Self {
         self.usual = usual;
+        self
+    }
+
+    /// Returns the same node with these numbers of nodes: see [`Subject::sizes`].
+    #[must_use]
+    pub fn sized(mut self, sizes: Option<RangeInclusive<u16>>) -> Self {
+        self.sizes = sizes;
         self
     }
 
@@ -198,6 +208,10 @@ impl<N: OpaqueNode<Api: Workload>> Subject for Hosted<N> {
 
     fn tolerance(&self) -> Tolerance {
         self.tolerance
+    }
+
+    fn sizes(&self) -> Option<RangeInclusive<u16>> {
+        self.sizes.clone()
     }
 
     fn usual(&self) -> Config {

@@ -39,6 +39,15 @@ pub enum Latency {
 }
 
 impl Latency {
+    /// The average duration, approximately.
+    pub(crate) const fn usual(self) -> u64 {
+        match self {
+            Self::Exponential { mean } => mean,
+            Self::LogNormal { median, .. } => median,
+            Self::Constant(_) | Self::Uniform { .. } => self.floor().midpoint(self.bound()),
+        }
+    }
+
     /// Returns the duration for 64 random bits.
     #[inline]
     pub const fn sample(&self, bits: u64) -> u64 {

@@ -8,7 +8,7 @@
 //!             digests: see [`Run::digest`].
 //! CAVEATS     The simulator samples runs; it proves nothing. To find a bug that needs many steps
 //!             in one exact order, use the explorer.
-//! READ NEXT   recipe.rs → nemesis.rs → worlds.rs → world.rs → network.rs → hosted.rs → shrink.rs
+//! READ NEXT   recipe.rs → nemesis.rs → traits.rs → world.rs → network.rs → hosted.rs → shrink.rs
 //!             deployment.rs → measures.rs: clusters under load
 
 mod assumptions;
@@ -30,6 +30,7 @@ mod recorder;
 mod runaway;
 mod shrink;
 mod slab;
+mod traits;
 mod world;
 mod worlds;
 
@@ -48,6 +49,8 @@ pub use network::{Burst, Links, Network, Sent, Timed, Transit, cut_links};
 pub use nondeterminism::advice_on_order;
 pub use recipe::{Config, Planned, Recipe, RecipeError, Variety};
 pub use shrink::{Effort, Shrunk, alike, shrink, shrink_until, without_node};
+#[doc(hidden)]
+pub use traits::{needed_traits, trait_names, traits_of};
 pub use world::{
     CUT_OFF, ClockError, Detail, GOAL_MISSED, GONE, LEADS, OPEN_WORK, RUNAWAY, Recorded, Run,
     Staged, Staging, Subject, Timeline, add_state_changes, provoked, run, run_afresh, run_measured,

@@ -175,16 +175,7 @@ fn draw(
                 _ => DiskFault::Rot(rng.next_u64()),
             },
         },
-        FaultKind::Clock => Fault::Clock {
-            target,
-            fault: match rng.below(3) {
-                0 => ClockFault::Offset(signed(rng.between(1, 10_000) * 1_000_000, rng)),
-                1 => ClockFault::Drift(
-                    i32::try_from(signed(rng.between(1_000, 200_000), rng)).unwrap_or(0),
-                ),
-                _ => ClockFault::Jump(signed(rng.between(1, 10_000) * 1_000_000, rng)),
-            },
-        },
+        FaultKind::Clock => Fault::Clock { target, fault: clock(rng) },
         FaultKind::Churn => Fault::Crash { target, moment: Moment::Now, disk: DiskLoss::Wipe },
         FaultKind::Lie => {
             let target = liar(config, before, target);
@@ -220,6 +211,16 @@ fn may_leave(config: &Config, before: &[Injection], at: Time) -> bool {
     };
     let at_once = (usize::from(config.nodes) / CHURN_PART).max(1);
     before.iter().filter(left).count() < at_once
+}
+
+pub(crate) fn clock(rng: &mut Rng) -> ClockFault {
+    match rng.below(3) {
+        0 => ClockFault::Offset(signed(rng.between(1, 10_000) * 1_000_000, rng)),
+        1 => {
+            ClockFault::Drift(i32::try_from(signed(rng.between(1_000, 200_000), rng)).unwrap_or(0))
+        }
+        _ => ClockFault::Jump(signed(rng.between(1, 10_000) * 1_000_000, rng)),
+    }
 }
 
 pub(crate) fn crash(target: Target, rng: &mut Rng) -> Fault {

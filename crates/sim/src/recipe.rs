@@ -40,12 +40,8 @@ pub(crate) mod stream {
     pub(crate) const SIZE: u64 = 14;
     pub(crate) const ADVERSARY: u64 = 15;
     pub(crate) const TRAITS: u64 = 16;
-    pub(crate) const DENSE: u64 = 17;
-    pub(crate) const ROLLING: u64 = 18;
+    pub(crate) const PAIRS: u64 = 17;
     pub(crate) const TWO_VALUES: u64 = 19;
-    pub(crate) const ELECTIONS: u64 = 20;
-    pub(crate) const LATE_RETURN: u64 = 21;
-    pub(crate) const LATE_MESSAGES: u64 = 22;
     pub(crate) const USERS: u64 = 23;
     pub(crate) const INCIDENTS: u64 = 24;
     pub(crate) const SYSTEM: u64 = 25;
@@ -175,7 +171,7 @@ impl Config {
     /// clients per node stays the same. Other sizes matter: half of an even number is no majority,
     /// and a single node is a majority.
     #[must_use]
-    fn sized(self, seed: u64) -> Self {
+    pub(crate) fn sized(self, seed: u64) -> Self {
         const USUAL: u16 = 5;
         if self.nodes != Self::ANY_SIZE {
             return self;
@@ -183,43 +179,6 @@ impl Config {
         let mut rng = Key::new(seed).derive(stream::SIZE).rng();
         let nodes = if rng.below(6) == 0 { *rng.pick(&[1, 2, 3, 4, 6, 7]) } else { USUAL };
         Self { nodes, clients: (self.clients / USUAL).max(1).saturating_mul(nodes), ..self }
-    }
-
-    /// Returns the settings with the *temper* of the world `seed`: traits that make the world
-    /// harder. Many bugs appear only if several things go wrong within moments, and each bug needs
-    /// a different combination. So each world has about half of these traits: operations come in
-    /// bursts; the network is slow; it loses and duplicates many messages; the disks are slow;
-    /// clients have short timeouts; faults overlap; the power fails.
-    ///
-    /// A fault that the settings exclude stays excluded: a network without losses still loses
-    /// nothing.
-    #[must_use]
-    pub fn tempered(self, seed: u64) -> Self {
-        let mut rng = Key::new(seed).derive(stream::TEMPER).rng();
-        let mut has = || rng.below(2) == 0;
-        let mut world = self;
-        if has() {
-            world.burst = 20;
-        }
-        if has() {
-            let mean = world.links.latency.floor().midpoint(world.links.latency.bound());
-            world.links.latency = Latency::Exponential { mean: mean * 4 };
-        }
-        if has() {
-            world.links.loss.0 *= 5;
-            world.links.duplicate.0 *= 10;
-        }
-        if has() {
-            world.sync = Latency::Uniform { low: 0, high: world.sync.bound() * 40 };
-        }
-        if has() {
-            world.timeout = world.timeout * 3 / 10;
-        }
-        if has() {
-            world.fault_interval /= 3;
-        }
-        world.power_failures = has() && world.faults.contains(&FaultKind::Crash);
-        world
     }
 
     /// The smallest number of nodes that [`Config::swarm`] draws.
@@ -230,7 +189,7 @@ impl Config {
     }
 
     /// Whether the plan of faults promises that fewer than a third of the nodes lie.
-    const fn has_few_liars(&self) -> bool {
+    pub(crate) const fn has_few_liars(&self) -> bool {
         matches!(
             self.fault_plan,
             Some(
@@ -360,7 +319,7 @@ pub enum Variety {
     /// The worlds differ in temper, and an adversary adds faults at the moments that matter:
     /// [`provoked`](crate::provoked).
     Adversary,
-    /// The worlds differ in temper, and some of them have further traits:
+    /// Each world has its own combination of traits, such as late messages and a long outage:
     /// [`draw_world`](crate::draw_world).
     Mixed,
 }

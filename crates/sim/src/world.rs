@@ -17,6 +17,7 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use splitbrain_core::moves::Moves;
@@ -62,7 +63,7 @@ mod users;
 
 use adversary::Adversary;
 pub use adversary::provoked;
-pub(crate) use adversary::{Attention, provoked_by};
+pub(crate) use adversary::{Attention, changing_partition, provoked_by};
 use clients::{Client, Invocation};
 use connections::Broken;
 pub use crashes::GONE;
@@ -139,6 +140,12 @@ pub trait Subject: Send + Sync {
     /// worlds of any size.
     fn usual(&self) -> Config {
         Config { nodes: Config::ANY_SIZE, ..Config::standard() }
+    }
+
+    /// The numbers of nodes that the program supports, if its [usual](Self::usual) settings name
+    /// one of them. Worlds of [any size](Config::ANY_SIZE) then have these sizes.
+    fn sizes(&self) -> Option<RangeInclusive<u16>> {
+        None
     }
 
     /// The deployments in which the program is tested, if it has any. The seeds take turns among

@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use splitbrain_core::{Node, Validity, Verdict};
 use splitbrain_judges::Judge;
 use splitbrain_lab::{
-    Control, Coverage, Measured, Plan, Session, Style, campaign, judging, write_err,
+    Budget, Control, Coverage, Measured, Plan, Session, Style, campaign, judging, write_err,
 };
 use splitbrain_runner::cores;
 use splitbrain_sim::measures::{Amount, Measures, Reading, Tally};
@@ -83,8 +83,8 @@ impl Simulated {
         Self { screen: session().measured_screen(&measured, None), measured }
     }
 
-    pub(crate) fn with_health_check(subject: &dyn Subject, plan: &Plan) -> Self {
-        Self::of(subject.name(), Measured::campaign(subject, plan, UNWATCHED))
+    pub(crate) fn within(subject: &dyn Subject, plan: &Plan, budget: Budget) -> Self {
+        Self::of(subject.name(), Measured::campaign_within(subject, plan, budget, UNWATCHED))
     }
 
     /// Adds what the clusters up to the first failure have reached.

@@ -3,7 +3,7 @@
 use std::any::{Any, type_name};
 use std::fmt;
 use std::marker::PhantomData;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
 use std::process::ExitCode;
@@ -14,7 +14,7 @@ use splitbrain_core::opaque::OpaqueNode;
 use splitbrain_core::{Data, Node};
 use splitbrain_explore::Shareable;
 use splitbrain_judges::Judge;
-use splitbrain_lab::Plan;
+use splitbrain_lab::{Budget, Plan};
 use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::{Clusters, Code, Program, Settings, Tolerates, Typed};
 use splitbrain_sim::deployment::{Deployment, Load};
@@ -71,7 +71,8 @@ pub struct Test<N> {
 }
 
 impl<N: OpaqueNode<Api: Judge>> Test<N> {
-    /// The standard test: 200 clusters, and no promises beyond those of the workload.
+    /// The standard test: clusters for about five seconds, and no promises beyond those of the
+    /// workload.
     pub fn new() -> Self {
         // An async node has the name of the type within.
         let mut paths = type_name::<N>().split(['<', '>']);
@@ -149,17 +150,15 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
         self
     }
 
-    /// Changes the node's usual clusters, such as the time to settle or the kinds of faults. A node
-    /// that sets `nodes` here needs exactly these clusters, and gets fewer kinds of them. To choose
-    /// only the size, use [`nodes`](Self::nodes). Larger and longer clusters may have more events,
-    /// unless `events_max` is set, too.
+    /// Changes the node's usual clusters, such as the time to settle or the kinds of faults. Larger
+    /// and longer clusters may have more events, unless `events_max` is set, too.
     pub fn config(mut self, change: impl FnOnce(&mut Config)) -> Self {
         let mut config = self.settings.config.clone();
         change(&mut config);
         if config.events_max == self.settings.config.events_max {
             config = config.with_events_scaled_from(&self.settings.config);
         }
-        self.settings.config = config;
+        self.settings.change(|usual| *usual = config);
         self
     }
 
@@ -176,6 +175,25 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     /// Gives every cluster this number of nodes, as `--nodes` does.
     pub fn nodes(mut self, nodes: u16) -> Self {
         self.clusters.nodes = Some(nodes);
+        self
+    }
+
+    /// Draws the number of nodes of each cluster from this range, in place of 1 to 7.
+    ///
+    /// # Panics
+    /// If the range is empty, or not within 1 to 1,000.
+    #[track_caller]
+    pub fn sizes(mut self, sizes: RangeInclusive<u16>) -> Self {
+        if let Err(why) = self.settings.support(sizes) {
+            panic!("{why}");
+        }
+        self
+    }
+
+    /// Runs 200 clusters, and further ones until all have had this number of events, unless there
+    /// are [`seeds`](Self::seeds). The default is 8 million, and a tenth of it in a debug build.
+    pub fn budget(mut self, events: u64) -> Self {
+        self.clusters.budget = Some(Budget::Events(events));
         self
     }
 
@@ -237,7 +255,8 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     pub fn run(&self) -> Simulated {
         let subject = &*(self.subject)(self);
         let plan = self.plan(subject);
-        let simulated = Simulated::with_health_check(subject, &plan);
+        let budget = self.clusters.or(&self.settings.clusters()).budget();
+        let simulated = Simulated::within(subject, &plan, budget);
         if self.has_coverage { simulated.with_coverage(subject, &plan) } else { simulated }
     }
 

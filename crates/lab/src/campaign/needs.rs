@@ -1,45 +1,53 @@
-//! Says whether a failure needs a network that the program may not have.
+//! Says what the smallest failing run needs: traits of its world, or a network that the program may
+//! not have.
 //!
-//! PROBLEM     A library for TCP fails on links that reorder and duplicate. Its user looks for a
-//!             bug where there is only an assumption.
-//! IDEA        Run the smallest recipe without duplicates, and on ordered links. Any change of
-//!             timing can hide a race, so each is tried with other random delays, too.
+//! PROBLEM     A world has many traits, and its failure needs few. A library for TCP fails on links
+//!             that reorder, and its user looks for a bug where there is only an assumption.
+//! IDEA        Run the smallest recipe without each of them. Any change of timing can hide a race,
+//!             so each is tried with other random delays, too.
 
 use splitbrain_core::{Fault, LinkFault, Ratio};
-use splitbrain_sim::{Delivery, Detail, Recipe, Subject, alike, run};
+use splitbrain_sim::{Delivery, Detail, Recipe, Subject, Variety, alike, needed_traits, run};
 
-use super::Failure;
-use crate::screen::ADVICE;
+use super::{Failure, Plan};
+use crate::screen::{ADVICE, TRAIT};
 
-/// The number of other random delays.
+/// The number of other random delays. A long run gets only as many as fit into so many events.
 const LUCKS: u64 = 40;
+const EVENTS: u64 = 400_000;
 
-/// Adds a remark to the failure if it needs reordered or duplicated messages.
-pub(super) fn with_needs(subject: &dyn Subject, mut failure: Failure) -> Failure {
-    let is_unordered = subject.assumptions().is_some_and(|it| it.links == Delivery::Unordered);
-    let Some(shrunk) = failure.shrunk.as_mut().filter(|_| is_unordered) else { return failure };
+/// Adds remarks to the failure: the traits that it needs, and whether it needs reordered or
+/// duplicated messages.
+pub(super) fn with_needs(subject: &dyn Subject, plan: &Plan, mut failure: Failure) -> Failure {
+    let Some(shrunk) = failure.shrunk.as_mut() else { return failure };
     let fails = |recipe: &Recipe| {
         let run = run(subject, recipe, Detail::Verdict);
         run.is_ok_and(|run| run.verdict.findings.iter().any(|it| alike(&it.id, &shrunk.finding.id)))
     };
+    let lucks = LUCKS.min(EVENTS / shrunk.run.metrics.events.max(1));
     let may_fail = |recipe: &Recipe| {
         let lucky = |more| {
             let mut other = recipe.clone();
             other.luck = other.luck.wrapping_add(more);
             other
         };
-        (0..=LUCKS).any(|more| fails(&lucky(more)))
+        (0..=lucks).any(|more| fails(&lucky(more)))
     };
-    let (small, found) = (&shrunk.recipe, &failure.recipe);
-    if may_fail(&ordered(small)) || fails(&ordered(found)) {
-        return failure;
+    let (small, found, remarks) =
+        (&shrunk.recipe, &failure.recipe, &mut shrunk.run.verdict.remarks);
+    if plan.variety == Variety::Mixed && small.deployment.is_none() {
+        let traits = needed_traits(subject, &plan.config, small, &may_fail);
+        remarks.extend(traits.into_iter().map(|name| (TRAIT.into(), name.into())));
     }
-    let what = if fails(&without_duplicates(small)) { "reordered" } else { "duplicated" };
-    let advice = format!(
-        "this run needs {what} messages. If your links rule that out, as TCP does, declare it \
-         with .links(Delivery::Ordered)"
-    );
-    shrunk.run.verdict.remarks.push((ADVICE.into(), advice));
+    let is_unordered = subject.assumptions().is_some_and(|it| it.links == Delivery::Unordered);
+    if is_unordered && !may_fail(&ordered(small)) && !fails(&ordered(found)) {
+        let what = if fails(&without_duplicates(small)) { "reordered" } else { "duplicated" };
+        let advice = format!(
+            "this run needs {what} messages. If your links rule that out, as TCP does, declare it \
+             with .links(Delivery::Ordered)"
+        );
+        remarks.push((ADVICE.into(), advice));
+    }
     failure
 }
 

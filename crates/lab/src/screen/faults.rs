@@ -4,7 +4,7 @@ use splitbrain_core::{DiskLoss, DropReason, Event, EventKind, Fault, Injection};
 use splitbrain_judges::show::visible::{clock, count, plural, shown, width, wrapped};
 use splitbrain_sim::GONE;
 
-use super::Screen;
+use super::{Screen, needed_traits};
 use crate::style::{COLUMNS, Ink, Line};
 
 const FAULT_LINES: usize = 2;
@@ -97,6 +97,13 @@ impl Screen<'_> {
         Some(
             Line::indented(2).then(Ink::Strong, title).then(Ink::Plain, text).then(Ink::Dim, since),
         )
+    }
+
+    /// The traits of its cluster that the run needs.
+    pub(super) fn traits(&self, columns: usize) -> Option<Line> {
+        let traits = shown(&needed_traits(self.verdict).join(", "), columns - 10);
+        let line = Line::indented(2).then(Ink::Strong, "needs   ");
+        (!traits.is_empty()).then(|| line.then(Ink::Plain, traits))
     }
 
     /// A single message by its name, `Stored of n2 to n1 lost`, or the number of messages.

@@ -78,38 +78,39 @@ pub(crate) enum Attention {
 /// # Errors
 /// When the program cannot run the recipe.
 pub fn provoked(subject: &dyn Subject, recipe: &Recipe) -> Result<Recipe, RecipeError> {
-    provoked_by(subject, recipe, Attention::Roles)
-}
-
-/// Does the same as [`provoked`], with an adversary that reacts to these events.
-pub(crate) fn provoked_by(
-    subject: &dyn Subject,
-    recipe: &Recipe,
-    attention: Attention,
-) -> Result<Recipe, RecipeError> {
     recipe.check()?;
     let mut recipe = recipe.clone();
     let mut rng = recipe.key().derive(stream::ADVERSARY).rng();
     recipe.faults.clear();
-    let is_blind = attention != Attention::Elections && rng.below(2) == 0;
-    if is_blind && recipe.config.faults.contains(&FaultKind::Partition) {
-        recipe.faults = changing_partition(&recipe.config, rng);
-        return Ok(recipe);
-    }
-    let provoked = super::with_cluster(subject, &recipe, |cluster| {
-        let mut world = World::new(&recipe, cluster, Detail::Verdict);
-        world.adversary = Some(Box::new(Adversary::new(&recipe.config, attention, rng)));
-        world.go_until_faults_end();
-        world.adversary.map_or_else(Vec::new, |adversary| adversary.provoked)
-    })?;
-    recipe.faults.extend(provoked.into_iter().map(|provoked| provoked.injection));
+    let is_blind = rng.below(2) == 0 && recipe.config.faults.contains(&FaultKind::Partition);
+    recipe.faults = match is_blind {
+        true => changing_partition(&recipe.config, &mut rng),
+        false => provoked_by(subject, &recipe, Attention::Roles, rng)?,
+    };
     recipe.faults.shared_sort_by_key(|injection| injection.at);
     Ok(recipe)
 }
 
+/// The faults that an adversary with this attention adds to those of the recipe.
+pub(crate) fn provoked_by(
+    subject: &dyn Subject,
+    recipe: &Recipe,
+    attention: Attention,
+    rng: Rng,
+) -> Result<Vec<Injection>, RecipeError> {
+    recipe.check()?;
+    super::with_cluster(subject, recipe, |cluster| {
+        let mut world = World::new(recipe, cluster, Detail::Verdict);
+        world.adversary = Some(Box::new(Adversary::new(&recipe.config, attention, rng)));
+        world.go_until_faults_end();
+        let provoked = world.adversary.map_or_else(Vec::new, |adversary| adversary.provoked);
+        provoked.into_iter().map(|provoked| provoked.injection).collect()
+    })
+}
+
 /// Returns partitions that cut off one minority after another, from the start to the end. Each
 /// lasts long enough for the usual timeouts to lead to a new leader.
-fn changing_partition(config: &Config, mut rng: Rng) -> Vec<Injection> {
+pub(crate) fn changing_partition(config: &Config, rng: &mut Rng) -> Vec<Injection> {
     let mut faults = Vec::new();
     let (mut at, end) = (Time::ZERO, Time::ZERO + config.duration);
     let minority = usize::from(config.nodes.saturating_sub(1) / 2);

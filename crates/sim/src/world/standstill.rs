@@ -26,8 +26,8 @@
 use splitbrain_core::{Finding, OperationId, Ratio, Time};
 
 use super::World;
+use crate::Recipe;
 use crate::cluster::AnswerKind;
-use crate::{Latency, Recipe};
 
 /// The time that is allowed in any case: two seconds.
 const LEAST: u64 = 2_000_000_000;
@@ -86,7 +86,7 @@ impl Standstill {
         Self {
             longest_timer: 0,
             least: if is_opaque { super::nanos(recipe.config.settle) } else { LEAST },
-            step: usual(recipe.config.links.latency) + usual(recipe.config.sync),
+            step: recipe.config.links.latency.usual() + recipe.config.sync.usual(),
             loses_few: u64::from(lost) * u64::from(LOSS.1) <= u64::from(of) * u64::from(LOSS.0),
             given_up: 0,
             locked_until: 0,
@@ -108,15 +108,6 @@ impl Standstill {
     /// another.
     const fn is_network_good(&self) -> bool {
         self.loses_few && self.step * STEPS_PER_TIMER <= self.longest_timer
-    }
-}
-
-/// The average duration, approximately.
-const fn usual(latency: Latency) -> u64 {
-    match latency {
-        Latency::Exponential { mean } => mean,
-        Latency::LogNormal { median, .. } => median,
-        Latency::Constant(_) | Latency::Uniform { .. } => latency.floor().midpoint(latency.bound()),
     }
 }
 

@@ -1,4 +1,4 @@
-//! The adversary of worlds/elections.rs: it cuts off each new leader.
+//! The adversary of the trait *deposed leaders*: it cuts off each new leader.
 //!
 //! RULES       1. A leader is cut off together with a minority, at the very moment at which the
 //!                minority of its predecessor returns. So the two leaders never communicate.
