@@ -9,6 +9,7 @@
 //!                every missing answer is an error of the cluster.
 //!             2. Requests that overlap with others may be refused, or may time out. So if a
 //!                request fails, all requests are sent again, with new values, one after another.
+//!                From the third round on, they leave a write the time to release its locks.
 //!             3. The cluster may still be busy with its recovery, or with requests that no client
 //!                waits for any more. So it has twice as much time as for the last phase. One round
 //!                in which every request is answered is enough.
@@ -54,6 +55,8 @@ const NUMBERS_PER_ROUND: u32 = 100_000;
 const DUPLICATED: Ratio = Ratio(1, 2);
 /// The pause between two of these requests, as a multiple of the longest latency of a message.
 const BETWEEN: u64 = 20;
+/// The same for the pause in which a write releases its locks.
+const UNLOCKING: u64 = 2;
 
 /// The progress of the health check.
 pub(super) struct HealthCheck {
@@ -65,8 +68,9 @@ pub(super) struct HealthCheck {
     failed: Option<OperationId>,
     /// How long a client waits for an answer.
     timeout: u64,
-    /// The pause between two requests.
+    /// The pause between two requests, and its minimum from the third round on.
     between: u64,
+    unlocking: u64,
     /// No round begins after this time.
     ends: u64,
     is_over: bool,
@@ -87,6 +91,7 @@ impl HealthCheck {
             failed: None,
             timeout: 0,
             between: 0,
+            unlocking: 0,
             ends: 0,
             is_over: recipe.health_check.is_empty(),
             leader: None,
@@ -140,6 +145,7 @@ impl World<'_> {
             self.health.ends = begins.saturating_add(nanos(config.grace).saturating_mul(2));
             (self.health.round, self.health.begun) = (1, Some(begins));
             self.health.leader = self.leader();
+            self.health.unlocking = takes.saturating_mul(UNLOCKING);
             if !self.recipe.one_at_a_time {
                 plans.for_each(|plan| self.plan_health_check(plan, begins));
                 return;
@@ -158,6 +164,9 @@ impl World<'_> {
             self.health.queue =
                 (0..).zip(plans).filter(|(at, _)| is_asked(*at)).map(|(_, plan)| plan).collect();
             begins += PAUSE;
+            if self.health.round > 2 {
+                self.health.between = self.health.between.max(self.health.unlocking); // rule 2
+            }
         }
         match self.health.queue.pop_front().filter(|_| self.health.failed.is_none()) {
             Some(plan) => self.plan_health_check(plan, begins + self.health.between),

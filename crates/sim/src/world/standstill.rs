@@ -22,6 +22,10 @@
 //!             6. Several requests must have failed, because the network may lose single messages.
 //!             7. "Not now" counts as neither an answer nor a failure while another write is open,
 //!                or has just succeeded. This write may hold a lock.
+//!             8. A failed request tells only about the second after it was sent. If its client
+//!                waits longer, the cluster may work again while nobody asks.
+//!             9. If requests come faster than one per message and sync, a correct cluster may be
+//!                overloaded. Nothing is reported then.
 
 use splitbrain_core::{Finding, OperationId, Ratio, Time};
 
@@ -44,6 +48,8 @@ const LOSS: Ratio = Ratio(1, 50);
 const STEPS_PER_TIMER: u64 = 8;
 /// After its answer, a write may hold its locks for the time of this number of messages and syncs.
 const UNLOCKING: u64 = 4;
+/// The time about which a failed request tells.
+const SHOWS: u64 = 1_000_000_000;
 /// A standstill is reported only if at least this number of requests have failed.
 const FAILED_MIN: usize = 5;
 
@@ -76,22 +82,25 @@ pub(super) struct Standstill {
     /// The time until which the last successful write may hold its locks.
     locked_until: u64,
     kinds: [Waiting; 2],
-    is_reported: bool,
+    is_watched: bool,
 }
 
 impl Standstill {
     /// Opaque nodes count ticks, so their timers tell nothing. They get the time to settle.
     pub(super) fn new(recipe: &Recipe, is_opaque: bool) -> Self {
         let Ratio(lost, of) = recipe.config.links.loss;
+        let step = recipe.config.links.latency.usual() + recipe.config.sync.usual();
+        let times = || recipe.operations.iter().filter(|it| !it.last).map(|it| it.at.as_nanos());
+        let keeps_up = || Some(step.saturating_mul(times().count() as u64)) <= times().max();
         Self {
             longest_timer: 0,
             least: if is_opaque { super::nanos(recipe.config.settle) } else { LEAST },
-            step: recipe.config.links.latency.usual() + recipe.config.sync.usual(),
+            step,
             loses_few: u64::from(lost) * u64::from(LOSS.1) <= u64::from(of) * u64::from(LOSS.0),
             given_up: 0,
             locked_until: 0,
             kinds: [Waiting::default(), Waiting::default()],
-            is_reported: false,
+            is_watched: recipe.keeps_asking && keeps_up(), // rule 9
         }
     }
 
@@ -159,7 +168,7 @@ impl World<'_> {
     pub(super) fn watch_for_standstill(&mut self, operation: OperationId, kind: AnswerKind) {
         let given_up = self.standstill.given_up;
         self.standstill.given_up += u64::from(kind == AnswerKind::Indefinite);
-        if !self.recipe.keeps_asking || self.now < self.duration || self.standstill.is_reported {
+        if !self.standstill.is_watched || self.now < self.duration {
             return;
         }
         let is_query = self.cluster.operations().is_query(operation);
@@ -177,6 +186,7 @@ impl World<'_> {
             *waiting = Waiting { answered: self.now, ..Waiting::default() };
             return;
         }
+        let until = self.now.min(begun.saturating_add(SHOWS)); // rule 8
         let begun = begun.max(self.duration).max(waiting.answered);
         let since = waiting.since.map_or(begun, |since| since.min(begun));
         if waiting.since.replace(since).is_none() {
@@ -186,10 +196,10 @@ impl World<'_> {
         waiting.unanswered += usize::from(!is_refused);
         let Waiting { unanswered, refused, given_up, .. } = *waiting;
         let allowed = self.standstill.allowed(given_up);
-        if unanswered + refused < FAILED_MIN || self.now - since <= allowed {
+        if unanswered + refused < FAILED_MIN || until.saturating_sub(since) <= allowed {
             return;
         }
-        self.standstill.is_reported = true;
+        self.standstill.is_watched = false;
         let longest_timer = self.standstill.longest_timer;
         let [since, until, timer] = [since, self.now, longest_timer].map(Time::from_nanos);
         let what = if is_query { "read" } else { "write" };
