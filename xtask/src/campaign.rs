@@ -20,7 +20,9 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
     let steps = vec![
         Step {
             name: "nodes",
-            action: Action::Call(Box::new(|| nodes::run(tree, &["--shrink".into()]))),
+            action: Action::Call(Box::new(|| {
+                nodes::run(tree, &["--shrink".into(), "--unnoticed".into()])
+            })),
             remedy: "A planted bug was not found or not shrunk, or a correct node failed.",
         },
         Step {

@@ -55,6 +55,7 @@ const NODES: &[(&str, &str)] = &[
     ("--save", "write the missing recipes of planted bugs"),
     ("--recipes", "replay the recipes of planted bugs, but search no clusters for them"),
     ("--shrink", "shrink the failure of each bug, and not only one for each node"),
+    ("--unnoticed", "give unnoticed bugs the whole default test, and not only 200 clusters"),
     ("--seeds=N", "run correct nodes in N clusters of each variety; 40 by default"),
     ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
 ];

@@ -84,8 +84,18 @@ const PATCHES: [(&str, Kind, &str); 2] =
     [("variants", Kind::Variant, "idea"), ("bugs", Kind::Bug, "mistake")];
 
 /// The headers that a patch may have, besides its summary.
-const HEADERS: [&str; 9] =
-    ["breaks", "engine", "explore", "guide", "node", "sample", "scenario", "source", "unnoticed"];
+const HEADERS: [&str; 10] = [
+    "breaks",
+    "engine",
+    "explore",
+    "guide",
+    "node",
+    "sample",
+    "scenario",
+    "source",
+    "unnoticed",
+    "worse",
+];
 
 /// All nodes in reading order, then all copies by name.
 ///

@@ -34,6 +34,7 @@ pub(crate) enum Command {
     Demo(crate::demo::Demo),
     /// Run a built-in node in many simulated clusters with faults
     #[command(after_help = "Examples:\n  splitbrain sim abd --seeds 0..10000\n  \
+        splitbrain sim raft --for 10m\n  \
                             splitbrain sim abd/ack-before-sync\n  \
                             splitbrain sim raft --coverage\n  \
                             splitbrain sim primary-backup --nodes 3 --faults partition")]

@@ -179,7 +179,7 @@ const WELCOME: &str = "splitbrain: a laboratory for distributed systems
   splitbrain demo figure-8       a famous failure of Raft, explained
   splitbrain view                show the newest run and the guide in a browser
   splitbrain list                list the built-in nodes and their planted bugs
-  splitbrain sim abd             run the node abd in 200 simulated clusters
+  splitbrain sim abd             run the node abd in many simulated clusters
   splitbrain explore paxos       explore every run of the node paxos
   splitbrain test -w echo --bin ./echo.py
                                  test your own program, in any language

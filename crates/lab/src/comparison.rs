@@ -27,6 +27,10 @@ use measure::Measure;
 /// The difference in per cent up to which a node is not called worse, unless the user chooses one.
 pub const TOLERANCE_PERCENT: u32 = 2;
 
+/// So many equal clusters are compared even if most others differ. A new trait changes
+/// none of the first fifty, so an older baseline stays useful.
+const SAME_ENOUGH: usize = 50;
+
 /// The result of comparing a new node with an old one.
 #[derive(Clone, Debug)]
 pub struct Comparison {
@@ -66,14 +70,14 @@ impl Comparison {
     /// Compares the clusters that both have.
     ///
     /// # Errors
-    /// When the nodes serve different workloads, or most of their clusters differ.
+    /// When the nodes serve different workloads, or have few clusters in common.
     pub fn of(old: &Baseline, new: &Baseline, tolerance_percent: u32) -> Result<Self, String> {
         old.check_workload(&new.program, &new.workload)?;
         let by_seed: BTreeMap<u64, &Figures> =
             old.clusters.iter().map(|it| (it.seed, it)).collect();
         let both = new.clusters.iter().filter_map(|new| Some([*by_seed.get(&new.seed)?, new]));
         let (same, other): (Vec<_>, Vec<_>) = both.partition(|[old, new]| old.plan == new.plan);
-        if same.len() <= other.len() {
+        if same.len() <= other.len() && same.len() < SAME_ENOUGH {
             return Err(format!(
                 "{} and {} have not run in the same clusters: their options, their settings or \
                  their versions of splitbrain differ",

@@ -306,6 +306,7 @@ impl Session {
                     what: what.into(),
                 };
                 if !self.harder.is_empty() {
+                    next.push(harder("--for 10m", "go on with further clusters"));
                     next.push(harder("--swarm", "also vary the network and the number of nodes"));
                     next.push(harder("--adversary", "cut off, crash or pause each new leader"));
                 }

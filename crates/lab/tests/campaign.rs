@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
 use splitbrain_core::{Context, History, Node, NodeId, RequestId, Validity, Wal};
 use splitbrain_judges::Judge;
-use splitbrain_lab::{Control, Plan, Progress, Report, Session, Style, campaign};
+use splitbrain_lab::{Budget, Control, Measured, Plan, Progress, Report, Session, Style, campaign};
 use splitbrain_sim::{Cluster, Hosted, Judging, Recipe, RecipeError, Subject, Variety};
 
 /// A set that each node keeps on its disk, and sends to all others again and again. A node syncs
@@ -109,6 +109,43 @@ fn a_node_that_syncs_first_survives() {
     let report = run(&subject::<true>(), &plan);
     assert_eq!((report.validity(), report.worlds), (Validity::Valid, 300), "{report:?}");
     assert_eq!(report, run(&subject::<true>(), &Plan { threads: 1, ..plan }));
+}
+
+/// A campaign of mixed worlds that goes on after these seeds.
+fn within(subject: &dyn Subject, seeds: u64, budget: Budget, threads: usize) -> Report {
+    let plan = Plan { seeds: 0..seeds, variety: Variety::Mixed, ..Plan::standard(threads) };
+    let progress = |it: Progress| assert!(it.done <= it.worlds);
+    let control = Control { progress: &progress, stop: &AtomicBool::new(false) };
+    let report = Measured::campaign_within(subject, &plan, budget, control).unwrap().into_report();
+    Report { elapsed: std::time::Duration::ZERO, ..report }
+}
+
+#[test]
+fn a_budget_ends_after_the_same_world_on_any_number_of_threads() {
+    let (subject, budget) = (subject::<true>(), Budget::Events(150_000));
+    let one = within(&subject, 3, budget, 1);
+    assert!(one.worlds > 11 && one.validity() == Validity::Valid, "{one:?}");
+    assert_eq!(one, within(&subject, 3, budget, 5));
+    assert_eq!(one.digest, within(&subject, one.worlds, Budget::Seeds, 2).digest);
+    let fewer = within(&subject, one.worlds - 8, Budget::Seeds, 2);
+    let [fewer, all] = [fewer, one].map(|report| Budget::events_of(&report.metrics));
+    assert!((fewer + 1..=all).contains(&150_000), "{fewer} and {all}");
+}
+
+#[test]
+fn the_seeds_of_the_plan_run_with_any_budget() {
+    for budget in [Budget::Events(0), Budget::Time(std::time::Duration::ZERO)] {
+        assert_eq!(within(&subject::<true>(), 5, budget, 2).worlds, 5);
+    }
+}
+
+#[test]
+fn a_failure_ends_any_budget() {
+    let first = within(&subject::<false>(), 200, Budget::Seeds, 1).failure;
+    assert!(first.is_some());
+    for budget in [Budget::Events(u64::MAX), Budget::Time(std::time::Duration::MAX)] {
+        assert_eq!(within(&subject::<false>(), 0, budget, 3).failure, first);
+    }
 }
 
 #[test]

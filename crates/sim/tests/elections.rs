@@ -1,4 +1,4 @@
-//! Tests of the last fourth of the worlds of `splitbrain sim`: many elections, and late returns.
+//! Tests of the traits *deposed leaders* and *forgeries*.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
 use std::collections::BTreeSet;
@@ -9,7 +9,8 @@ use splitbrain_core::{
     Target, Time, Verdict, Wal, ms,
 };
 use splitbrain_sim::{
-    Config, Detail, FaultPlan, Hosted, Judging, Recipe, Variety, draw_world, run,
+    Config, Detail, FaultPlan, Hosted, Judging, Recipe, Variety, draw_world, run, trait_names,
+    traits_of,
 };
 
 /// A store without data. If `LEADS` is set, its nodes take turns as the leader.
@@ -45,18 +46,20 @@ fn any_size() -> Config {
     Config { nodes: Config::ANY_SIZE, ..Config::standard() }
 }
 
-fn last_fourth<const LEADS: bool>(config: &Config) -> Vec<Recipe> {
+/// Ten worlds in which only this trait has faults, and in which all times are the usual ones.
+fn only<const LEADS: bool>(name: &str, config: &Config) -> Vec<Recipe> {
+    let others = trait_names().into_iter().skip_while(|it| *it != "late messages");
+    let mut others: Vec<_> = others.filter(|it| *it != name).collect();
+    others.extend(["slow network", "frequent faults", "power failures", "disk errors"]);
+    others.extend(["short run", "long run"]);
+    let is_alone = |seed: &u64| {
+        let traits = traits_of(&store::<LEADS>(), config, *seed);
+        traits.contains(&name) && !traits.iter().any(|it| others.contains(it))
+    };
     let draw = |seed| draw_world(&store::<LEADS>(), Variety::Mixed, config, seed).unwrap();
-    let worlds: Vec<Recipe> = (51..200).step_by(4).map(draw).collect();
-    for recipe in &worlds {
-        assert_eq!(Recipe::from_json(&recipe.to_json()).as_ref(), Ok(recipe));
-        assert!(recipe.faults.iter().all(|it| it.ends() <= Time::ZERO + config.duration));
-    }
+    let worlds: Vec<Recipe> = (0..5_000).filter(is_alone).map(draw).take(10).collect();
+    assert_eq!(worlds.len(), 10);
     worlds
-}
-
-fn is_bridge(recipe: &Recipe) -> bool {
-    recipe.config.fault_plan == Some(FaultPlan::Bridge)
 }
 
 /// The partitions of a recipe, each with its first group.
@@ -72,11 +75,8 @@ fn partitions(recipe: &Recipe) -> Vec<(&Injection, &[NodeId])> {
 
 #[test]
 fn each_new_leader_is_cut_off_when_its_predecessor_returns() {
-    let (bridges, others): (Vec<_>, Vec<_>) =
-        last_fourth::<true>(&any_size()).into_iter().partition(is_bridge);
-    assert_eq!((bridges.len(), others.len()), (13, 25));
     let mut restarts = 0;
-    for recipe in &others {
+    for recipe in &only::<true>("deposed leaders", &Config::standard()) {
         let trace = run(&store::<true>(), recipe, Detail::Events).unwrap().trace.unwrap();
         let partitions = partitions(recipe);
         assert!(partitions.len() >= 5, "seed {}", recipe.seed);
@@ -99,23 +99,13 @@ fn each_new_leader_is_cut_off_when_its_predecessor_returns() {
             restarts += 1;
         }
     }
-    assert!(restarts > 100, "{restarts}");
+    assert!(restarts > 40, "{restarts}");
 }
 
 #[test]
-fn a_store_without_leaders_gets_bridges_and_usual_worlds() {
-    for recipe in last_fourth::<false>(&any_size()).into_iter().filter(|it| !is_bridge(it)) {
-        let config = Variety::Temper.settings(any_size(), recipe.seed);
-        assert_eq!(recipe, Recipe::draw("store", "lin-kv", config, recipe.seed));
-    }
-}
-
-#[test]
-fn excluded_faults_stay_excluded() {
-    for kind in [FaultKind::Partition, FaultKind::Crash] {
-        for recipe in last_fourth::<true>(&Config { faults: [kind].into(), ..any_size() }) {
-            assert!(recipe.faults.iter().all(|it| it.fault.kind() == kind), "{}", recipe.seed);
-        }
+fn a_store_without_leaders_gets_faults_at_random_times() {
+    for Recipe { config, seed, faults, .. } in only::<false>("deposed leaders", &any_size()) {
+        assert_eq!(faults, Recipe::draw("store", "lin-kv", config, seed).faults);
     }
 }
 
@@ -124,7 +114,9 @@ fn the_liars_begin_when_an_honest_node_returns() {
     for (nodes, few) in [(4, 1), (7, 2)] {
         let faults = [FaultKind::Partition, FaultKind::Lie].into();
         let fault_plan = Some(FaultPlan::SameLiars);
-        for recipe in last_fourth::<false>(&Config { nodes, faults, fault_plan, ..any_size() }) {
+        for recipe in
+            only::<false>("forgeries", &Config { nodes, faults, fault_plan, ..any_size() })
+        {
             let partitions = partitions(&recipe);
             let mut liars = BTreeSet::new();
             for Injection { at, fault, .. } in &recipe.faults {
@@ -134,7 +126,7 @@ fn the_liars_begin_when_an_honest_node_returns() {
             }
             assert_eq!(liars.len(), few);
             let are_honest = |away: &[NodeId]| away.iter().all(|node| !liars.contains(node));
-            assert!(partitions.iter().all(|(_, away)| away.len() == few && are_honest(away)));
+            assert!(partitions.iter().all(|(_, away)| are_honest(away)));
         }
     }
 }

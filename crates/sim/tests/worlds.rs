@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
 use splitbrain_core::{
-    Context, DiskFault, EventKind, Fault, FaultKind, Injection, Node, NodeId, RequestId, Target,
-    Time, Verdict, Wal, ms,
+    Context, DiskFault, EventKind, Fault, FaultKind, Node, NodeId, RequestId, Target, Time,
+    Verdict, Wal, ms,
 };
 use splitbrain_sim::{
-    Config, Detail, Hosted, Judging, Recipe, Tolerance, Variety, draw_world, run, without_node,
+    Config, Detail, FaultPlan, Hosted, Judging, Recipe, Tolerance, Variety, draw_world,
+    needed_traits, run, trait_names, traits_of, without_node,
 };
 
 /// The values of `HOW`: a node that answers alone, and others with a bug.
@@ -135,101 +136,60 @@ fn only_a_program_that_claims_to_survive_it_loses_nodes_and_records() {
 }
 
 #[test]
-fn long_histories_are_for_programs_that_shorten_them() {
+fn only_a_program_that_shortens_its_history_gets_a_long_one() {
     let longest = |claims| {
-        let operations = worlds(claims, &any_size()).into_iter().map(|it| it.operations.len());
-        operations.max().unwrap()
+        worlds(claims, &any_size()).into_iter().max_by_key(|it| it.operations.len()).unwrap()
     };
-    assert!(longest(ALL) > 600 && longest(Tolerance::default()) < 200);
+    let (long, other) = (longest(ALL), longest(Tolerance::default()));
+    assert!(long.operations.len() > 600 && (300..400).contains(&other.operations.len()));
+    assert!(long.config.grace >= any_size().grace * 4);
+}
+
+fn traits(config: &Config, seed: u64) -> Vec<&'static str> {
+    traits_of(&store::<ALONE>(ALL), config, seed)
+}
+
+/// The worlds that have all these traits.
+fn with(wanted: &[&str]) -> Vec<Recipe> {
+    let has = |seed: &u64| wanted.iter().all(|it| traits(&any_size(), *seed).contains(it));
+    let draw = |seed| draw_world(&store::<ALONE>(ALL), Variety::Mixed, &any_size(), seed).unwrap();
+    let worlds: Vec<Recipe> = (50..400).filter(has).map(draw).collect();
+    assert!(!worlds.is_empty(), "{wanted:?}");
+    worlds
 }
 
 #[test]
-fn a_long_history_has_more_time_for_the_last_phase() {
-    let mut long = worlds(ALL, &any_size());
-    long.retain(|it| it.operations.len() > 600);
-    assert!(!long.is_empty());
-    for Recipe { seed, config, .. } in long {
-        assert!(config.grace >= any_size().grace * 4, "seed {seed}: {:?}", config.grace);
+fn all_pairs_meet_early() {
+    let rivals = [
+        ("short timeouts", "long timeouts"),
+        ("few nodes", "many nodes"),
+        ("early silence", "requests after the faults"),
+        ("requests after the faults", "minority gone"),
+        ("minority gone", "damaged disk"),
+    ];
+    let mut config = Config { fault_plan: Some(FaultPlan::SameLiars), ..any_size() };
+    config.faults.insert(FaultKind::Lie);
+    let (names, drawn) = (trait_names(), Vec::from_iter((0..200).map(|it| traits(&config, it))));
+    let mut apart = Vec::new();
+    for (at, one) in names.iter().enumerate() {
+        let is_apart =
+            |other: &&&str| !drawn.iter().any(|it| it.contains(one) && it.contains(other));
+        apart.extend(names[at + 1..].iter().filter(is_apart).map(|other| (*one, *other)));
     }
+    assert_eq!(apart, rivals);
 }
 
 #[test]
-fn some_clients_are_silent_while_the_cluster_is_cut_in_two() {
-    let is_silent = |recipe: &Recipe| {
-        let latest = recipe.operations.iter().filter(|it| !it.last).map(|it| it.at).max().unwrap();
-        let ends = Time::ZERO + recipe.config.duration;
-        let is_cut = |it: &Injection| {
-            it.fault.kind() == FaultKind::Partition && it.at < latest && it.ends() == ends
-        };
-        latest < Time::ZERO + recipe.config.duration * 3 / 4 && recipe.faults.iter().any(is_cut)
-    };
-    let worlds = worlds(Tolerance::default(), &any_size());
-    assert!(worlds.iter().filter(|it| is_silent(it)).count() > 20);
+fn the_manual_lists_the_traits() {
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/traits.md");
+    let page = std::fs::read_to_string(page).unwrap();
+    let listed = page.lines().filter_map(|line| line.strip_prefix("| *")?.split('*').next());
+    assert_eq!(listed.collect::<Vec<_>>(), trait_names());
 }
 
 #[test]
-fn one_fourth_of_the_later_worlds_is_dense() {
-    let dense: Vec<Recipe> = worlds(ALL, &any_size())
-        .into_iter()
-        .filter(|it| it.seed >= 50 && it.seed % 4 == 0)
-        .collect();
-    let count = |has: &dyn Fn(&Recipe) -> bool| dense.iter().filter(|it| has(it)).count();
-    assert_eq!(dense.len(), 87);
-    let is_open =
-        |it: &Recipe| it.operations.iter().any(|op| op.client >= it.config.clients.max(7));
-    let is_burst = |it: &Recipe| {
-        let mut asked = it.operations.iter().filter(|op| !op.last).map(|op| op.at);
-        asked.next().zip(asked.next_back()).is_some_and(|(first, last)| last.since(first) < ms(31))
-    };
-    let has_close_faults =
-        |it: &Recipe| it.faults.windows(2).any(|pair| pair[1].at.since(pair[0].at) < ms(20));
-    assert!(count(&is_open) > 25 && count(&is_burst) > 10 && count(&has_close_faults) > 40);
-    assert!(count(&|it| it.keeps_asking) > 8 && count(&|it| it.one_at_a_time) > 8);
-    assert!(count(&|it| it.scattered_values) > 25 && count(&|it| !it.gone.is_empty()) > 8);
-}
-
-#[test]
-fn a_slow_disk_has_time_for_all_requests_that_do_not_wait() {
-    let is_open =
-        |it: &Recipe| it.operations.iter().any(|op| op.client >= it.config.clients.max(7));
-    let is_slow = |it: &Recipe| it.config.sync.bound() > 50_000_000;
-    let mut slow = worlds(ALL, &any_size());
-    slow.retain(|it| it.seed % 4 == 0 && is_open(it) && is_slow(it));
-    assert!(!slow.is_empty());
-    for Recipe { seed, config, operations, .. } in slow {
-        let requests = operations.iter().filter(|op| !op.last).count() as u128;
-        assert!(config.settle.as_nanos() >= requests * u128::from(config.sync.bound()), "{seed}");
-    }
-}
-
-#[test]
-fn in_one_eighth_of_the_later_worlds_the_nodes_restart_in_turn() {
-    let rolling: Vec<Recipe> = worlds(Tolerance::default(), &any_size())
-        .into_iter()
-        .filter(|it| it.seed >= 50 && it.seed % 8 == 1)
-        .collect();
-    assert_eq!(rolling.len(), 43);
-    for Recipe { seed, config, faults, .. } in &rolling {
-        let down = |it: &Injection| match it.fault {
-            Fault::Crash { target: Target::Node(node), .. } => node,
-            ref other => panic!("seed {seed}: {other}"),
-        };
-        let follows = |pair: &[Injection]| {
-            let next = NodeId((down(&pair[0]).0 + 1) % config.nodes);
-            down(&pair[1]) == next && pair[0].ends() < pair[1].at
-        };
-        assert!(faults.len() > 3 && faults.windows(2).all(follows), "seed {seed}");
-    }
-    let is_long = |it: &&Recipe| it.config.duration > Config::standard().duration;
-    assert!((11..33).contains(&rolling.iter().filter(is_long).count()));
-}
-
-#[test]
-fn in_one_eighth_of_the_later_worlds_messages_arrive_after_the_usual_timeouts() {
-    let mut late = worlds(Tolerance::default(), &any_size());
-    late.retain(|it| it.seed >= 50 && it.seed % 8 == 5);
-    assert_eq!(late.len(), 44);
-    let has_late_message = |recipe: &&Recipe| {
+fn late_messages_meet_a_damaged_disk() {
+    let has_late_message = |recipe: &Recipe| {
         let run = run(&store::<NEEDS_FIRST>(ALL), recipe, Detail::Events).unwrap();
         let events = run.trace.unwrap().events;
         events.iter().any(|event| {
@@ -237,12 +197,70 @@ fn in_one_eighth_of_the_later_worlds_messages_arrive_after_the_usual_timeouts() 
             matches!(event.kind, EventKind::Deliver { .. }) && event.at.since(sent) > ms(500)
         })
     };
-    assert_eq!(late.iter().filter(has_late_message).count(), late.len());
-    assert!(late.iter().filter(|it| it.config.nodes == 3).count() > late.len() / 2);
+    let both = with(&["late messages", "damaged disk"]);
+    assert!(both.iter().filter(|it| has_rot(it) && has_late_message(it)).count() * 2 > both.len());
 }
 
 #[test]
-fn late_messages_keep_the_number_of_nodes_that_was_asked_for() {
+fn a_run_needs_only_the_traits_that_are_left_of_it() {
+    let all = with(&["late messages", "damaged disk", "short timeouts"]);
+    let mut small = all.into_iter().find(has_rot).unwrap();
+    let needs = |small: &Recipe, may_fail: bool, name: &str| {
+        needed_traits(&store::<ALONE>(ALL), &any_size(), small, &|_| may_fail).contains(&name)
+    };
+    assert!(needs(&small, true, "late messages") && needs(&small, true, "damaged disk"));
+    assert!(needs(&small, false, "short timeouts") && !needs(&small, true, "short timeouts"));
+    small.faults.retain(|it| it.fault.kind() != FaultKind::Partition);
+    assert!(!needs(&small, true, "late messages") && needs(&small, true, "damaged disk"));
+}
+
+#[test]
+fn traits_do_what_their_names_say() {
+    let check = |name, holds: fn(&Recipe) -> bool| {
+        for recipe in with(&[name]).iter().filter(|it| it.config.nodes > 1) {
+            assert!(holds(recipe), "{name} with seed {}", recipe.seed);
+        }
+    };
+    fn last_request(recipe: &Recipe) -> std::time::Duration {
+        let asked = recipe.operations.iter().filter(|it| !it.last).map(|it| it.at);
+        asked.max().unwrap().since(Time::ZERO)
+    }
+    check("early silence", |it| last_request(it) < it.config.duration * 4 / 5);
+    check("long outage", |it| it.faults.iter().any(|it| it.lasts >= ms(5_000)));
+    check("rolling restarts", |it| {
+        let down = it.faults.iter().filter_map(|it| match it.fault {
+            Fault::Crash { target: Target::Node(node), .. } => Some(node),
+            _ => None,
+        });
+        down.collect::<BTreeSet<_>>().len() == usize::from(it.config.nodes)
+    });
+    check("flood of requests", |it| {
+        let numbers: BTreeSet<_> = it.operations.iter().map(|it| it.index).collect();
+        let clients: BTreeSet<_> = it.operations.iter().map(|it| it.client).collect();
+        numbers.len() == it.operations.len() && clients.len() >= numbers.len().min(200)
+    });
+    check("slow disks", |it| {
+        let requests = it.operations.iter().filter(|it| !it.last).count() as u128;
+        it.config.settle.as_nanos() >= requests * u128::from(it.config.sync.bound())
+    });
+}
+
+#[test]
+fn a_program_with_its_own_sizes_gets_all_of_them() {
+    let usual = Config { nodes: 4, ..Config::standard() };
+    let store = store::<ALONE>(ALL).living_in(Some(usual)).sized(Some(4..=7));
+    let size = |seed| draw_world(&store, Variety::Mixed, &any_size(), seed).unwrap().config.nodes;
+    assert_eq!((0..200).map(size).collect::<BTreeSet<_>>(), (4..=7).collect());
+}
+
+#[test]
+fn a_world_may_have_no_time_and_no_requests() {
+    let empty = Config { operations: 0, clients: 0, duration: ms(0), ..any_size() };
+    assert!(worlds(ALL, &empty).iter().all(|it| it.check().is_ok()));
+}
+
+#[test]
+fn traits_keep_the_number_of_nodes_that_was_asked_for() {
     for nodes in [1, 2, 9] {
         for recipe in worlds(ALL, &Config { nodes, ..Config::standard() }) {
             assert_eq!((recipe.config.nodes, recipe.check()), (nodes, Ok(())), "{}", recipe.seed);
@@ -252,10 +270,13 @@ fn late_messages_keep_the_number_of_nodes_that_was_asked_for() {
 
 #[test]
 fn excluded_faults_stay_excluded() {
-    let config = Config { faults: [FaultKind::Partition].into(), ..any_size() };
-    for recipe in worlds(ALL, &config) {
-        let kinds: BTreeSet<_> = recipe.faults.iter().map(|it| it.fault.kind()).collect();
-        assert!(kinds.is_subset(&config.faults) && recipe.gone.is_empty(), "seed {}", recipe.seed);
+    for faults in [&[][..], &[FaultKind::Partition], &[FaultKind::Crash], &[FaultKind::Link]] {
+        let config = Config { faults: faults.iter().copied().collect(), ..any_size() };
+        for Recipe { seed, faults, gone, .. } in worlds(ALL, &config) {
+            let crashes = gone.iter().map(|_| FaultKind::Crash);
+            let mut kinds = faults.iter().map(|it| it.fault.kind()).chain(crashes);
+            assert!(kinds.all(|kind| config.faults.contains(&kind)), "seed {seed}");
+        }
     }
 }
 

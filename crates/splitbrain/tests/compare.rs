@@ -158,6 +158,16 @@ fn a_file_of_version_1_opens() {
 }
 
 #[test]
+fn a_baseline_with_other_later_clusters_is_compared_in_the_first_ones() {
+    let new = baseline(0, 120);
+    let mut old: serde_json::Value = serde_json::from_str(&new.to_json()).unwrap();
+    (50..120).for_each(|seed| old["clusters"][seed]["plan"] = 0.into());
+    let old = Baseline::from_json(&old.to_string()).unwrap();
+    let screen = Comparison::of(&old, &new, 0).unwrap().screen(Style::PLAIN, &[], &[]);
+    assert!(screen.starts_with('✓') && screen.contains("70 clusters left out"), "{screen}");
+}
+
+#[test]
 fn a_damaged_file_is_refused_or_compared() {
     let (whole, mut rng) = (baseline(0, 15), Key::new(0).rng());
     let pieces = ["0", "18446744073709551615", "-1", "\"", ",", "]", "", "null", "\n<<<<<<< a\n"];

@@ -39,6 +39,7 @@ fn trials() -> Result<bool> {
             ("--recipes", "") => wanted.recipes_only = true,
             ("--save", "") => wanted.save = true,
             ("--shrink", "") => wanted.shrinks_all = true,
+            ("--unnoticed", "") => wanted.searches_all = true,
             ("--seeds", count) => wanted.seeds = Some(count.parse().context("--seeds")?),
             ("--table", "") => is_verbose = true,
             ("--reports", folder) => wanted.reports = Some(PathBuf::from(folder)),

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, ensure};
 use splitbrain_builder::{Kind, Node, Optimisation, Program, Sources};
 use splitbrain_explore::Scenario;
+use splitbrain_lab::Budget;
 use splitbrain_runner::Settings;
 use splitbrain_trials::{Built, Job, Outcome, Trial};
 
@@ -16,7 +17,7 @@ pub(crate) struct Wanted {
     pub(crate) only: Vec<String>,
     /// Only the nodes whose programs contain one of these files, such as `raft/log.rs`.
     pub(crate) using: Vec<String>,
-    /// Whether saved recipes are enough for planted bugs, without the search in 200 clusters.
+    /// Whether saved recipes are enough for planted bugs, without the default test.
     pub(crate) recipes_only: bool,
     /// Whether missing recipes are written.
     pub(crate) save: bool,
@@ -24,6 +25,8 @@ pub(crate) struct Wanted {
     pub(crate) update: bool,
     /// Whether the failures of all bugs are shrunk, and not only one for each node.
     pub(crate) shrinks_all: bool,
+    /// Whether unnoticed bugs get the whole default test, and not only its first 200 clusters.
+    pub(crate) searches_all: bool,
     /// The number of clusters of each variety in which a correct node runs.
     pub(crate) seeds: Option<u64>,
     /// The folder for the verdict on each bug.
@@ -163,7 +166,9 @@ impl Planner<'_> {
         }
         let is_unnoticed = node.header("unnoticed").is_some();
         if !self.wanted.recipes_only {
-            trials.push(Trial::Dies { is_unnoticed, reports: self.wanted.reports.clone() });
+            let budget = if is_unnoticed && !self.wanted.searches_all { 0 } else { Budget::EVENTS };
+            trials.push(Trial::Dies { is_unnoticed, budget, reports: self.wanted.reports.clone() });
+            trials.extend(node.header("worse").map(|measure| Trial::Worse(measure.into())));
         }
         if !is_unnoticed && (is_first || self.wanted.shrinks_all) {
             trials.push(Trial::Shrinks);

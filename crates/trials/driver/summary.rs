@@ -9,7 +9,7 @@ const STORIES_MIN: usize = 75;
 const STORIES_ENOUGH: usize = 100;
 
 /// The samples of bugs that real systems had: see `nodes/README.md`.
-const SAMPLES: [&str; 3] = ["first", "second", "last"];
+const SAMPLES: [&str; 4] = ["first", "second", "third", "fourth"];
 
 /// Prints the failures, or all outcomes. Returns whether all trials have passed.
 pub(crate) fn print(nodes: &[Node], mut outcomes: Vec<Outcome>, is_verbose: bool) -> bool {
@@ -32,7 +32,8 @@ pub(crate) fn print(nodes: &[Node], mut outcomes: Vec<Outcome>, is_verbose: bool
         let found = tried.iter().filter(|it| it.result.as_ref().is_ok_and(|it| it != "unnoticed"));
         if !tried.is_empty() {
             let (found, tried) = (found.count(), tried.len());
-            println!("{found} of {tried} bugs of real systems are found in the {sample} sample");
+            let worse = of("worse").filter(is_in).filter(|it| it.result.is_ok()).count();
+            println!("the {sample} sample: {found} of {tried} bugs fail, {worse} more are worse");
         }
     }
     let replayed = of("recipe").filter(|it| it.node.contains('/')).count();

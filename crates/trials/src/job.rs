@@ -42,7 +42,9 @@ pub enum Trial {
     Lacks { recipe: PathBuf, findings: Vec<String> },
     /// The default test finds the bug, or misses it if it is known as unnoticed. The screens of the
     /// verdict go into the folder `reports`.
-    Dies { is_unnoticed: bool, reports: Option<PathBuf> },
+    Dies { is_unnoticed: bool, budget: u64, reports: Option<PathBuf> },
+    /// A comparison with the node without the bug says that it is worse in this measure.
+    Worse(String),
     /// The recipe in this file shows the bug.
     Replays(PathBuf),
     /// No judge notices the bug, but it changes the run of the recipe in this file.
@@ -83,6 +85,7 @@ impl Trial {
             Self::Lives { .. } => "lives",
             Self::Passes(_) | Self::Lacks { .. } => "passes",
             Self::Dies { .. } => "dies",
+            Self::Worse(_) => "worse",
             Self::Replays(_) | Self::Differs(_) => "recipe",
             Self::Save { .. } | Self::SaveDifference(_) => "saved",
             Self::Shrinks => "shrinks",

@@ -7,10 +7,10 @@
 //!             functions, each behind a switch. The driver compiles such programs, and hands each a
 //!             list of jobs.
 //! RULES       1. A planted bug is found by a finding that it declares: in its saved recipe, and
-//!                within 200 seeds unless its header says `unnoticed`.
+//!                in the default test unless its header says `unnoticed`.
 //!             2. The node without the bug passes the same recipe.
-//!             3. A correct node passes all kinds of clusters, and every recipe that once accused
-//!                it.
+//!             3. A correct node passes all varieties of clusters, and every recipe that once
+//!                accused it.
 //!             4. A trial that cannot be made fails. None is skipped.
 //! READ NEXT   job.rs → planted_bug.rs → correct_node.rs → stories.rs → ../driver/main.rs
 
@@ -58,9 +58,10 @@ fn attempt(job: &Job, make: Make) -> Result<String, String> {
         Trial::Lives { seeds } => correct_node::lives(&node, *seeds),
         Trial::Passes(file) => correct_node::passes(&node, file),
         Trial::Lacks { recipe, findings } => correct_node::lacks(&node, recipe, findings),
-        Trial::Dies { is_unnoticed, reports } => {
-            planted_bug::dies(&node, *is_unnoticed, reports.as_deref())
+        Trial::Dies { is_unnoticed, budget, reports } => {
+            planted_bug::dies(&node, *is_unnoticed, *budget, reports.as_deref())
         }
+        Trial::Worse(measure) => planted_bug::is_worse(&node, original()?, measure),
         Trial::Replays(file) => planted_bug::replays(&node, file),
         Trial::Differs(file) => planted_bug::differs(&node, original()?, file),
         Trial::Save { file, seed } => planted_bug::save(&node, *seed, file),

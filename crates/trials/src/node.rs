@@ -5,20 +5,21 @@ use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use splitbrain_explore::Case;
+use splitbrain_lab::{Budget, Plan};
 use splitbrain_runner::{Program, read_recipe};
-use splitbrain_sim::{Config, Detail, Effort, Recipe, Run, Subject, Variety, draw_world, run};
+use splitbrain_sim::{Detail, Effort, Recipe, Run, Subject, Variety, draw_world, run};
 
 use crate::job::Built;
 
 /// Makes the node of this program, from a name and settings.
 pub type Make = fn(&str, &str) -> splitbrain_runner::Result<Program>;
 
-/// The number of seeds of the default test.
+/// The number of seeds that the default test runs in any case.
 pub(crate) const SEEDS: u64 = 200;
 /// The effort of `splitbrain sim` for shrinking a failure. The driver keeps the other cores busy.
 pub(crate) const SHRINKING: Effort = Effort { runs: 5_000, threads: 1, alone: true };
-/// The maximum number of events in a cluster: more than a correct node needs. `splitbrain sim`
-/// allows more, but a bug that floods the network would take most of the time of all trials.
+/// The maximum number of events in a usual cluster of a planted bug. `splitbrain sim` allows
+/// more, but a bug that floods the network would take most of the time of all trials.
 const EVENTS_MAX: u64 = 100_000;
 
 static SWITCH: AtomicUsize = AtomicUsize::new(0);
@@ -67,9 +68,17 @@ impl<'a> Tried<'a> {
         self.built.breaks.iter().find(|id| found.contains(*id)).map(String::as_str)
     }
 
+    /// The clusters of `splitbrain sim`.
+    pub(crate) fn plan(&self) -> Plan {
+        Plan { threads: 1, ..self.program.clusters.plan(self.subject().usual()) }
+    }
+
     /// A cluster with the same random choices as on the command line.
     pub(crate) fn cluster(&self, variety: Variety, seed: u64) -> Recipe {
-        let usual = Config { events_max: EVENTS_MAX, ..self.subject().usual() };
+        let mut usual = self.plan().config;
+        if !self.is_correct() {
+            usual.events_max = EVENTS_MAX;
+        }
         let recipe = draw_world(self.subject(), variety, &usual, seed);
         recipe.expect("the recipe is sound").with_health_check()
     }
@@ -80,18 +89,33 @@ impl<'a> Tried<'a> {
 
     /// The ids of all findings in a run.
     pub(crate) fn findings(&self, recipe: &Recipe) -> BTreeSet<String> {
-        let findings = self.run(recipe, Detail::Verdict).verdict.findings;
-        findings.into_iter().map(|finding| finding.id.into_owned()).collect()
+        ids(self.run(recipe, Detail::Verdict))
     }
 
-    /// The first of 200 clusters from this seed on that shows a declared finding, and the finding.
+    /// The first cluster from this seed on that shows a declared finding, and the finding. The
+    /// search has the budget of `splitbrain sim` in an optimised build.
     pub(crate) fn first_failure(&self, from: u64) -> Option<(Recipe, &'a str)> {
-        let variety = self.variety().unwrap_or(Variety::Mixed);
-        (from..from + SEEDS).map(|seed| self.cluster(variety, seed)).find_map(|recipe| {
-            let id = self.declared(&self.findings(&recipe))?;
-            Some((recipe, id))
-        })
+        self.first_failure_within(from, Budget::EVENTS)
     }
+
+    /// The same with a budget of so many events.
+    pub(crate) fn first_failure_within(&self, from: u64, budget: u64) -> Option<(Recipe, &'a str)> {
+        let (variety, mut spent) = (self.variety().unwrap_or(Variety::Mixed), 0);
+        let mut seed = from;
+        while seed < from + SEEDS || spent < budget {
+            let recipe = self.cluster(variety, seed);
+            let run = self.run(&recipe, Detail::Verdict);
+            (seed, spent) = (seed + 1, spent + Budget::events_of(&run.metrics));
+            if let Some(id) = self.declared(&ids(run)) {
+                return Some((recipe, id));
+            }
+        }
+        None
+    }
+}
+
+fn ids(run: Run) -> BTreeSet<String> {
+    run.verdict.findings.into_iter().map(|finding| finding.id.into_owned()).collect()
 }
 
 /// A recipe of the repository.

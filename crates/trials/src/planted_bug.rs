@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use splitbrain_lab::{Session, Style};
+use splitbrain_lab::comparison::{Baseline, Comparison, TOLERANCE_PERCENT};
+use splitbrain_lab::{Control, Session, Style};
 use splitbrain_sim::{Detail, Recipe, Variety, shrink};
 
 use crate::node::{SEEDS, SHRINKING, Tried, saved};
@@ -12,11 +13,12 @@ use crate::smallest::without_parts;
 pub(crate) fn dies(
     node: &Tried<'_>,
     is_unnoticed: bool,
+    budget: u64,
     reports: Option<&Path>,
 ) -> Result<String, String> {
-    match (node.first_failure(0), is_unnoticed) {
+    match (node.first_failure_within(0, budget), is_unnoticed) {
         (None, true) => Ok("unnoticed".into()),
-        (None, false) => Err(format!("alive after {SEEDS} clusters")),
+        (None, false) => Err("alive after the default test".into()),
         (Some((recipe, _)), true) => {
             Err(format!("seed {} finds it: it is not `unnoticed`", recipe.seed))
         }
@@ -25,6 +27,24 @@ pub(crate) fn dies(
             reports.map_or(Ok(()), |folder| report(node, recipe, folder))?;
             Ok(found)
         }
+    }
+}
+
+pub(crate) fn is_worse(
+    node: &Tried<'_>,
+    original: &Tried<'_>,
+    key: &str,
+) -> Result<String, String> {
+    let control = Control { progress: &|_| (), stop: &false.into() };
+    let measure = |it: &Tried<'_>| {
+        Baseline::measure(it.subject(), &it.plan(), 0, control).map_err(|why| why.to_string())
+    };
+    let compared = Comparison::of(&measure(original)?, &measure(node)?, TOLERANCE_PERCENT)?;
+    let measures = compared.describe()["measures"].take();
+    let mut all = measures.as_array().into_iter().flatten();
+    match all.find(|it| it["measure"] == key && it["change"] == "worse") {
+        Some(it) => Ok(format!("{key}: {} in place of {}", it["new"], it["old"])),
+        None => Err(format!("not worse in {key}:\n{}", compared.screen(Style::PLAIN, &[], &[]))),
     }
 }
 

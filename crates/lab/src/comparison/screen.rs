@@ -66,7 +66,7 @@ impl Comparison {
 
     fn remarks(&self) -> Vec<String> {
         let counts = [
-            (self.unequal, "the nodes make different promises, or have different settings"),
+            (self.unequal, "promises, settings or versions of splitbrain differ"),
             (self.failures[0].len(), "the old node fails"),
         ];
         let remark =

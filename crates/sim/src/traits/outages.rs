@@ -97,11 +97,11 @@ pub(super) const TRAITS: &[Trait] = &[
     },
     Trait {
         name: "pauses",
-        percent: 1,
+        percent: 2,
         fits: |asked| asked.allows(FaultKind::Pause),
         recipe: |recipe, _, rng| {
-            repeat(recipe, [ms(300), ms(600)], rng, &mut |config, rng| Fault::Pause {
-                target: Target::Node(any_node(config, rng)),
+            repeat(recipe, [ms(200), *rng.pick(&[ms(300), ms(1_000)])], rng, &mut |config, rng| {
+                Fault::Pause { target: Target::Node(any_node(config, rng)) }
             });
         },
         need: Need::Sign(|recipe, _| has_fault(recipe, |it| it.kind() == FaultKind::Pause)),

@@ -10,9 +10,13 @@ use crate::{Config, Planned, Recipe};
 
 /// The maximum number of operations that clients send without waiting for answers.
 const OPEN_MAX: u16 = 200;
-/// The distance between the numbers of such operations. Workloads take new keys as the numbers
-/// grow. Without it, a key would have so many operations at once that no judge could order them.
-const STRIDE: u32 = 6;
+/// The numbers of such operations come in groups, with a gap before each. Workloads take new keys
+/// as the numbers grow. Without the gaps, a key would have so many operations at once that no judge
+/// could order them.
+const GROUP: u32 = 20;
+const GAP: u32 = 100;
+/// So many clients need no such gaps.
+const MANY_CLIENTS: u16 = 30;
 
 pub(super) const TRAITS: &[Trait] = &[
     Trait {
@@ -38,11 +42,17 @@ pub(super) const TRAITS: &[Trait] = &[
     },
     Trait {
         name: "many clients",
-        percent: 25,
+        percent: 20,
+        settings: |config, _, _| config.clients = config.clients.max(MANY_CLIENTS),
+        ..TRAIT
+    },
+    Trait {
+        name: "flood of requests",
+        percent: 15,
         fits: |asked| asked.usual.operations <= OPEN_MAX.into() && asked.usual.clients <= OPEN_MAX,
         recipe: |recipe, _, rng| {
             ask_without_waiting(recipe);
-            if rng.below(3) == 0 {
+            if rng.below(2) == 0 {
                 ask_at_once(recipe, rng);
             }
         },
@@ -107,10 +117,10 @@ fn ask_without_waiting(recipe: &mut Recipe) {
     let Config { clients, nodes, operations, .. } = recipe.config;
     let own = (clients.max(nodes)..).take(OPEN_MAX.into());
     own.zip(ordinary(recipe)).for_each(|(client, planned)| planned.client = client);
-    for planned in &mut recipe.operations {
-        planned.index += planned.index.min(operations) * (STRIDE - 1);
-    }
-    recipe.config.operations *= STRIDE;
+    // The last phase has no gap before it, because its requests may refer to recent ones.
+    let gaps = |index: u32| index.min(operations.saturating_sub(1)) / GROUP * GAP;
+    recipe.operations.iter_mut().for_each(|planned| planned.index += gaps(planned.index));
+    recipe.config.operations += gaps(operations);
 }
 
 /// Gathers all operations in one burst of some milliseconds.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use splitbrain_core::{DiskFault, Fault, FaultKind, Ratio, Rng, ms};
+use splitbrain_core::{DiskFault, Fault, FaultKind, Ratio, Rng, Time, ms};
 
 use super::schedule::{any_node, has_fault};
 use super::{Asked, Faults, Need, TRAIT, Trait};
@@ -97,7 +97,7 @@ pub(super) const TRAITS: &[Trait] = &[
             const TICK_NS: u64 = 50_000_000;
             for planned in recipe.operations.iter_mut().filter(|planned| !planned.last) {
                 let nanos = planned.at.as_nanos() / TICK_NS * TICK_NS;
-                planned.at = splitbrain_core::Time::from_nanos(nanos);
+                planned.at = Time::from_nanos(nanos);
             }
         },
         need: Need::Undo(|config, usual| {
@@ -113,7 +113,7 @@ pub(super) const TRAITS: &[Trait] = &[
     },
     Trait {
         name: "disk errors",
-        percent: 8,
+        percent: 5,
         fits: |asked| Config::standard().faults.is_subset(&asked.usual.faults),
         faults: Faults::Random,
         settings: |config, _, _| _ = config.faults.insert(FaultKind::Disk),

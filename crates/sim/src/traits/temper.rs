@@ -43,7 +43,7 @@ pub(super) static TRAITS: [Trait; 7] = [
     },
     Trait {
         name: "frequent faults",
-        percent: 10,
+        percent: 8,
         faults: Faults::Random,
         settings: |config, _, _| frequent_faults(config),
         ..TRAIT
