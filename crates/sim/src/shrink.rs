@@ -14,6 +14,7 @@
 //!             lists the lost messages in the recipe. It then delivers each message whose loss is
 //!             not needed for the finding. This step is left out if the recipe still has too many
 //!             operations to be read.
+//!             A crash that only keeps news from a node gives way to a race (without_outage.rs).
 //!             Some programs do not support a smaller cluster. If a node panics only after another
 //!             node was removed, this panic is a different failure, not a smaller one.
 //!             The same holds if a third of the remaining nodes lie, because then a correct program
@@ -41,9 +42,11 @@ use crate::{Detail, GOAL_MISSED, OPEN_WORK, Planned, Recipe, Run, Subject, run};
 
 mod resample;
 mod without_node;
+mod without_outage;
 
 use resample::resampled;
 pub use without_node::without_node;
+use without_outage::races;
 
 /// The limits for shrinking.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -358,7 +361,7 @@ impl Shrinker<'_> {
                 pieces = 8;
                 may_resample && self.resample(SAMPLING_EVENTS * 2, &self.found.named.clone())
             } else {
-                self.restore_messages()
+                self.restore_messages() || self.replace_outages()
             };
             if !has_changed {
                 return !self.is_limit_reached();
@@ -572,6 +575,12 @@ impl Shrinker<'_> {
         self.cut_list(8, usize::MAX, |recipe| &mut recipe.at_once);
         self.cut_list(8, usize::MAX, |recipe| &mut recipe.timed);
         self.best != before
+    }
+
+    /// Tries concurrent operations in place of crashes and pauses. Returns whether they fail, too.
+    fn replace_outages(&mut self) -> bool {
+        // A cluster that is asked earlier may have good reasons not to answer.
+        !self.target.id.starts_with("LIVE-") && self.take_first(&races(&self.best)).is_some()
     }
 
     /// Makes each fault as short and as simple as possible.
