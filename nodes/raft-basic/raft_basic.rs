@@ -228,6 +228,7 @@ impl RaftBasic {
         }
     }
 
+    #[track_caller]
     fn save(&mut self, cx: &mut Cx, term: u64, voted_for: Option<NodeId>) {
         (self.term, self.voted_for) = (term, voted_for);
         cx.disk.set((term, voted_for));

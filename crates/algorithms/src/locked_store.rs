@@ -312,6 +312,7 @@ impl LockedStore {
     }
 
     /// Sends the request of the current step, for the first time or again.
+    #[track_caller]
     fn go_on(&self, cx: &mut Context<Self>) {
         match &self.work {
             Work::Idle => {}
@@ -377,6 +378,7 @@ impl LockedStore {
     }
 
     /// Releases the lock, and asks for it again if more changes wait.
+    #[track_caller]
     fn give_back(&mut self, cx: &mut Context<Self>, token: u64) {
         cx.send(LOCK, Message::Release { token });
         self.work = Work::Idle;
@@ -389,6 +391,7 @@ fn store(cx: &Context<LockedStore>) -> NodeId {
     NodeId(u16::from(cx.node_count() > 1))
 }
 
+#[track_caller]
 fn reply(cx: &mut Context<LockedStore>, id: RequestId, answer: Answer) {
     match answer {
         Ok(response) => cx.reply(id, response),

@@ -291,6 +291,7 @@ impl MultiPaxos {
     }
 
     /// Saves the promise. When this returns, it may be sent, and the number used.
+    #[track_caller]
     fn write(&self, cx: &mut Cx<Self>) {
         cx.disk.set(Durable { boot: self.boot, promised: self.promised });
         cx.sync(); // [lamport2001 §2.5] rule 4
@@ -384,6 +385,7 @@ impl MultiPaxos {
     }
 
     /// Phase 2 for new entries after an instance. All disks write in parallel.
+    #[track_caller]
     fn offer(&mut self, cx: &mut Cx<Self>, after: Index, entries: Vec<Entry>) {
         let Some(number) = self.promised else { return };
         let (chosen, count) = (self.chosen, entries.len() as u64);

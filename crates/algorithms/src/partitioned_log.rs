@@ -295,6 +295,7 @@ impl PartitionedLog {
         records.skip_while(|record| record.offset() < from).take(PAGE).collect()
     }
 
+    #[track_caller]
     fn write(&mut self, cx: &mut Context<Self>, entry: Entry) {
         cx.disk.append(entry);
         cx.sync(); // rules 2 and 6

@@ -229,6 +229,7 @@ impl Paxos {
     }
 
     /// Saves the acceptor's state. When this returns, others may learn of it (rule 4).
+    #[track_caller]
     fn write(&self, cx: &mut Context<Self>) {
         cx.disk.set(Ledger { number: self.number, accepted: self.accepted });
         cx.sync();
@@ -237,6 +238,7 @@ impl Paxos {
 
 /// The learner.
 impl Paxos {
+    #[track_caller]
     fn choose(&mut self, cx: &mut Context<Self>, proposal: Proposal) {
         cx.agree("one value is chosen: {value}", 0, proposal.value);
         self.chosen = true;

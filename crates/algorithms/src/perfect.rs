@@ -227,6 +227,7 @@ impl<P: Process> Perfect<P> {
         cx.send(from, Packet::Confirm { number }); // rule 5
     }
 
+    #[track_caller]
     fn input(&mut self, cx: &mut Context<Self>, input: Input<Asked<P>, P::Message>) {
         cx.disk.append(input.clone());
         cx.sync(); // rule 1
@@ -328,6 +329,7 @@ impl<P: Process> Turn<'_, P> {
     }
 
     /// Asserts that `condition` holds; see [`Context::always`].
+    #[track_caller]
     pub fn always(&mut self, condition: bool, name: &'static str) {
         if let Some(cx) = &mut self.cx {
             cx.always(condition, name);
@@ -335,6 +337,7 @@ impl<P: Process> Turn<'_, P> {
     }
 
     /// Asserts across the cluster; see [`Context::agree`].
+    #[track_caller]
     pub fn agree(&mut self, name: &'static str, subject: u64, value: u64) {
         if let Some(cx) = &mut self.cx {
             cx.agree(name, subject, value);

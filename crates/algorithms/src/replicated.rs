@@ -34,6 +34,9 @@ use splitbrain_core::{
 };
 use splitbrain_core::{ms, us};
 
+/// The rule that all nodes assert together.
+const ONE_ENTRY: &str = "one entry for each place in the log: place {subject} has entry #{value}";
+
 /// The time a clerk waits before it asks again.
 const ASK_AGAIN: Duration = ms(150);
 /// The time in which requests are collected, so that one message and one sync serve many.
@@ -277,7 +280,7 @@ impl<A: Agreement> Replicated<A> {
         while let Some(entry) = self.agreement.decided(self.applied.next()).cloned() {
             self.applied = self.applied.next();
             let (content, _) = Fingerprint::of(&entry);
-            cx.agree("one entry for each place in the log", self.applied.0, content);
+            cx.agree(ONE_ENTRY, self.applied.0, content);
             if let Entry::Asked(owner, ask) = entry {
                 let told = self.carry_out(ask);
                 if self.agreement.leader() == Some(cx.id()) {
@@ -302,6 +305,7 @@ impl<A: Agreement> Replicated<A> {
 
 /// The clerk.
 impl<A: Agreement> Replicated<A> {
+    #[track_caller]
     fn ask(&self, cx: &mut Context<Self>, asks: Vec<Ask>) {
         if !asks.is_empty() {
             cx.send(self.clerk.leader(), Message::Ask { boot: self.agreement.boot(), asks });
@@ -335,6 +339,7 @@ impl<A: Agreement> Replicated<A> {
     }
 }
 
+#[track_caller]
 fn tell<A: Agreement>(cx: &mut Cx<A>, Owner { node, boot }: Owner, told: Told) {
     cx.send(node, Message::Told { boot, told });
 }

@@ -88,6 +88,7 @@ impl SingleCopy {
         }
     }
 
+    #[track_caller]
     fn answer(cx: &mut Context<Self>, id: RequestId, value: Option<u64>, wrote: bool) {
         match value {
             _ if wrote => cx.reply(id, Response::WriteOk),

@@ -222,6 +222,7 @@ impl TwoPhaseCommit {
         }
     }
 
+    #[track_caller]
     fn finish(&mut self, cx: &mut Context<Self>, commit: bool, value: u64) {
         if let State::Committed(_) | State::Aborted = self.state {
             return;
@@ -238,6 +239,7 @@ impl TwoPhaseCommit {
         cx.set_timer(Timer::Doubt, RETRY);
     }
 
+    #[track_caller]
     fn keep(&self, cx: &mut Context<Self>) {
         cx.disk.set(self.state);
         cx.sync();
@@ -271,6 +273,7 @@ impl TwoPhaseCommit {
         }
     }
 
+    #[track_caller]
     fn decide(&mut self, cx: &mut Context<Self>, commit: bool) {
         let value = self.value;
         cx.disk.append(Entry::Decided { commit, value });

@@ -375,6 +375,7 @@ impl Viewstamped {
     }
 
     /// Begins a view: keeps the requests up to `after`, and replaces all later ones by `entries`.
+    #[track_caller]
     fn begin(&mut self, cx: &mut Cx<Self>, view: u64, after: Index, entries: Vec<Entry>) {
         let record = Record::Began { view, keep: place(after), entries };
         self.replay(&record);
@@ -492,6 +493,7 @@ impl Viewstamped {
 /// View changes [liskov2012 §4.2].
 impl Viewstamped {
     /// Leaves the old view, for good, and asks all for a new one.
+    #[track_caller]
     fn want(&mut self, cx: &mut Cx<Self>, view: u64) {
         let record = Record::Wanted(view);
         self.replay(&record);

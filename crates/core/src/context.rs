@@ -12,7 +12,8 @@ use crate::fixed_point::exponential;
 use crate::opaque::{OpaqueDisk, OpaqueNode, Response};
 use crate::place::{Layout, Meters, Place};
 use crate::random::scale;
-use crate::{ErrorCode, Key, Node, NodeId, RequestId, Time};
+use crate::story::{Deed, report};
+use crate::{ErrorCode, Key, Node, NodeId, RequestId, Time, rule_name};
 
 /// An action that a handler requests. Engines perform effects strictly in the order of the calls,
 /// after the handler has returned.
@@ -301,19 +302,29 @@ impl<N: OpaqueNode> Context<N> {
     }
 
     /// Leaves a remark in the trace.
+    #[track_caller]
     pub fn note(&mut self, text: impl Into<Cow<'static, str>>) {
-        self.ask(Effect::Note(text.into()));
+        let text = text.into();
+        report(Deed::Remark, || text.to_string());
+        self.ask(Effect::Note(text));
     }
 
     /// Sets the node's current role, such as "leader" or "follower". Diagrams show it, and faults
     /// can target it.
+    #[track_caller]
     pub fn role(&mut self, name: &'static str) {
+        // The role of an opaque node is reported by its adapter, which has not decided it.
+        if N::IS_VALUE {
+            report(Deed::Remark, || name.into());
+        }
         self.ask(Effect::Role(name));
     }
 
     /// Asserts that `condition` holds. If it does not, the run fails with `ALWAYS-VIOLATED`.
+    #[track_caller]
     pub fn always(&mut self, condition: bool, name: &'static str) {
         if !condition {
+            report(Deed::Assertion, || name.into());
             self.ask(Effect::Violated(name));
         }
     }
@@ -322,15 +333,8 @@ impl<N: OpaqueNode> Context<N> {
     /// the same `value`, on every node, before and after crashes. If two values differ, the run
     /// fails with `ALWAYS-VIOLATED`. Use it for rules such as "at most one leader per term".
     ///
-    /// ```
-    /// # use splitbrain_core::{Context, Node};
-    /// # fn won<N: Node>(cx: &mut Context<N>, term: u64) {
-    /// cx.agree("one leader per term", term, u64::from(cx.id().0));
-    /// # }
-    /// ```
-    ///
-    /// The name may go on with a sentence about the subject and the value. A finding then says
-    /// `n2 leads in term 3`, and not only `2`:
+    /// The name should go on with a sentence about the subject and the value. A finding then says
+    /// `n2 leads in term 3`, and not only `the value 2`:
     ///
     /// ```
     /// # use splitbrain_core::{Context, Node};
@@ -339,7 +343,9 @@ impl<N: OpaqueNode> Context<N> {
     /// cx.agree("one leader per term: n{value} leads in term {subject}", term, me);
     /// # }
     /// ```
+    #[track_caller]
     pub fn agree(&mut self, name: &'static str, subject: u64, value: u64) {
+        report(Deed::Assertion, || rule_name(name).into());
         self.ask(Effect::Agree { name, subject, value });
     }
 

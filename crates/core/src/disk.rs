@@ -7,6 +7,8 @@ use std::hash::Hash;
 
 use serde::{Deserialize, Serialize};
 
+use crate::story::{Deed, report};
+
 pub use change::Change;
 
 /// Durable state. A write is first *unsynced*: a crash may lose it. [`Context::sync`] makes it
@@ -111,29 +113,37 @@ impl<Register, Entry> Wal<Register, Entry> {
     }
 
     /// Overwrites the register.
+    #[track_caller]
     pub fn set(&mut self, register: Register) {
         let old = std::mem::replace(&mut self.register, register);
+        report(Deed::Write, String::new);
         self.undo.push(Undo::Set(old));
     }
 
     /// Appends to the log.
+    #[track_caller]
     pub fn append(&mut self, entry: Entry) {
         self.log.push(entry);
+        report(Deed::Write, String::new);
         self.undo.push(Undo::Append);
     }
 
     /// Cuts the log down to its first `length` entries. A shorter log stays as it is.
+    #[track_caller]
     pub fn truncate(&mut self, length: usize) {
         if length < self.log.len() {
+            report(Deed::Write, String::new);
             self.undo.push(Undo::Truncate(self.log.split_off(length)));
         }
     }
 
     /// Drops the first `count` entries of the log, or all entries if there are fewer. The other
     /// entries keep their order and move to the front.
+    #[track_caller]
     pub fn discard(&mut self, count: usize) {
         if count > 0 && !self.log.is_empty() {
             let count = count.min(self.log.len());
+            report(Deed::Write, String::new);
             self.undo.push(Undo::Discard(self.log.drain(..count).collect()));
         }
     }

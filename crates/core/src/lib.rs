@@ -40,6 +40,7 @@ mod shapes;
 mod shared_sort;
 mod side_by_side;
 mod state_change;
+pub mod story;
 mod time;
 mod trace;
 mod verdict;
@@ -70,6 +71,8 @@ pub use rule::{broken_rule, rule_name, short_hashes};
 pub use shapes::{Shape, Shapes};
 pub use shared_sort::SharedSort;
 pub use side_by_side::side_by_side;
+#[doc(hidden)]
+pub use state_change::{Citation, Cited};
 pub use state_change::{Printed, StateChange, StateLog, difference};
 pub use time::{Time, ms, us};
 pub use trace::{

@@ -1,6 +1,6 @@
 //! Rules for [`Context::agree`]: their names, and the words for their values.
 //!
-//! PROBLEM     "For 3 it reports 2, but n1 had reported 1" is exact, and tells people nothing.
+//! PROBLEM     "It reports the value 2 for the subject 3" is exact, and tells people little.
 //! IDEA        The name of a rule may go on with a sentence about its subject and value:
 //!             `one leader per term: n{value} leads in term {subject}`. An engine completes this
 //!             sentence only when it reports a contradiction, so the sentence makes no call slower.
@@ -38,7 +38,7 @@ pub fn rule_name(rule: &str) -> &str {
 /// );
 /// assert_eq!(
 ///     broken_rule("one leader per term", 3, 2, NodeId(0), 1),
-///     "for 3 it reports 2, but n1 had reported 1",
+///     "it reports the value 2 for the subject 3, but n1 had reported the value 1",
 /// );
 /// assert_eq!(
 ///     broken_rule("one decision: {value:abort|commit}", 3, 1, NodeId(0), 0),
@@ -49,7 +49,8 @@ pub fn broken_rule(rule: &str, subject: u64, value: u64, by: NodeId, other: u64)
     let Some((_, sentence)) = parts(rule) else {
         return contradiction(subject, value, by, other);
     };
-    let report = |value| with_value(&sentence.replace("{subject}", &subject.to_string()), value);
+    let sentence = sentence.replace("{subject}", &short_hashes(&subject.to_string()));
+    let report = |value| with_value(&sentence, value);
     format!("it reports {:?}, but {by} had reported {:?}", report(value), report(other))
 }
 

@@ -7,16 +7,20 @@
 //! RULES       A change is a text of the trace to which no event refers: the word `state`, the
 //!             event, the field, the old value and the new one, separated by tabs. So a reader of
 //!             traces that does not know such texts ignores them.
-//! READ NEXT   state_change/difference.rs, state_change/parts.rs
+//! READ NEXT   state_change/difference.rs, state_change/parts.rs, state_change/citation.rs
 
+mod citation;
 mod difference;
 mod parts;
 
 use std::fmt::Debug;
 
 use crate::opaque::OpaqueNode;
+use crate::story::Heard;
 use crate::{EventId, NodeId, Shapes, Trace, caught};
 
+use citation::CitationLog;
+pub use citation::{Citation, Cited};
 use difference::Change;
 pub use difference::difference;
 use parts::PartLog;
@@ -133,6 +137,7 @@ pub struct StateLog {
     states: Vec<Option<Printed>>,
     texts: Vec<String>,
     parts: PartLog,
+    citations: CitationLog,
 }
 
 impl StateLog {
@@ -156,6 +161,12 @@ impl StateLog {
         *last = Some(state);
     }
 
+    /// Adds the lines of code that the handler of an event has executed.
+    #[doc(hidden)]
+    pub fn cite(&mut self, event: EventId, heard: Vec<Heard>) {
+        self.citations.add(event, heard);
+    }
+
     /// Records that the states are not known from this event on.
     pub fn end(&mut self, event: EventId) {
         self.parts.end(event);
@@ -165,6 +176,7 @@ impl StateLog {
     pub fn write_to(self, trace: &mut Trace) {
         trace.texts.extend(self.texts);
         trace.texts.extend(self.parts.texts);
+        self.citations.write_to(trace);
     }
 }
 

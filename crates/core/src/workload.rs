@@ -16,6 +16,7 @@ pub mod chat;
 pub mod contracts;
 pub mod dht;
 pub mod echo;
+mod fact;
 pub mod g_counter;
 pub mod g_set;
 pub mod kafka;
@@ -36,6 +37,7 @@ use std::collections::BTreeMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
+pub use fact::Fact;
 pub use spelling::read_request;
 pub use topology::{Topology, TopologyError};
 
@@ -115,6 +117,13 @@ pub trait Workload: Api<Request: Wire, Response: Wire> {
 
     /// A short description of the response, such as `7`. Empty if there is nothing to show.
     fn describe_response(response: &Self::Response) -> String;
+
+    /// What an operation stores, and what its response has shown. Without facts, a story cannot
+    /// follow a lost or wrong value.
+    fn facts(request: &Self::Request, response: Option<&Self::Response>) -> Vec<Fact> {
+        let _ = (request, response);
+        Vec::new()
+    }
 }
 
 /// A type that can be written as bytes and read back.

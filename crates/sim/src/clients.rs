@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::workload::{Draw, Progress, Workload};
+use splitbrain_core::workload::{Draw, Fact, Progress, Workload};
 use splitbrain_core::{
     Described, End, ErrorCode, History, Injection, Key, MessageText, NodeId, Operation,
     OperationId, Outcome, ProcessId, RequestId, Stamp, Verdict,
@@ -275,6 +275,11 @@ impl<W: Workload> Operations for Clients<W> {
 
     fn describe(&self, operation: OperationId) -> Described {
         Described::new(&self.history.operations[operation.index()])
+    }
+
+    fn facts(&self, operation: OperationId) -> Vec<Fact> {
+        let operation = &self.history.operations[operation.index()];
+        W::facts(&operation.request, operation.response())
     }
 
     fn answer(&self, answer: Slot) -> MessageText {

@@ -8,6 +8,7 @@ use std::fmt;
 use std::panic::Location;
 
 use splitbrain_core::place::Meters;
+use splitbrain_core::workload::Fact;
 use splitbrain_core::{
     Described, DiskLoss, Injection, Lie, MessageText, NodeId, OperationId, Printed, ProcessId,
     Stamp, Time, Verdict,
@@ -424,6 +425,11 @@ pub trait Operations {
 
     /// Describes the operation in words.
     fn describe(&self, operation: OperationId) -> Described;
+
+    /// What the operation stores and has seen.
+    fn facts(&self, _operation: OperationId) -> Vec<Fact> {
+        Vec::new()
+    }
 
     /// The content of an answer.
     fn answer(&self, answer: Slot) -> MessageText;

@@ -257,6 +257,7 @@ impl Recorder {
         if !self.keeps_messages() {
             return Some(self.trace);
         }
+        self.trace.add_facts((0..operations).map(|id| cluster.operations().facts(OperationId(id))));
         self.trace.messages = self
             .contents
             .iter()

@@ -55,7 +55,7 @@ pub use explored::explore;
 pub use simulated::{replay, simulate};
 pub use splitbrain_core::{
     Api, CallId, Context, Damage, Data, Disk, ErrorCode, History, Node, NodeId, Ratio, Request,
-    RequestId, Response, Rpc, Shapes, Time, Verdict, Wal, ms, us, workload,
+    RequestId, Response, Rpc, Shapes, Time, Verdict, Wal, ms, story, us, workload,
 };
 /// The explorer as a library. It goes through every run of a small cluster, within bounds.
 pub use splitbrain_explore as explore;

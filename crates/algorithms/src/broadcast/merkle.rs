@@ -145,6 +145,7 @@ impl Node for Merkle {
 }
 
 impl Merkle {
+    #[track_caller]
     fn compare(&self, cx: &mut Context<Self>, with: NodeId, range: Part) {
         let parts = range.parts().map(|part| self.tree.checksum(part)).collect();
         cx.send(with, Message::Compare { range, parts });

@@ -31,6 +31,10 @@ use splitbrain_algorithms::time::lamport::{LamportClock, Stamp};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
 use splitbrain_core::{NodeId, RequestId, Shapes};
 
+/// The rule that all nodes assert together.
+const ONE_ORDER: &str =
+    "all deliver the same, in the same order: delivery {subject} is message #{value}";
+
 /// The process as a node.
 pub type TotalOrderBroadcast = Perfect<TotalOrder>;
 
@@ -201,7 +205,7 @@ impl TotalOrder {
         let Some(Pending { txns, .. }) = self.pending.remove(&name) else { return };
         self.delivered += 1;
         let who = u64::from(name.by.0) << 32 | name.number;
-        turn.agree("all deliver the same, in the same order", self.delivered, who);
+        turn.agree(ONE_ORDER, self.delivered, who);
         let answers: Vec<Vec<Op>> = txns.into_iter().map(|txn| self.run(txn)).collect();
         if let Some(own) = self.own.take_if(|own| own.name == name) {
             for (id, txn) in own.clients.into_iter().zip(answers) {

@@ -190,6 +190,7 @@ const fn words(entry: &Entry<Command>) -> &'static str {
 
 /// The transactions, from the client into the log.
 impl Replica {
+    #[track_caller]
     fn ask(&mut self, cx: &mut Context<Self>, transactions: Vec<Transaction>) {
         match self.raft.leader() {
             Some(leader) if leader == cx.id() => self.propose(transactions),
@@ -263,6 +264,7 @@ impl Replica {
     }
 }
 
+#[track_caller]
 fn answer(cx: &mut Context<Replica>, id: RequestId, receipt: Receipt) {
     let Receipt { outcome, gas, .. } = receipt;
     cx.reply(id, Response::TransactOk { outcome, gas });

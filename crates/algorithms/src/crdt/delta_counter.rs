@@ -196,6 +196,7 @@ impl DeltaCounter {
         self.deltas = self.deltas.split_off(&(by_all.unwrap_or(0) + 1));
     }
 
+    #[track_caller]
     fn save(&self, cx: &mut Context<Self>) {
         cx.disk.set((self.boot, self.tallies.clone()));
         cx.sync();

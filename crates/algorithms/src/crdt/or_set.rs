@@ -103,6 +103,7 @@ impl Node for OrSetNode {
 
 impl OrSetNode {
     /// Adds an element. If it is there, this is a remove and an add.
+    #[track_caller]
     fn put(&mut self, cx: &mut Context<Self>, element: u64) {
         self.set.put(cx.id(), element, ());
         cx.disk.set(self.set.clone());

@@ -274,6 +274,7 @@ impl Swim {
 
 /// The claims.
 impl Swim {
+    #[track_caller]
     fn send(&self, cx: &mut Context<Self>, to: NodeId, body: Body) {
         cx.send(to, Message { claims: self.members.clone(), body });
     }
@@ -302,6 +303,7 @@ impl Swim {
     }
 
     /// Starts a new incarnation of this node.
+    #[track_caller]
     fn live(&mut self, cx: &mut Context<Self>, incarnation: u64) {
         cx.disk.set(incarnation);
         cx.sync(); // rule 6

@@ -14,6 +14,10 @@ use super::{
     ViewChange, Vote, digest_of, is_from_client,
 };
 
+/// The rule that all nodes assert together.
+const ONE_REQUEST: &str =
+    "one request for each place in the log: place {subject} has request #{value}";
+
 /// The number of places between two checkpoints.
 pub(super) const INTERVAL: u64 = 10;
 /// The number of places after the last stable checkpoint that can be used.
@@ -307,6 +311,7 @@ impl Pbft {
         cx.set_timer(Timer::Patience, PATIENCE * (1 << self.attempts.min(DOUBLED_MAX)));
     }
 
+    #[track_caller]
     fn reply(&mut self, cx: &mut Context<Self>, ask: &Ask, answer: Answer) {
         let (client, time) = (ask.client, ask.time);
         if client.node == cx.id() {
@@ -335,6 +340,7 @@ impl Pbft {
 /// Normal operation [pbft §4.2].
 impl Pbft {
     /// Puts the state on disk. When this returns, others may see it: rule 6.
+    #[track_caller]
     pub(super) fn keep(&self, cx: &mut Context<Self>) {
         cx.disk.set(self.kept.clone());
         cx.sync();
@@ -466,7 +472,7 @@ impl Pbft {
             let Some((digest, ask)) = slot.and_then(|slot| slot.committed(self.group)) else {
                 break;
             };
-            cx.agree("one request for each place in the log", number, digest.0);
+            cx.agree(ONE_REQUEST, number, digest.0);
             let ask = ask.map(|ask| ask.unverified().clone());
             let answer = self.kept.service.execute(ask.as_ref());
             if let (Some(ask), Some(answer)) = (&ask, answer) {

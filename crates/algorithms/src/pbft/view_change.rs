@@ -40,6 +40,7 @@ pub fn plan(
 
 impl Pbft {
     /// Leaves the old view for good, and tells all others what was prepared in it.
+    #[track_caller]
     pub(super) fn want(&mut self, cx: &mut Context<Self>, view: u64) {
         (self.kept.view, self.kept.is_changing, self.is_timed) = (view, true, false);
         self.watched = None;

@@ -277,6 +277,7 @@ impl ProofOfStake {
     }
 
     /// Takes a valid block whose predecessor is known.
+    #[track_caller]
     fn learn(&mut self, cx: &mut Context<Self>, block: Signed<Block>) {
         cx.disk.append(Record::Block(block.clone()));
         cx.sync();
@@ -358,7 +359,7 @@ impl ProofOfStake {
         cx.sync(); // rule 7
         for Vote { validator, link } in votes.iter().map(Signed::unverified) {
             let at = ledger::hash(&(validator, link.target.height));
-            cx.agree("an honest validator votes once for each height", at, ledger::hash(link));
+            cx.agree(ONE_VOTE, at, ledger::hash(link));
         }
         self.voted = Some(link);
         for vote in &votes {
@@ -385,6 +386,7 @@ const ACCOUNTABLE: &str = "if two checkpoints of one height are justified, at le
                            stake has provably voted twice";
 const ONE_HISTORY: &str = "no two conflicting checkpoints are final: block #{value} is final at \
                            height {subject}";
+const ONE_VOTE: &str = "an honest validator votes once for each height: it votes for link #{value}";
 
 /// The followed chain.
 impl ProofOfStake {

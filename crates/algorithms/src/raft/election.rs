@@ -18,7 +18,7 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_core::NodeId;
+use splitbrain_core::{NodeId, story};
 
 use super::{Command, Message, Output, Patience, Raft, RequestVote, RequestVoteReply, Role};
 
@@ -97,7 +97,7 @@ impl<C: Command> Raft<C> {
         let configuration = self.configuration();
         for voter in configuration.members() {
             if voter != self.id && configuration.is_voter(voter) {
-                out.send.push((voter, question(self.log.last_id(), self.id)));
+                out.post(voter, question(self.log.last_id(), self.id));
             }
         }
     }
@@ -129,11 +129,16 @@ impl<C: Command> Raft<C> {
             self.voted_for = Some(request.candidate_id);
             out.hard_state = true;
             self.leader_alive = false;
+            story::decided(|| {
+                let [its, own] = [request.last_log, self.log.last_id()]
+                    .map(|last| format!("entry {} of term {}", last.index.0, last.term.0));
+                format!("votes for {from}, whose log ends with {its}; its own ends with {own}")
+            });
             // [raft §5.2] A vote that was granted restarts the election timer; any other does not.
             out.election = Some(Patience::Both);
         }
         let reply = RequestVoteReply { term: self.current_term, vote_granted };
-        out.send.push((from, Message::RequestVoteReply(reply)));
+        out.post(from, Message::RequestVoteReply(reply));
     }
 
     pub(super) fn on_request_vote_reply(
@@ -168,7 +173,7 @@ impl<C: Command> Raft<C> {
         // A refusal contains our own term, so that a candidate with an old term learns it.
         let term = if vote_granted { request.term } else { self.current_term };
         let reply = RequestVoteReply { term, vote_granted };
-        out.send.push((from, Message::PreVoteReply(reply)));
+        out.post(from, Message::PreVoteReply(reply));
     }
 
     pub(super) fn on_pre_vote_reply(

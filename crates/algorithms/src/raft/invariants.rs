@@ -31,10 +31,12 @@ pub enum Fact {
 
 const ELECTION_SAFETY: &str = "one leader per term [raft §5.2]: n{value} leads in term {subject}";
 const ONE_VOTE: &str = "one vote per server and term [raft §5.2]: it is for n{value}";
-const LOG_MATCHING: &str = "an index and a term identify one entry and all before it [raft §5.3]";
+const LOG_MATCHING: &str =
+    "an index and a term identify one entry and all before it [raft §5.3]: it is entry #{value}";
 const COMMITTED: &str =
     "one committed entry per index [raft §5.4]: entry {subject} is of term {value}";
-const STATE_MACHINE_SAFETY: &str = "equal logs, equal state machines [raft §5.4.3]";
+const STATE_MACHINE_SAFETY: &str =
+    "equal logs, equal state machines [raft §5.4.3]: entry {subject} leaves state #{value}";
 
 /// The facts that a server has reported since its start, as far as they are needed.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]

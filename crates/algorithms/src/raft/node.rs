@@ -413,6 +413,7 @@ impl RaftKv {
         self.ask(cx, asks);
     }
 
+    #[track_caller]
     fn ask(&self, cx: &mut Context<impl Host>, asks: Vec<Ask>) {
         if !asks.is_empty() {
             cx.send(self.clerk.leader(), Message::Ask { boot: self.boot, asks });
@@ -443,6 +444,7 @@ fn answer(cx: &mut Context<impl Host>, applied: Applied) {
     }
 }
 
+#[track_caller]
 fn tell(cx: &mut Context<impl Host>, Owner { node, boot }: Owner, told: Told) {
     cx.send(node, Message::Told { boot, told });
 }

@@ -15,17 +15,17 @@
 //!             more if they do not fit. Followers learn a new commit index from the next message.
 //! READ NEXT   progress.rs for the speed of sending; read.rs
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use litemap::LiteMap;
-use splitbrain_core::{NodeId, Time};
+use splitbrain_core::{NodeId, Time, story};
 
 use super::read::Read;
 use super::transfer::Transfer;
 use super::{
-    AppendEntries, AppendEntriesReply, Appended, Command, Entry, Index, LogId, Message, Mode,
-    NotLeader, Output, Patience, Payload, Progress, Raft, Role,
+    AppendEntries, AppendEntriesReply, Appended, Command, Configuration, Entry, Index, LogId,
+    Message, Mode, NotLeader, Output, Patience, Payload, Progress, Raft, Role,
 };
 
 /// Figure 2's volatile state on leaders, with additions from the thesis.
@@ -58,7 +58,9 @@ impl Leader {
 /// The leader.
 impl<C: Command> Raft<C> {
     /// Becomes the leader after a won election.
+    #[track_caller]
     pub(super) fn become_leader(&mut self, out: &mut Output<C>) {
+        story::decided(|| self.victory());
         assert!(matches!(self.role, Role::Candidate { .. }), "only candidates win elections");
         let last = self.log.last_index();
         self.role = Role::Leader(Box::new(Leader {
@@ -162,6 +164,7 @@ impl<C: Command> Raft<C> {
 
     /// Sends one AppendEntries with at most `entries_max` entries, or the snapshot if earlier
     /// entries are gone.
+    #[track_caller]
     fn send_append(&mut self, peer: NodeId, entries_max: u64, out: &mut Output<C>) {
         let message_bytes = self.options.message_bytes;
         let Role::Leader(leader) = &mut self.role else { return };
@@ -190,7 +193,7 @@ impl<C: Command> Raft<C> {
             leader_commit: self.commit_index,
             round: leader.round,
         };
-        out.send.push((peer, Message::AppendEntries(message)));
+        out.post(peer, Message::AppendEntries(message));
     }
 
     pub(super) fn on_append_entries_reply(
@@ -247,7 +250,42 @@ impl<C: Command> Raft<C> {
         // [raft §5.4.2] Never by counting copies of an entry of an earlier term.
         if n > self.commit_index && self.log.term_at(n) == Some(self.current_term) {
             self.commit_index = n;
+            story::decided(|| self.commitment());
             self.continue_change(out);
+        }
+    }
+
+    /// The grounds on which this server begins to lead, in words.
+    fn victory(&self) -> String {
+        let votes = match &self.role {
+            Role::Candidate { votes } | Role::PreCandidate { votes } => format!("{votes:?}"),
+            Role::Follower { .. } | Role::Leader(_) => "{}".into(),
+        };
+        format!("wins term {} with votes {votes} of {}", self.current_term.0, self.electorate())
+    }
+
+    /// The grounds on which the leader has committed an entry, in words.
+    fn commitment(&self) -> String {
+        let (index, term) = (self.commit_index, self.current_term.0);
+        let of = self.log.term_at(index).unwrap_or_default().0;
+        let mut copies = BTreeSet::from_iter((self.durable >= index).then_some(self.id));
+        if let Role::Leader(leader) = &self.role {
+            copies
+                .extend(leader.peers.iter().filter(|it| it.1.match_index >= index).map(|it| it.0));
+        }
+        let voters = self.electorate();
+        format!(
+            "commits entry {} of term {of} in term {term}, with copies at {copies:?} of {voters}",
+            index.0
+        )
+    }
+
+    fn electorate(&self) -> String {
+        let Configuration { voters, outgoing, .. } = self.configuration();
+        if outgoing.is_empty() {
+            format!("{voters:?}")
+        } else {
+            format!("{voters:?} and {outgoing:?}")
         }
     }
 
@@ -277,7 +315,7 @@ impl<C: Command> Raft<C> {
             self.append_entries(request, out)
         };
         let reply = AppendEntriesReply { term: self.current_term, result, round };
-        out.send.push((from, Message::AppendEntriesReply(reply)));
+        out.post(from, Message::AppendEntriesReply(reply));
     }
 
     fn append_entries(&mut self, request: AppendEntries<C>, out: &mut Output<C>) -> Appended {

@@ -17,7 +17,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use splitbrain_core::NodeId;
+use splitbrain_core::{NodeId, story};
 
 use super::{
     Command, Configuration, Entry, Index, Leader, Log, LogId, Message, Options, Payload, Snapshot,
@@ -146,6 +146,15 @@ impl<C> Output<C> {
     }
 }
 
+impl<C: Command> Output<C> {
+    /// Adds a message. A story cites the caller for it.
+    #[track_caller]
+    pub(super) fn post(&mut self, to: NodeId, message: Message<C>) {
+        story::queued(to, &message);
+        self.send.push((to, message));
+    }
+}
+
 impl<C: Command> Raft<C> {
     /// Starts a server, for the first time or after a crash. The caller must restore the state
     /// machine from the snapshot.
@@ -256,7 +265,15 @@ impl<C: Command> Raft<C> {
     }
 
     /// Removes the entry at `from` and all after it.
+    #[track_caller]
     pub(super) fn truncate(&mut self, from: Index, out: &mut Output<C>) {
+        story::decided(|| {
+            format!(
+                "cuts its log from {} entries to {}",
+                self.log.last_index().0,
+                from.0.saturating_sub(1)
+            )
+        });
         assert!(from > self.commit_index, "committed entries are never removed");
         self.log.truncate(from);
         self.durable = self.durable.min(from.previous());

@@ -15,7 +15,7 @@
 //! READ NEXT   configuration.rs → membership.rs
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::NodeId;
+use splitbrain_core::{NodeId, story};
 
 use super::{
     AppendEntriesReply, Appended, Command, Configuration, Index, InstallSnapshot,
@@ -66,7 +66,12 @@ impl<C: Command> Raft<C> {
         is_new.then(|| self.replace_beginning(snapshot, out))
     }
 
+    #[track_caller]
     fn replace_beginning(&mut self, snapshot: Snapshot, out: &mut Output<C>) -> Log<C> {
+        story::decided(|| {
+            let (covered, last) = (snapshot.last_included.index.0, self.log.last_index().0);
+            format!("takes a snapshot up to entry {covered}; its log has {last} entries")
+        });
         let base = snapshot.last_included;
         let replaced = self.log.compact(base); // rule 3
         let last = self.log.last_index();
@@ -101,7 +106,7 @@ impl<C: Command> Raft<C> {
             data: data[*offset..end].to_vec(),
             done: end == data.len(),
         };
-        out.send.push((peer, Message::InstallSnapshot(message)));
+        out.post(peer, Message::InstallSnapshot(message));
     }
 
     pub(super) fn on_install_snapshot_reply(
@@ -154,7 +159,7 @@ impl<C: Command> Raft<C> {
                 }),
             }
         };
-        out.send.push((from, reply));
+        out.post(from, reply);
     }
 
     /// Adds a piece to the incoming snapshot. Returns the number of bytes so far. `None` if it is

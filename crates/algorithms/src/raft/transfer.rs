@@ -46,7 +46,7 @@ impl<C: Command> Raft<C> {
         let stored = leader.peers.get(&peer).map(|progress| progress.match_index);
         if target == Some(peer) && stored == Some(self.log.last_index()) {
             let message = Message::TimeoutNow(TimeoutNow { term: self.current_term });
-            out.send.push((peer, message));
+            out.post(peer, message);
         }
     }
 

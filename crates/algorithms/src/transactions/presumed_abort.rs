@@ -42,7 +42,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::transactions::{Shard, Txn, parts, whole};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
-use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes};
+use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, story};
 use splitbrain_core::{Wal, ms, us};
 
 /// The rule that all nodes come to the same decision.
@@ -240,7 +240,9 @@ impl PresumedAbort {
     }
 
     /// Sends a message after the next sync.
+    #[track_caller]
     fn promise(&mut self, cx: &mut Context<Self>, to: NodeId, message: Message) {
+        story::queued(to, &message);
         self.gather(cx);
         self.promises.push((to, message));
     }
@@ -340,6 +342,7 @@ impl PresumedAbort {
     }
 
     /// [mohan1986 §3] Rule 4: an abort needs neither a record nor confirmations.
+    #[track_caller]
     fn abort(&mut self, cx: &mut Context<Self>, txn: Txn) -> Option<Open> {
         let open = self.open.remove(&txn)?;
         cx.cancel_timer(Timer::Votes(txn));
@@ -358,6 +361,7 @@ impl PresumedAbort {
     }
 
     /// Sends the commit to the participants that have not confirmed it.
+    #[track_caller]
     fn tell(&self, cx: &mut Context<Self>, txn: Txn) {
         let Some(participants) = self.unconfirmed.get(&txn) else { return };
         for node in participants {

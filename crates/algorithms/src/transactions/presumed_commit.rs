@@ -375,6 +375,7 @@ impl PresumedCommit {
         }
     }
 
+    #[track_caller]
     fn abort(&mut self, cx: &mut Context<Self>, txn: Txn, code: ErrorCode, why: &str) {
         let Some(open) = self.open.remove(&txn) else { return };
         cx.cancel_timer(Timer::Votes(txn));

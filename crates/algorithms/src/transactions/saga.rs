@@ -35,6 +35,9 @@ use splitbrain_algorithms::transactions::Txn;
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
+/// The rule that all nodes assert together.
+const ONE_END: &str = "a saga is counted or cancelled: the saga is {value:counted|cancelled}";
+
 /// The time to wait before an order is repeated.
 const RETRY: Duration = ms(100);
 /// The node that keeps the counter.
@@ -263,6 +266,7 @@ impl Saga {
     }
 
     /// Orders the work of the current stage, and repeats the order until it is confirmed.
+    #[track_caller]
     fn order(&self, cx: &mut Context<Self>, saga: Txn) {
         if let Some((to, work)) = self.next(cx, saga) {
             cx.send(to, Message::Order { saga, work });
@@ -355,7 +359,7 @@ impl Saga {
         let gone = self.cancelled.contains(&saga);
         cx.always(!(gone && self.seats.contains(&saga)), "no seat for a saga that was cancelled");
         if gone || matches!(work, Work::Count(_)) {
-            cx.agree("a saga is counted or cancelled", Fingerprint::of(&saga).0, u64::from(gone));
+            cx.agree(ONE_END, Fingerprint::of(&saga).0, u64::from(gone));
         }
     }
 }

@@ -303,6 +303,7 @@ impl ThreePhaseCommit {
         }
     }
 
+    #[track_caller]
     fn learn(&mut self, cx: &mut Context<Self>, txn: Txn, known: Known) {
         if self.doubts.get(&txn).is_some_and(|doubt| doubt.known < known) {
             if let Known::End(commit) = known {
@@ -314,6 +315,7 @@ impl ThreePhaseCommit {
     }
 
     /// Saves a record. When this returns, others may learn of it.
+    #[track_caller]
     fn remember(&mut self, cx: &mut Context<Self>, record: Record) {
         self.replay(&record);
         cx.disk.append(record);
@@ -436,6 +438,7 @@ impl ThreePhaseCommit {
         self.ask(cx, txn);
     }
 
+    #[track_caller]
     fn decide(&mut self, cx: &mut Context<Self>, txn: Txn, commit: bool) {
         let Some(Lead { ops, participants, request, .. }) = self.leads.remove(&txn) else { return };
         cx.cancel_timer(Timer::Answers(txn));

@@ -43,6 +43,10 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 use super::replica::{Answer, Disk, Entry, Place, Table};
 use super::service::{LEASE, Service, View};
 
+/// The rule that all nodes assert together.
+const ONE_PLACE: &str =
+    "an answered request keeps its place in the history: place {subject} has request #{value}";
+
 /// The view service.
 const SERVICE: NodeId = NodeId(0);
 /// The time between two signs of life.
@@ -257,7 +261,7 @@ impl Chain {
         }
         for (at, Entry { gateway, id, .. }) in (start as u64..).zip(entries) {
             let name = (u64::from(id.client) << 32) | u64::from(id.sequence);
-            cx.agree("an answered request keeps its place in the history", at, name);
+            cx.agree(ONE_PLACE, at, name);
             if let Some(answer) = self.table.answer(gateway, id) {
                 cx.send(gateway, Message::Answer { id, answer: answer.clone() }); // rule 3
             }

@@ -41,6 +41,10 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 use super::replica::{Answer, Disk, Entry, Place, Table};
 use super::service::{Service, View};
 
+/// The rule that all nodes assert together.
+const ONE_PLACE: &str =
+    "an answered request keeps its place in the history: place {subject} has request #{value}";
+
 /// The view service.
 const SERVICE: NodeId = NodeId(0);
 /// The time between two signs of life.
@@ -276,7 +280,7 @@ impl Primary {
         let done = backups.iter().map(stored).min().unwrap_or(cx.disk.log().len()); // rule 1
         for entry in cx.disk.log().get(self.done..done).unwrap_or_default().to_vec() {
             let name = (u64::from(entry.id.client) << 32) | u64::from(entry.id.sequence);
-            cx.agree("an answered request keeps its place in the history", self.done as u64, name);
+            cx.agree(ONE_PLACE, self.done as u64, name);
             self.table.apply(&entry);
             self.done += 1;
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Topology, Workload, list, list_or_null, scattered};
+use super::{Draw, Fact, Spelling, Topology, Workload, list, list_or_null, scattered};
 use crate::{Api, NodeId};
 
 /// Clients send messages to nodes and read the messages that a node knows.
@@ -103,6 +103,14 @@ impl Workload for Broadcast {
         match response {
             Response::TopologyOk | Response::BroadcastOk => String::new(),
             Response::ReadOk { messages } => list(messages),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Broadcast { message }, _) => vec![Fact::Adds(*message)],
+            (_, Some(Response::ReadOk { messages })) => Fact::of_elements(messages.iter().copied()),
+            _ => Vec::new(),
         }
     }
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Workload, key_name, scattered};
+use super::{Draw, Fact, Spelling, Workload, key_name, scattered};
 use crate::{Api, Time, ms};
 pub use database::{Database, Message};
 
@@ -165,6 +165,16 @@ impl Workload for Cache {
         match response {
             Response::ReadOk { row } => row.value.to_string(),
             Response::WriteOk { .. } => String::new(),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (&Request::Write { key, value }, _) => vec![Fact::Writes { key, value }],
+            (&Request::Read { key }, Some(Response::ReadOk { row })) => {
+                vec![Fact::Reads { key, value: row.value }]
+            }
+            _ => Vec::new(),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Workload, list, list_or_null};
+use super::{Draw, Fact, Spelling, Workload, list, list_or_null};
 use crate::Api;
 
 /// Clients post messages, read the conversation, and ask how two messages are related.
@@ -173,6 +173,14 @@ impl Workload for Chat {
             Response::PostOk => String::new(),
             Response::ReadOk { messages } => list(messages),
             Response::CompareOk { relation } => relation.words().into(),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Post { message }, _) => vec![Fact::Adds(*message)],
+            (_, Some(Response::ReadOk { messages })) => Fact::of_elements(messages.iter().copied()),
+            _ => Vec::new(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Workload};
+use super::{Draw, Fact, Spelling, Workload};
 use crate::Api;
 
 /// Clients store values, and look them up by their keys. The key of a value is its hash, so anyone
@@ -128,6 +128,16 @@ impl Workload for Dht {
             Response::StoreOk => String::new(),
             Response::FindOk { value: None } => "nothing".into(),
             Response::FindOk { value: Some(value) } => value.to_string(),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Store { value }, _) => vec![Fact::Adds((*value).into())],
+            (&Request::Find { key }, Some(&Response::FindOk { value: Some(value) })) => {
+                vec![Fact::Reads { key: key.into(), value: value.into() }]
+            }
+            _ => Vec::new(),
         }
     }
 }

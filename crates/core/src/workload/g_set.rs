@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Workload, list, list_or_null, scattered};
+use super::{Draw, Fact, Spelling, Workload, list, list_or_null, scattered};
 use crate::Api;
 
 /// Clients add elements and read the set.
@@ -88,6 +88,14 @@ impl Workload for GSet {
         match response {
             Response::AddOk => String::new(),
             Response::ReadOk { value } => list(value),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Add { element }, _) => vec![Fact::Adds(*element)],
+            (_, Some(Response::ReadOk { value })) => Fact::of_elements(value.iter().copied()),
+            _ => Vec::new(),
         }
     }
 }

@@ -20,7 +20,7 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{Draw, Progress, Spelling, Workload, key_name};
+use super::{Draw, Fact, Progress, Spelling, Workload, key_name};
 use crate::Api;
 use crate::shared_sort::map_of;
 
@@ -376,6 +376,13 @@ impl Workload for Kafka {
                     offsets.iter().map(|(log, offset)| format!("{log} at {offset}")).collect();
                 few(&parts)
             }
+        }
+    }
+
+    fn facts(request: &Request, _: Option<&Response>) -> Vec<Fact> {
+        match request {
+            Request::Send { msg, .. } => vec![Fact::Adds(*msg)],
+            _ => Vec::new(),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Draw, Spelling, Workload, list};
+use super::{Draw, Fact, Spelling, Workload, list};
 use crate::{Api, Fingerprint};
 
 /// Clients pay with coins, and read the list of all payments. Some clients try to spend a coin that
@@ -114,6 +114,16 @@ impl Workload for Ledger {
                     payments.iter().map(|payment| format!("{}→{}", payment.coin, payment.to));
                 list(&shown.collect::<Vec<_>>())
             }
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Pay(payment), _) => vec![Fact::Adds(payment.coin)],
+            (_, Some(Response::ReadOk { payments })) => {
+                Fact::of_elements(payments.iter().map(|payment| payment.coin))
+            }
+            _ => Vec::new(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Workload, key_name, scattered};
+use super::{Draw, Fact, Spelling, Workload, key_name, scattered};
 use crate::Api;
 
 /// Clients read, write and compare-and-set single keys.
@@ -166,6 +166,18 @@ impl Workload for LinKv {
         match response {
             Response::ReadOk { value } => value.to_string(),
             Response::WriteOk | Response::CasOk => String::new(),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (&(Request::Write { key, value } | Request::Cas { key, to: value, .. }), _) => {
+                vec![Fact::Writes { key, value }]
+            }
+            (&Request::Read { key }, Some(&Response::ReadOk { value })) => {
+                vec![Fact::Reads { key, value }]
+            }
+            _ => Vec::new(),
         }
     }
 }

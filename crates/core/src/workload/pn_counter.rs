@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Draw, Spelling, Workload};
+use super::{Draw, Fact, Spelling, Workload};
 use crate::Api;
 
 /// Clients add to a counter and read it.
@@ -83,6 +83,14 @@ impl Workload for PnCounter {
         match response {
             Response::AddOk => String::new(),
             Response::ReadOk { value } => value.to_string(),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Add { delta }, _) => vec![Fact::Counts((*delta).into())],
+            (_, Some(Response::ReadOk { value })) => vec![Fact::SeesCount((*value).into())],
+            _ => Vec::new(),
         }
     }
 }

@@ -13,7 +13,7 @@ mod directory;
 use serde::{Deserialize, Serialize};
 
 use super::lin_kv::{self, LinKv};
-use super::{Draw, Spelling, Workload};
+use super::{Draw, Fact, Spelling, Workload};
 use crate::{Api, NodeId};
 pub use configuration::Configuration;
 pub use directory::{Directory, Message};
@@ -146,6 +146,16 @@ impl Workload for ShardedKv {
         match response {
             Response::JoinOk | Response::LeaveOk => String::new(),
             Response::Store(response) => LinKv::describe_response(response),
+        }
+    }
+
+    fn facts(request: &Request, response: Option<&Response>) -> Vec<Fact> {
+        match (request, response) {
+            (Request::Store(request), Some(Response::Store(response))) => {
+                LinKv::facts(request, Some(response))
+            }
+            (Request::Store(request), _) => LinKv::facts(request, None),
+            _ => Vec::new(),
         }
     }
 }

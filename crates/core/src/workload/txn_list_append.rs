@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::transaction::{self, Access, Triple, Value, words};
-use super::{Draw, Workload, key_name, scattered};
+use super::{Draw, Fact, Workload, key_name, scattered};
 use crate::Api;
 
 /// Clients send transactions of reads of lists and appends to lists.
@@ -141,6 +141,14 @@ impl Workload for TxnListAppend {
         });
         let reads: Vec<_> = reads.collect();
         if reads.is_empty() { String::new() } else { words(&reads) }
+    }
+
+    fn facts(Request::Txn { txn }: &Request, response: Option<&Response>) -> Vec<Fact> {
+        let facts = |op: &Op| match op {
+            Op::Append { element, .. } => vec![Fact::Adds(*element)],
+            Op::Read { list, .. } => Fact::of_elements(list.iter().flatten().copied()),
+        };
+        response.map_or(txn, |Response::TxnOk { txn }| txn).iter().flat_map(facts).collect()
     }
 }
 

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::transaction::{self, Access, Triple, Value, words};
-use super::{Draw, Workload, key_name, scattered};
+use super::{Draw, Fact, Workload, key_name, scattered};
 use crate::Api;
 
 /// Clients send transactions of reads and writes of registers.
@@ -137,6 +137,14 @@ impl Workload for TxnRwRegister {
         });
         let reads: Vec<_> = reads.collect();
         if reads.is_empty() { String::new() } else { words(&reads) }
+    }
+
+    fn facts(Request::Txn { txn }: &Request, response: Option<&Response>) -> Vec<Fact> {
+        let fact = |op: &Op| match *op {
+            Op::Write { key, value } => Some(Fact::Writes { key, value }),
+            Op::Read { key, value } => value.map(|value| Fact::Reads { key, value }),
+        };
+        response.map_or(txn, |Response::TxnOk { txn }| txn).iter().filter_map(fact).collect()
     }
 }
 

@@ -163,6 +163,7 @@ impl Journal {
         }
         let texts = messages.first.iter().chain(&messages.last);
         trace.messages = texts.map(|text| message_text(text)).collect();
+        trace.add_facts(history.operations.iter().map(|it| W::facts(&it.request, it.response())));
         trace.digest = Fingerprint::of(&trace.events).0;
         trace
     }

@@ -162,7 +162,10 @@ impl World<'_> {
         let clocks = self.hosts[node.index()].clock.read(self.now);
         let cost = if self.queues.is_some() { self.cost(node, input) } else { 0 };
         let mut acts = std::mem::take(&mut self.acts);
-        let outcome = self.cluster.handle(node, input, clocks, &mut acts);
+        let outcome = match self.states {
+            None => self.cluster.handle(node, input, clocks, &mut acts),
+            Some(_) => self.handle_and_cite(node, input, event, clocks, &mut acts),
+        };
         if let Err(failure) = outcome {
             self.discard(acts.drain(..));
             self.acts = acts;

@@ -5,11 +5,11 @@
 //! CAVEATS     Only short runs are repeated, and only those of typed nodes. If the states are
 //!             large, the changes end early, except for those of restarts.
 
-use splitbrain_core::{EventKind, NodeId, Printed, StateLog, Trace};
+use splitbrain_core::{EventKind, NodeId, Printed, StateLog, Trace, story};
 
 use super::{Detail, Subject, World, with_cluster};
 use crate::Recipe;
-use crate::cluster::{Cluster, Input};
+use crate::cluster::{Act, Clocks, Cluster, Failure, Input};
 use crate::recorder::{Cause, NO_EVENT, event_id};
 
 /// Traces with more events get no changes.
@@ -41,6 +41,28 @@ impl States {
 }
 
 impl World<'_> {
+    /// Runs the handler of this event, and records its lines of code, even if it panics.
+    #[cold]
+    pub(super) fn handle_and_cite(
+        &mut self,
+        node: NodeId,
+        input: Input,
+        event: Cause,
+        clocks: Clocks,
+        acts: &mut Vec<Act>,
+    ) -> Result<(), Failure> {
+        let mut handler = || self.cluster.handle(node, input, clocks, acts);
+        let Some(states) = self.states.as_mut().filter(|it| it.has_fields && !it.is_sampled) else {
+            return handler();
+        };
+        let (outcome, heard) = story::listening(handler);
+        let event = if matches!(input, Input::Setup) { states.starts[node.index()] } else { event };
+        if let Some(event) = event_id(event) {
+            states.log.cite(event, heard);
+        }
+        outcome
+    }
+
     /// Records the state of a node after the handler of this event.
     #[cold]
     pub(super) fn observe_state(&mut self, node: NodeId, input: Input, event: Cause) {

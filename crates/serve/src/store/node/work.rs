@@ -112,7 +112,8 @@ impl Store {
                 removed.extend(self.machine.members.former().filter(|it| members.is_member(*it)));
             }
             if H::LIMITS.checked {
-                cx.agree("equal logs, equal states", index.0, self.machine.digest());
+                let rule = "equal logs, equal states: entry {subject} leaves state #{value}";
+                cx.agree(rule, index.0, self.machine.digest());
             }
         }
         if left == 0 {

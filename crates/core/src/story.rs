@@ -1,0 +1,98 @@
+//! Tells the story of a failed run which line of a node has decided something.
+//!
+//! PROBLEM     A story cites the lines that call the context. But a protocol without I/O has no
+//!             context: it fills an outbox, and one loop sends all its messages.
+//! IDEA        [`decided`] and [`queued`] need no context. They do nothing, unless an engine
+//!             listens while it repeats a run for its story.
+//! RULES       They are no effects: a run, its events and its digest are the same without them.
+//! READ NEXT   state_change/citation.rs
+
+use std::cell::{Cell, RefCell};
+use std::fmt::Debug;
+use std::panic::Location;
+
+use crate::NodeId;
+
+// A node cannot read these variables, so they do not affect a run.
+std::thread_local! {
+    static IS_LISTENING: Cell<bool> = const { Cell::new(false) };
+    static HEARD: RefCell<Vec<Heard>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Says what the node has just decided, and on which grounds. A story that shows this handler cites
+/// this line, and prints the words after the name of the node. `what` is called only for a story,
+/// and must change nothing.
+///
+/// ```
+/// # use splitbrain_core::story;
+/// #[track_caller] // the story cites the caller, which has made the decision
+/// fn cut(log: &mut Vec<u64>, length: usize) {
+///     story::decided(|| format!("cuts its log from {} entries to {length}", log.len()));
+///     log.truncate(length);
+/// }
+/// ```
+#[inline]
+#[track_caller]
+pub fn decided(what: impl Fn() -> String) {
+    report(Deed::Decision, what);
+}
+
+/// Says that this line puts a message into an outbox. When the node sends it, now or in a later
+/// handler, a story cites this line in place of the one that empties the outbox. The message that
+/// is sent may wrap this one.
+///
+/// ```
+/// # use splitbrain_core::{NodeId, story};
+/// #[track_caller]
+/// fn post(outbox: &mut Vec<(NodeId, u64)>, to: NodeId, message: u64) {
+///     story::queued(to, &message);
+///     outbox.push((to, message));
+/// }
+/// ```
+#[inline]
+#[track_caller]
+pub fn queued(to: NodeId, message: &impl Debug) {
+    report(Deed::Queued(to), || format!("{message:?}"));
+}
+
+/// What a line of code has done.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Deed {
+    Decision,
+    Queued(NodeId),
+    Write,
+    Assertion,
+    Remark,
+}
+
+/// A deed of a handler, with its line and its words.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Heard {
+    pub(crate) deed: Deed,
+    pub(crate) at: &'static Location<'static>,
+    pub(crate) words: String,
+}
+
+/// Runs a handler, and returns its deeds with its result. `handler` must catch its panics.
+#[doc(hidden)]
+pub fn listening<T>(handler: impl FnOnce() -> T) -> (T, Vec<Heard>) {
+    IS_LISTENING.set(true);
+    let result = handler();
+    IS_LISTENING.set(false);
+    (result, HEARD.take())
+}
+
+#[inline]
+#[track_caller]
+pub(crate) fn report(deed: Deed, words: impl Fn() -> String) {
+    if IS_LISTENING.get() {
+        hear(deed, Location::caller(), &words);
+    }
+}
+
+#[cold]
+fn hear(deed: Deed, at: &'static Location<'static>, words: &dyn Fn() -> String) {
+    let words = words();
+    HEARD.with_borrow_mut(|heard| heard.push(Heard { deed, at, words }));
+}
