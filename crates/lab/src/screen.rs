@@ -207,7 +207,7 @@ impl Screen<'_> {
                 let mut room = rows.saturating_sub(
                     lines.len() + smallest.len() + faults.len() + metrics.len() + next.len(),
                 );
-                if parts.lacks_room(self.causes, room) {
+                if parts.is_crowded(self.causes, room) {
                     room += std::mem::take(&mut metrics).len();
                 }
                 if parts.lacks_room(self.causes, room) {

@@ -10,12 +10,14 @@
 
 mod figure;
 mod log;
+mod lost_entry;
 mod moment;
 mod small;
 mod table;
 mod timeline;
 mod tree;
 
+use splitbrain_core::workload::{Fact, key_name};
 use splitbrain_core::{EventId, Shape, SharedSort};
 use splitbrain_judges::show::visible::{clock, shown, width};
 
@@ -23,6 +25,7 @@ use crate::diagram::RunStep;
 use crate::evidence::{Evidence, Threads};
 use crate::style::{COLUMNS, Ink, Line, Style, page_width, write};
 use figure::Figure;
+pub(crate) use lost_entry::{Holds, LostEntry};
 use timeline::Timeline;
 
 /// The maximum number of rows of one figure.
@@ -37,6 +40,15 @@ pub fn all_shapes(evidence: &Evidence<'_>, style: Style) -> String {
 /// The same, but only the shapes in which the nodes differ, and in at most this number of rows.
 pub fn differing_shapes(evidence: &Evidence<'_>, rows: usize, style: Style) -> String {
     paragraph(Snapshot::decisive(evidence).differing(COLUMNS, rows.saturating_sub(1)), style)
+}
+
+/// The key under which a table would show the subject of a fact.
+fn key_of(fact: Fact) -> Option<String> {
+    match fact {
+        Fact::Adds(element) | Fact::SeesTwice(element) => Some(element.to_string()),
+        Fact::Writes { key, .. } | Fact::Reads { key, .. } => Some(key_name(key)),
+        _ => None,
+    }
 }
 
 fn paragraph(lines: Vec<Line>, style: Style) -> String {
@@ -112,7 +124,13 @@ impl Snapshot {
         let Some(moment) = moment::find(evidence, &timeline) else { return Self::default() };
         let mut figures = timeline.figures(|_| moment.event);
         if let Some(finding) = evidence.findings.first() {
-            figures.iter_mut().for_each(|figure| figure.finding = shown(&finding.sentence, 400));
+            let facts = evidence
+                .trace
+                .facts()
+                .into_iter()
+                .filter(|(id, _)| finding.operations.contains(id));
+            let keys: Vec<String> = facts.filter_map(|(_, fact)| key_of(fact)).collect();
+            figures.iter_mut().for_each(|figure| figure.keys.clone_from(&keys));
         }
         let mut remark = String::new();
         if let Some(loss) = moment.loss

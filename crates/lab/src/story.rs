@@ -6,24 +6,30 @@
 //!             along the causes. Then look for the causes of the wrong answer: messages to the
 //!             answering nodes that were lost, late or never sent, writes lost in a crash, changes
 //!             of role. Give each event a weight, and keep the heaviest.
-//! RULES       Each line has the time, one sentence, and at the end the line of code that sent the
-//!             message. Details below it show the message, and how the node's state has changed.
+//! RULES       Each line has the time, one sentence, and at the end the line of code that has
+//!             decided. Details below it show the message, and how the node's state has changed.
 //!             Events after the last answer are ignored, because they cannot have caused it.
 //! CAVEATS     Weights are a judgement, not a proof. The listing and the diagram show the whole
 //!             run.
-//! READ NEXT   evidence.rs → story.rs → story/details.rs → story/messages.rs → story/values.rs →
+//! READ NEXT   evidence.rs → story.rs → story/symptom.rs → story/decisions.rs → story/details.rs →
+//!             story/suspects.rs → story/entries.rs → story/messages.rs → story/values.rs →
 //!             story/conflict.rs → story/stuck.rs → story/timers.rs → story/silence.rs →
 //!             story/listing.rs
 
 mod conflict;
+mod decisions;
 mod details;
 mod endings;
+mod entries;
 mod excerpt;
 mod listing;
 mod messages;
+mod places;
 mod rows;
 mod silence;
 mod stuck;
+mod suspects;
+mod symptom;
 mod timers;
 mod values;
 mod words;
@@ -32,20 +38,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::workload::Fact;
 use splitbrain_core::{
     Described, Event, EventId, EventKind, LIES, OperationId, SharedSort, Time, TurningPoint,
     is_no_lie,
 };
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
-use splitbrain_judges::COUNTED_TWICE;
-use splitbrain_judges::show::visible::shown;
-use splitbrain_sim::{GOAL_MISSED, LEADS, OPEN_WORK, RUNAWAY};
+use splitbrain_judges::show::visible::{shown, width};
+use splitbrain_sim::LEADS;
 
+use decisions::{Citations, room_beside};
 pub(crate) use details::Changes;
 use details::is_increment;
 pub(crate) use listing::{Item, ItemKind, Rank, items, lost};
 pub use listing::{listing, transcript};
+use symptom::Symptom;
 pub use words::told;
 use words::{answered, input};
 pub(crate) use words::{crashed, reason, sentence};
@@ -67,7 +75,7 @@ pub struct StoryLine {
     pub at: Time,
     /// What happened, in one sentence. Safe to print.
     pub sentence: String,
-    /// The line of code that sent the message, `file:line`.
+    /// The line of code that has decided the step or sent the message, `file:line`.
     pub source: Option<String>,
     /// The event; the first one if the line stands for several equal events.
     pub event: EventId,
@@ -116,31 +124,35 @@ impl Story {
         operations.shared_sort();
         operations.dedup();
         let mut builder = StoryBuilder::new(evidence, threads, changes, operations, &first.events);
-        builder.is_surplus = first.sentence.contains(COUNTED_TWICE);
+        let symptom = Symptom::of(evidence, first, &builder.facts);
+        builder.is_surplus = symptom == Symptom::Surplus;
         builder.collect(&first.events);
         if let Some(turning_point) = &first.turning_point {
             builder.add_turning_point(turning_point);
         }
-        match (&*first.id, &*first.events) {
-            (RUNAWAY, _) => builder.add_floods(Time::ZERO, usize::MAX, weight::VIOLATED),
-            ("NODE-PANIC", [panic]) => {
-                builder.add_last_messages(*panic);
-                builder.add_sources_of_numbers(*panic, &first.sentence);
+        match symptom {
+            Symptom::Runaway => builder.add_floods(Time::ZERO, usize::MAX, weight::VIOLATED),
+            Symptom::Panic(panic) => {
+                builder.add_last_messages(panic);
+                builder.add_sources_of_numbers(panic, &first.sentence);
+                builder.add_lost_entry();
             }
-            ("LIVE-NEEDLESS-ELECTION", _) => builder.add_impatient_timer(),
-            ("LIVE-NO-PROGRESS" | "LIVE-UNAVAILABLE" | "LIVE-STANDSTILL", _) => {
-                builder.add_standstill();
+            Symptom::NeedlessElection => builder.add_impatient_timer(),
+            Symptom::Standstill => builder.add_standstill(),
+            Symptom::Unfinished => builder.add_last_changes(),
+            Symptom::Unanswered => builder.add_forgotten_request(),
+            Symptom::Doubled(element) => builder.add_doubled_value(element),
+            Symptom::OldRow { key, value } => builder.add_way_of_row(key, value),
+            Symptom::Lost(operation, element) => builder.add_lost_value(operation, element),
+            Symptom::Wrong | Symptom::Surplus => {
+                builder.add_source_of_answer(first.turning_point.as_ref().map(|it| it.event));
+                builder.add_lost_entry();
             }
-            (GOAL_MISSED | OPEN_WORK, _) => builder.add_last_changes(),
-            ("LIVE-UNANSWERED", _) => builder.add_forgotten_request(),
-            ("LEDGER-DOUBLE-SPEND" | "duplicate-elements", _) => builder.add_doubled_value(),
-            ("CACHE-STALE" | "CACHE-EXPIRED", _) => builder.add_way_of_row(),
-            (id, _) if id.ends_with("-LOST") => builder.add_lost_value(),
-            _ => builder.add_source_of_answer(first.turning_point.as_ref().map(|it| it.event)),
         }
-        if first.id.starts_with("LIVE-") || first.id.ends_with("-LOST") {
+        if symptom.is_omission() {
             builder.add_stopped_timers();
         }
+        builder.add_suspects();
         let lines = builder.heaviest(lines);
         Self { operations: builder.operations, lines }
     }
@@ -154,12 +166,15 @@ const WHOLE: RangeInclusive<usize> = 9..=16;
 const SENTENCE: usize = 52;
 /// The number of notes of a node that count as its last ones.
 const LAST_NOTES: usize = 2;
+/// Up to this number, each crash of a run is likely to matter.
+const FEW_CRASHES: usize = 2;
 /// The number of kinds of messages whose last one before a panic is shown.
 const KINDS_BEFORE_PANIC: usize = 2;
 
 /// The weights of the lines. A line lighter than `NOISE` is never shown, and one lighter than
 /// `WORTH_READING` only if there are too few others.
 mod weight {
+    pub(super) const SUSPECT: u32 = 102;
     pub(super) const VIOLATED: u32 = 100;
     pub(super) const TURNING_POINT: u32 = 99;
     pub(super) const BELIEVED: u32 = 98;
@@ -172,9 +187,12 @@ mod weight {
     pub(super) const RARE: u32 = 86;
     pub(super) const SILENCE: u32 = 84;
     pub(super) const UNINFORMED: u32 = 82;
+    pub(super) const REPEATED: u32 = 79;
     pub(super) const ROLE_OF_ANSWERER: u32 = 75;
     pub(super) const LAST_NOTE: u32 = 74;
+    pub(super) const SOURCE_OF_ANSWER: u32 = 73;
     pub(super) const ANSWER: u32 = 70;
+    pub(super) const HINT: u32 = 67;
     pub(super) const WORTH_READING: u32 = 66;
     pub(super) const LATE: u32 = 65;
     pub(super) const TWICE: u32 = 62;
@@ -197,7 +215,10 @@ struct StoryBuilder<'a> {
     changes: Changes<'a>,
     operations: Vec<OperationId>,
     /// The operations that add a value which all nodes must learn, each with its value.
-    values: Vec<(OperationId, &'a str)>,
+    values: Vec<(OperationId, String)>,
+    /// The facts of all operations of the run.
+    facts: Vec<(OperationId, Fact)>,
+    citations: Citations<'a>,
     /// The events in which nodes answered the operations, each with the node's lane.
     answers: Vec<(EventId, u16)>,
     /// The nodes whose answers are wrong or missing, and those that broke a rule or panicked.
@@ -237,19 +258,23 @@ impl<'a> StoryBuilder<'a> {
                 answers.push((answer, threads.lane(answer)));
             }
         }
-        let value = |id: &OperationId| {
-            let request = &evidence.operations[id.index()].request;
-            let is_put = |what: &&str| matches!(*what, "broadcast" | "add" | "post");
-            let (_, value) = request.split_once(' ').filter(|(what, _)| is_put(what))?;
-            Some((*id, value))
+        let mut facts = threads.trace.facts();
+        facts.retain(|(id, _)| id.index() < evidence.operations.len());
+        let value = |(id, fact): &(OperationId, Fact)| match fact {
+            _ if operations.binary_search(id).is_err() => None,
+            Fact::Adds(element) => Some((*id, element.to_string())),
+            Fact::Counts(amount) => Some((*id, amount.to_string())),
+            _ => None,
         };
-        let values = operations.iter().filter_map(value).collect();
+        let values = facts.iter().filter_map(value).collect();
         let mut builder = Self {
             evidence,
             threads,
             changes,
             operations,
             values,
+            facts,
+            citations: Citations::new(threads.trace),
             answers,
             erring: BTreeSet::new(),
             has_begun: BTreeSet::new(),
@@ -259,18 +284,24 @@ impl<'a> StoryBuilder<'a> {
             is_surplus: false,
             lines: Vec::new(),
         };
+        builder.find_erring(named);
+        builder.find_last_roles();
+        builder
+    }
+
+    /// Finds the nodes that have answered, or that these events happen at.
+    fn find_erring(&mut self, named: &[EventId]) {
+        let threads = self.threads;
         // An unanswered request may be stuck at each node that it has reached.
         let is_stuck = |flight: &&Flight| {
             let request = threads.root(flight.send).filter(|id| threads.completed(*id).is_none());
-            request.is_some_and(|id| builder.operations.binary_search(&id).is_ok())
+            request.is_some_and(|id| self.operations.binary_search(&id).is_ok())
         };
         let stuck = threads.flights.iter().filter(is_stuck).map(|flight| flight.to);
         let named = named.iter().filter(|id| id.index() < threads.trace.events.len());
         let erring = stuck.chain(named.map(|id| threads.lane(*id)));
         let erring = erring.filter(|lane| !threads.is_client(*lane));
-        builder.erring = erring.chain(builder.answers.iter().map(|(_, lane)| *lane)).collect();
-        builder.find_last_roles();
-        builder
+        self.erring = erring.chain(self.answers.iter().map(|(_, lane)| *lane)).collect();
     }
 
     /// Finds the last change of role of each node, and the last leader.
@@ -287,18 +318,29 @@ impl<'a> StoryBuilder<'a> {
         self.last_roles = last.into_values().collect();
     }
 
+    /// Adds a line with the decisions of its handler. `source` is cited if the handler has no line.
     fn add(&mut self, weight: u32, event: EventId, sentence: &str, source: Option<u32>) {
-        let trace = self.threads.trace;
+        // A line of code must not take the room of words that say what is missing.
+        let fits = |line: &&str| source.is_some() || width(sentence) <= room_beside(line);
+        let source =
+            self.deciding_line(event).filter(fits).or(source.map(|it| self.threads.trace.text(it)));
         self.lines.push((
             weight,
             StoryLine {
                 at: self.threads.at(event),
                 sentence: shown(sentence, 200),
-                source: source.map(|text| shown(trace.text(text), 200)),
+                source: source.map(|source| shown(source, 200)),
                 event,
-                says: String::new(),
+                says: self.handler_of(event).and_then(|it| self.decided(it)).unwrap_or_default(),
             },
         ));
+    }
+
+    /// Replaces the line of code of the line that was added last.
+    fn cite(&mut self, source: Option<&str>) {
+        if let Some((_, line)) = self.lines.last_mut() {
+            line.source = source.map(|source| shown(source, 200));
+        }
     }
 
     /// Adds details to the line that was added last.
@@ -320,12 +362,33 @@ impl<'a> StoryBuilder<'a> {
         self.detail(self.changes.of_handler(event));
     }
 
+    /// Adds a handler with a remark on what it does, and with the delay of its message.
+    fn add_remarked(&mut self, weight: u32, event: EventId, remark: Option<String>) {
+        let Some(sentence) = self.sentence(event) else { return };
+        self.add(weight, event, &sentence, self.threads.flight(event).and_then(|it| it.source));
+        self.detail(remark);
+        let message: Vec<String> =
+            [self.lateness(event), self.changes.body(event, "")].into_iter().flatten().collect();
+        self.detail((!message.is_empty()).then(|| message.join("; ")));
+        self.detail(
+            self.changes
+                .in_words(event, "")
+                .filter(|_| message.is_empty() || self.changes.has_room()),
+        );
+    }
+
     /// The heaviest lines, the heaviest first.
     fn heaviest(&mut self, wanted: RangeInclusive<usize>) -> Vec<StoryLine> {
         let mut lines = std::mem::take(&mut self.lines);
         lines.shared_sort_by_key(|(weight, line)| (std::cmp::Reverse(*weight), line.event));
         let mut seen = BTreeSet::new();
         lines.retain(|(weight, line)| *weight >= weight::NOISE && seen.insert(line.event));
+        // A decision is told once, although a role or a broken rule may follow from it.
+        let mut told = BTreeSet::new();
+        lines.retain(|(_, line)| {
+            let handler = self.handler_of(line.event).filter(|it| self.citations.has_decided(*it));
+            handler.is_none_or(|handler| told.insert(handler))
+        });
         // Equal notes share one line.
         let is_note = |id| matches!(self.threads.kind(id), EventKind::Note { .. });
         let mut notes: BTreeMap<(String, String), usize> = BTreeMap::new();
@@ -387,6 +450,8 @@ impl<'a> StoryBuilder<'a> {
             }
         }
         self.add_last_notes();
+        self.add_last_decisions();
+        self.add_sources_of_answers();
     }
 
     /// Adds the answers that the clients received.
@@ -499,6 +564,7 @@ impl<'a> StoryBuilder<'a> {
                         None => format!("{name} cannot know of {} yet", shown(&what, 40)),
                     };
                     self.add(weight::UNINFORMED, cause, &sentence, None);
+                    self.cite(None);
                     self.detail(why.and_then(|_| self.other_work(asked)));
                 }
             }
@@ -625,6 +691,7 @@ impl<'a> StoryBuilder<'a> {
         let forgotten = restart.and_then(|restart| self.changes.in_words(restart, ""));
         let only_counts = restart.is_some_and(|it| self.changes.of(it).iter().all(is_increment));
         let weight = match (lost, &forgotten) {
+            (1.., _) | (_, Some(_)) if self.is_one_of_many(crash) => weight::HINT,
             (1.., _) => weight::CRASH_WITH_LOSS,
             _ if self.changes.restart_after(crash).is_none() && self.answers.is_empty() => {
                 weight::CRASH_WITH_LOSS
@@ -638,6 +705,14 @@ impl<'a> StoryBuilder<'a> {
             self.add(weight, crash, &sentence, None);
             self.detail(forgotten.into_iter().chain(self.changes.lost_writes(crash, lost)));
         }
+    }
+
+    /// Whether a run has many crashes, and this one comes before the operations of the finding.
+    fn is_one_of_many(&self, crash: EventId) -> bool {
+        let first = self.operations.first().and_then(|id| self.threads.invoked(*id));
+        self.operations.len() > 1
+            && first.is_some_and(|first| crash < first)
+            && self.changes.restarts() > FEW_CRASHES
     }
 
     /// Whether nothing else in the trace shows the fault. A crash, a pause and a lie have events of
@@ -795,6 +870,7 @@ mod tests {
             end: End::Ok,
         };
         let operations = [operation(0, "broadcast 7"), operation(1, "read")];
+        trace.add_facts([vec![Fact::Adds(7)]]);
         let finding =
             Finding::new("SET-LOST", "7 is lost").operations([OperationId(0), OperationId(1)]);
         let evidence =
@@ -858,8 +934,8 @@ mod tests {
             completed: None,
             end: End::Ok,
         }];
-        let sentence = format!("the last read says 6: {COUNTED_TWICE}");
-        let findings = &[Finding::new("COUNTER-WRONG", sentence).operations([read])];
+        trace.add_facts([vec![Fact::SeesCount(6)]]);
+        let findings = &[Finding::new("COUNTER-WRONG", "it is 6").operations([read])];
         let evidence = Evidence { trace: &trace, operations: &operations, findings, faults: &[] };
         let story = Story::tell(&evidence, 5);
         let tells = |text: &str| story.lines.iter().any(|line| line.sentence.starts_with(text));

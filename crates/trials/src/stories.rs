@@ -3,14 +3,14 @@
 //!
 //! IDEA        The saved recipe runs with the copy and with the correct node. Both runs are equal
 //!             up to the first step in which the patch has an effect: another state, message or
-//!             timer. The story of `replay` may show this very step, or another step of the same
-//!             handler.
+//!             timer. The events that a screen selects may show this very step, or another
+//!             step of the same handler.
 //! CAVEATS     A story can show the handler and still not explain the bug, and the other way round.
 
 use std::path::Path;
 
-use splitbrain_core::{EventId, EventKind, Trace};
-use splitbrain_lab::{Story, evidence};
+use splitbrain_core::{Cited, EventId, EventKind, Trace};
+use splitbrain_lab::{CAUSES, Story, evidence};
 use splitbrain_sim::{Detail, add_state_changes};
 
 use crate::node::{Tried, saved};
@@ -38,7 +38,7 @@ pub(crate) fn shows_the_patch(
     let Some((step, handler)) = first_difference(wrong, &right) else {
         return Ok("shows nothing".into());
     };
-    let story = Story::whole(&evidence(wrong, &run.verdict, &recipe));
+    let story = Story::tell(&evidence(wrong, &run.verdict, &recipe), CAUSES);
     let shown: Vec<_> = story.lines.iter().flat_map(|it| steps_shown(wrong, it.event)).collect();
     let shows = if shown.iter().any(|(id, _)| *id == step) {
         STEP
@@ -102,11 +102,14 @@ fn first_difference<'a>(wrong: &'a Trace, right: &'a Trace) -> Option<(EventId, 
 }
 
 /// The steps that a line of a story shows: the step of its event, the step that has sent a
-/// delivered message, and the restart after a crash.
+/// delivered message or queued a sent one, and the restart after a crash.
 fn steps_shown(trace: &Trace, id: EventId) -> impl Iterator<Item = (EventId, &str)> {
     let event = trace.events[id.index()];
     let other = match event.kind {
         EventKind::Deliver { .. } => event.cause,
+        EventKind::Send { .. } => {
+            trace.citations().find(|it| it.cited == Cited::Queued(id)).map(|it| it.handler)
+        }
         EventKind::Crash { .. } => (id.0..)
             .zip(&trace.events[id.index()..])
             .find(|(_, later)| later.lane == event.lane && later.kind == EventKind::Start)

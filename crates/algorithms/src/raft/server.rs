@@ -269,7 +269,7 @@ impl<C: Command> Raft<C> {
     pub(super) fn truncate(&mut self, from: Index, out: &mut Output<C>) {
         story::decided(|| {
             format!(
-                "cuts its log from {} entries to {}",
+                "cuts its log from length {} to {}",
                 self.log.last_index().0,
                 from.0.saturating_sub(1)
             )

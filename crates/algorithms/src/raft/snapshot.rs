@@ -70,7 +70,7 @@ impl<C: Command> Raft<C> {
     fn replace_beginning(&mut self, snapshot: Snapshot, out: &mut Output<C>) -> Log<C> {
         story::decided(|| {
             let (covered, last) = (snapshot.last_included.index.0, self.log.last_index().0);
-            format!("takes a snapshot up to entry {covered}; its log has {last} entries")
+            format!("takes a snapshot up to entry {covered}; its log ends with entry {last}")
         });
         let base = snapshot.last_included;
         let replaced = self.log.compact(base); // rule 3

@@ -34,7 +34,7 @@ pub(super) fn in_full(story: &[StoryLine]) -> Vec<Line> {
 }
 
 /// The decisive events in the order of time, in at most `room` rows. `ranked` has the most
-/// important one first. The room goes to the first `always` events, then to the first detail of
+/// important one first. The room goes to the first `always` events, then to the first details of
 /// each, then to their other details, and then to further events.
 pub(super) fn within(
     ranked: &[StoryLine],
@@ -46,8 +46,10 @@ pub(super) fn within(
     let mut events: BTreeMap<EventId, Vec<Line>> =
         always.iter().map(|told| (told.event, cause(told, columns))).collect();
     let mut room = room.saturating_sub(1 + events.values().map(Vec::len).sum::<usize>());
-    for (skipped, taken) in [(0, 1), (1, usize::MAX)] {
-        for told in always {
+    for are_first in [true, false] {
+        for (rank, told) in always.iter().enumerate() {
+            let first = first_details(rank);
+            let (skipped, taken) = if are_first { (0, first) } else { (first, usize::MAX) };
             let texts = told.says.lines().skip(skipped).take(taken);
             let lines = details(texts, columns, DETAIL_LINES, &mut room);
             events.entry(told.event).or_default().extend(lines);
@@ -61,6 +63,11 @@ pub(super) fn within(
         events.insert(told.event, lines);
     }
     title(ranked).into_iter().chain(events.into_values().flatten()).collect()
+}
+
+/// The number of details of an event that come before those of less important events.
+pub(super) const fn first_details(rank: usize) -> usize {
+    if rank == 0 { 2 } else { 1 }
 }
 
 fn title(story: &[StoryLine]) -> Option<Line> {

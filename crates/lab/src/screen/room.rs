@@ -1,6 +1,7 @@
 //! Divides the middle of a verdict between the story and the shapes of the nodes.
 //!
-//! RULES       A figure that shows a loss or a conflict comes before the details of the story, and
+//! RULES       The leading details come before a fourth and a fifth event.
+//!             A figure that shows a loss or a conflict comes before the details of the story, and
 //!             may take the room of all events but two. Another figure in which the nodes differ
 //!             comes after the first detail of each event. Further ones come after all details, and
 //!             those in which the nodes are equal after the whole story.
@@ -12,6 +13,8 @@ use crate::style::Line;
 
 /// The number of events that never give way to a figure.
 const CAUSES_MIN: usize = 2;
+/// The number of events that never give way to details.
+const LEADING: usize = 3;
 
 /// The two parts that share the room.
 pub(super) struct Parts<'a> {
@@ -30,20 +33,38 @@ impl Parts<'_> {
         self.shapes.is_telling() && events + self.shapes.rows_of_first(self.columns).0 > room
     }
 
-    /// At least `always` events unless a figure needs their room, and below them the figures.
+    /// Whether this number of events leaves too few rows for the leading details: two of the most
+    /// important event, and one of each other leading event.
+    pub(super) fn is_crowded(&self, always: usize, room: usize) -> bool {
+        let figure =
+            if self.shapes.is_telling() { self.shapes.rows_of_first(self.columns).0 } else { 0 };
+        self.events(&self.abridged(always, LEADING), always, usize::MAX).len() + figure > room
+    }
+
+    /// The first `always` events, of which `detailed` keep their first details.
+    fn abridged(&self, always: usize, detailed: usize) -> Vec<StoryLine> {
+        let abridged = |(rank, line): (usize, &StoryLine)| {
+            let kept = if rank < detailed { causes::first_details(rank) } else { 0 };
+            StoryLine {
+                says: Vec::from_iter(line.says.lines().take(kept)).join("\n"),
+                ..line.clone()
+            }
+        };
+        self.story.iter().take(always).enumerate().map(abridged).collect()
+    }
+
+    /// At least `always` events unless details or a figure need their room, and the figures.
     pub(super) fn within(&self, mut always: usize, room: usize) -> Vec<Line> {
-        while always > CAUSES_MIN && self.lacks_room(always, room) {
+        while always > CAUSES_MIN && self.lacks_room(always, room)
+            || always > LEADING && self.is_crowded(always, room)
+        {
             always -= 1;
         }
         let beside = |story: &[StoryLine], details| {
             room.saturating_sub(self.events(story, always, details).len())
         };
         let chief = &self.story[..always.min(self.story.len())];
-        let first_detail = |line: &StoryLine| StoryLine {
-            says: line.says.lines().next().unwrap_or_default().into(),
-            ..line.clone()
-        };
-        let beside_details = beside(&Vec::from_iter(chief.iter().map(first_detail)), room);
+        let beside_details = beside(&self.abridged(always, always), room);
         let (fewest, most) = self.shapes.rows_of_first(self.columns);
         let for_first = match self.shapes.is_telling() {
             true => beside_details.clamp(fewest.min(most), most).min(beside(chief, 0)),

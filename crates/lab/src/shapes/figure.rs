@@ -23,8 +23,8 @@ pub(super) struct Figure {
     /// Whether something committed or final is about to be lost, and its index in a log.
     pub(super) has_loss: bool,
     pub(super) focus: Option<u64>,
-    /// The sentence of the finding, which may name keys of a table. May be empty.
-    pub(super) finding: String,
+    /// The keys and the elements of the operations that the finding names.
+    pub(super) keys: Vec<String>,
 }
 
 /// A shape, and the nodes that have it.

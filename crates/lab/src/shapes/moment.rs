@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::{EventId, NodeId, Shape};
+use splitbrain_core::{EventId, EventKind, NodeId, Shape, Trace};
 
 use super::log::{Entry, Log};
 use super::timeline::{Change, Timeline};
@@ -26,7 +26,18 @@ pub(super) struct Loss {
     pub(super) name: String,
     /// The index of the entry, in a log.
     pub(super) index: Option<u64>,
+    pub(super) entry: Option<Committed>,
     pub(super) sentence: String,
+}
+
+/// A lost entry of a log.
+pub(super) struct Committed {
+    pub(super) text: String,
+    /// The term of its rival, if only this tells the two apart.
+    pub(super) rival_term: Option<u64>,
+    /// The handler that has committed it, and the event at which it is known to be lost.
+    pub(super) commit: EventId,
+    pub(super) end: EventId,
 }
 
 /// `None` if the run has no shapes.
@@ -39,8 +50,11 @@ pub(super) fn find(evidence: &Evidence<'_>, timeline: &Timeline) -> Option<Momen
     let end = error(evidence).map_or(last, |error| error.min(last));
     let changes: Vec<&Change> = timeline.changes.iter().filter(|it| it.event <= end).collect();
     let is_named = evidence.findings[0].events.contains(&end);
-    let breaking = evidence.trace.events[end.index()].cause.filter(|_| is_named);
-    let loss = lost_entry(&changes, end, breaking).or_else(|| lost_block(&changes));
+    let breaking = evidence.trace.events[end.index()]
+        .cause
+        .filter(|_| is_named)
+        .zip(subject(evidence.trace, end));
+    let loss = lost_entry(&changes, end, is_named, breaking).or_else(|| lost_block(&changes));
     Some(loss.unwrap_or(Moment { event: end, loss: None }))
 }
 
@@ -53,6 +67,14 @@ fn error(evidence: &Evidence<'_>) -> Option<EventId> {
     answers.chain(finding.events.iter().copied()).max()
 }
 
+/// The subject of the report that has broken a rule with this event.
+fn subject(trace: &Trace, broken: EventId) -> Option<u64> {
+    let EventKind::Agree { fact, .. } = trace.events[..broken.index()].last()?.kind else {
+        return None;
+    };
+    trace.text(fact).split(' ').next()?.parse().ok()
+}
+
 /// The first commit of an entry.
 #[derive(Clone, Copy)]
 struct Commit<'a> {
@@ -62,19 +84,33 @@ struct Commit<'a> {
 }
 
 /// The first committed entry in whose place a node commits another one, or else the first one that
-/// no log has at the end. `breaking` is the handler that has broken a rule.
-fn lost_entry(changes: &[&Change], end: EventId, breaking: Option<EventId>) -> Option<Moment> {
+/// no log has at the end, or in whose place a log has a newer one. `breaking` is the handler that
+/// has broken a rule, and the subject of this rule. `is_named` tells whether the finding names
+/// the event `end`.
+fn lost_entry(
+    changes: &[&Change],
+    end: EventId,
+    is_named: bool,
+    breaking: Option<(EventId, u64)>,
+) -> Option<Moment> {
     let mut commits: BTreeMap<(&str, u64), Commit<'_>> = BTreeMap::new();
     let mut logs: BTreeMap<(&str, NodeId), Log<'_>> = BTreeMap::new();
+    // Whether a term is a part of its entry: no log has given a command another term.
+    let mut terms_tell = is_named;
     for change in changes.iter().copied() {
         let Some(log) = change.shape.as_ref().and_then(Log::of) else { continue };
         let before = logs.insert((&change.name, change.node), log);
+        terms_tell &= !log.entries().any(|(index, new)| {
+            before
+                .and_then(|log| log.get(index))
+                .is_some_and(|old| old.0 != new.0 && old.1 == new.1)
+        });
         for (index, entry) in log.entries().filter(|(index, _)| *index <= log.committed) {
             let commit = Commit { change, index, entry };
             let first = *commits.entry((&change.name, index)).or_insert(commit);
             // In Paxos and PBFT, nodes may commit the same command in different ballots or views.
             if first.entry.1 != entry.1
-                || first.entry.0 != entry.0 && Some(change.event) == breaking
+                || first.entry.0 != entry.0 && breaking == Some((change.event, index))
             {
                 let had_it = |log: Log<'_>| index <= log.committed && log.get(index).is_some();
                 let fate = match before.is_some_and(had_it) {
@@ -92,8 +128,17 @@ fn lost_entry(changes: &[&Change], end: EventId, breaking: Option<EventId>) -> O
                 && log.get(commit.index).is_none_or(|it| it.1 != commit.entry.1)
         })
     };
-    let lost = commits.into_values().find(is_lost)?;
-    Some(last_seen(changes, lost, None, end, "later, no log has it"))
+    if let Some(lost) = commits.values().copied().find(is_lost) {
+        return Some(last_seen(changes, lost, None, end, "later, no log has it"));
+    }
+    // An entry of an earlier term may wait to be replaced, but one of a later term will replace.
+    commits.into_values().find_map(|commit| {
+        let logs = logs.iter().filter(|((name, _), _)| *name == commit.change.name);
+        let mut entries = logs.filter_map(|((_, node), log)| Some((node, log.get(commit.index)?)));
+        let (node, rival) = entries
+            .find(|(_, it)| it.0 > commit.entry.0 && (it.1 != commit.entry.1 || terms_tell))?;
+        Some(last_seen(changes, commit, Some(rival), end, &format!("{node} has a newer one")))
+    })
 }
 
 /// The last moment up to `end` at which a log has the entry. Better is a moment at which another
@@ -121,7 +166,12 @@ fn last_seen(
         }
     }
     let sentence = format!("{} has committed entry {index}; {fate}", best.2);
-    Moment { event: best.1, loss: Some(Loss { name: name.clone(), index: Some(index), sentence }) }
+    let rival_term = rival.filter(|rival| rival.1 == entry.1).map(|rival| rival.0);
+    let entry = Some(Committed { text: entry.1.clone(), rival_term, commit: *committed, end });
+    Moment {
+        event: best.1,
+        loss: Some(Loss { name: name.clone(), index: Some(index), entry, sentence }),
+    }
 }
 
 /// The moment before a node last leaves a branch with a block that it took for final.
@@ -142,7 +192,7 @@ fn lost_block(changes: &[&Change]) -> Option<Moment> {
     }
     let Change { event, node, name, .. } = found?;
     let sentence = format!("next, {node} gives up a block that it took for final");
-    let loss = Loss { name: name.clone(), index: None, sentence };
+    let loss = Loss { name: name.clone(), index: None, entry: None, sentence };
     Some(Moment { event: EventId(event.0.saturating_sub(1)), loss: Some(loss) })
 }
 

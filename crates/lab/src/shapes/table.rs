@@ -35,7 +35,7 @@ pub(super) fn draw(figure: &Figure, columns: usize, rows: usize) -> Vec<Line> {
     let rank = |at: usize, (key, cells): &(&str, Vec<(Ink, String)>)| {
         let mut known = cells.iter().filter(|(_, text)| text != "…");
         let is_equal = known.next().is_none_or(|first| known.all(|cell| cell == first));
-        let is_named = figure.finding.split(|it: char| !it.is_alphanumeric()).any(|it| it == *key);
+        let is_named = figure.keys.iter().any(|it| it == *key);
         (cells.iter().all(|(ink, _)| *ink == Ink::Plain), is_equal, !is_named, usize::MAX - at)
     };
     let left_out = keep_best(&mut table, rows.saturating_sub(1).max(1), rank).len() as u64;

@@ -91,8 +91,8 @@ impl Timeline {
                 Some(Held { nodes: vec![node], state, shape, before: None, is_changed: false })
             });
             let (name, nodes) = (name.into(), self.nodes.into());
-            let (held, finding) = (held.collect(), String::new());
-            Some(Figure { name, held, nodes, has_loss: false, focus: None, finding })
+            let (held, keys) = (held.collect(), Vec::new());
+            Some(Figure { name, held, nodes, has_loss: false, focus: None, keys })
         };
         named.into_iter().filter_map(figure).collect()
     }

@@ -6,9 +6,10 @@ use splitbrain_core::{EventId, EventKind, LIES, difference};
 use splitbrain_judges::show::visible::{listed, shown};
 use splitbrain_sim::LEADS;
 
+use super::decisions::room_beside;
 use super::details::TEXT;
 use super::excerpt::{excerpt, field_name};
-use super::{StoryBuilder, reason, weight};
+use super::{StoryBuilder, input, weight};
 use crate::evidence::{Fate, Flight};
 
 impl StoryBuilder<'_> {
@@ -28,28 +29,55 @@ impl StoryBuilder<'_> {
         let Some((before, cause)) = before.zip(cause) else {
             return self.add_violation(weight::EVIDENCE, broken);
         };
+        let (before, cause) = (self.decider(before), self.decider(cause));
+        if threads.lane(before) == threads.lane(cause) {
+            self.add_forgetting(before, cause);
+        }
         let [one, other] = self.messages_of_common_sender(before, cause);
         if threads.flight(one).is_none() || threads.flight(other).is_none() {
             self.add_handler(weight::EVIDENCE - 1, before);
             return self.add_violation(weight::EVIDENCE, broken);
         }
         // The finding's sentence already names the broken rule.
+        let [first, second] = [one, other].map(|id| threads.flight(id).map(|flight| flight.from));
         for (id, last) in [(one, before), (other, cause)] {
-            self.add_vote(id, last);
+            if first == second || self.quorum(last).is_some() {
+                self.add_vote(id, last);
+            } else {
+                self.add_handler(weight::EVIDENCE, id);
+            }
         }
+        self.add_two_minds(one, other);
         if let Some(crash) = self.crash_between(one, other) {
             self.add_crash(crash, 0, 0);
             self.lines.last_mut().into_iter().for_each(|(weight, _)| *weight = weight::EVIDENCE);
         }
     }
 
+    /// If one node has sent both messages, adds the handler in which it has made the second one,
+    /// and the one that has removed what it had stored with the first.
+    fn add_two_minds(&mut self, one: EventId, other: EventId) {
+        let [one, other] = [one, other].map(|id| self.author(self.threads.flight(id)?.send));
+        let Some((one, other)) = one.zip(other) else { return };
+        let (first, second) = (one.min(other), one.max(other));
+        if first != second && self.threads.lane(first) == self.threads.lane(second) {
+            self.add_handler(weight::REPEATED, self.decider(second));
+            self.add_undone(weight::VALUE, first, second);
+        }
+    }
+
     /// Adds a broken rule, and the handler that broke it.
     pub(super) fn add_violation(&mut self, weight: u32, broken: EventId) {
         let Some(sentence) = self.sentence(broken) else { return };
-        self.add(weight, broken, &sentence, None);
-        let changes = self.threads.cause(broken).and_then(|cause| self.changes.in_words(cause, ""));
-        let why = reason(self.threads, broken).filter(|_| changes.is_some());
+        // On a screen, the finding has the whole name of the rule.
+        let line = self.deciding_line(broken);
+        let room = line.filter(|_| !self.changes.has_room()).map_or(sentence.len(), room_beside);
+        self.add(weight, broken, &shown(&sentence, room), None);
+        self.cite(line);
+        let Some(handler) = self.handler_of(broken) else { return };
+        let (why, changes) = (input(self.threads, handler), self.changes.in_words(handler, ""));
         self.detail(why.zip(changes).map(|(why, changes)| format!("{why}; {changes}")));
+        self.detail(self.changes.body(handler, ""));
     }
 
     /// Adds a lie. If it is too long for the line, it becomes a detail.
@@ -80,6 +108,10 @@ impl StoryBuilder<'_> {
             return;
         };
         self.add(weight::EVIDENCE, arrival, &sentence, flight.source);
+        // The receiver has only counted the vote, unless it says more.
+        if !self.citations.has_decided(arrival) {
+            self.cite(flight.source.map(|it| self.threads.trace.text(it)));
+        }
         let parts = [self.changes.body(arrival, ""), self.quorum(last)];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
         self.detail((!parts.is_empty()).then(|| parts.join("; ")));
@@ -88,8 +120,10 @@ impl StoryBuilder<'_> {
 
     /// The changes of the handler that has sent a message.
     pub(super) fn changes_of_sender(&self, flight: &Flight) -> Option<String> {
-        let changes = self.changes.in_words(self.threads.cause(flight.send)?, "")?;
-        Some(changes.replacen(": ", " on sending: ", 1))
+        let author = self.author(flight.send)?;
+        let changes =
+            || Some(self.changes.in_words(author, "")?.replacen(": ", " on sending: ", 1));
+        self.decided(author).or_else(changes)
     }
 
     /// Adds the first message that a former leader sends at a timer, from a line of code that
@@ -98,9 +132,13 @@ impl StoryBuilder<'_> {
         let threads = self.threads;
         // For each node: its role, and whether it has led since its start.
         let mut roles: BTreeMap<u16, (&str, bool)> = BTreeMap::new();
+        let mut common = BTreeSet::new();
         let (mut of_leaders, mut of_others, mut late) = (BTreeSet::new(), BTreeSet::new(), vec![]);
         for (id, event) in (0..self.end.0).map(EventId).zip(&threads.trace.events) {
             let (role, has_led) = roles.entry(event.lane).or_default();
+            if let (EventKind::Send { message, .. }, false) = (event.kind, *has_led) {
+                common.insert(threads.trace.message(message).0);
+            }
             match (event.kind, threads.flight(id)) {
                 (EventKind::Start, _) => (*role, *has_led) = ("", false),
                 (EventKind::Role { text }, _) => {
@@ -120,6 +158,8 @@ impl StoryBuilder<'_> {
             }
         }
         late.retain(|(kind, ..)| of_leaders.contains(kind) && !of_others.contains(kind));
+        // A request that nodes of any role send is no sign of leadership.
+        late.retain(|((_, label), ..)| !common.contains(label));
         let Some((_, role, flight)) = late.first() else { return };
         let (name, label) = (threads.name(flight.from), threads.label(flight));
         let sentence = format!("{name} still sends {label}, as {}", shown(role, 24));

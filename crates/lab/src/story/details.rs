@@ -77,6 +77,11 @@ impl<'a> Changes<'a> {
         self.buffers.contains(field)
     }
 
+    /// The number of restarts in the run.
+    pub(super) fn restarts(&self) -> usize {
+        self.restarts.len()
+    }
+
     /// The restart after this event, if the event is a crash.
     pub(super) fn restart_after(&self, crash: EventId) -> Option<EventId> {
         self.restarts.get(&crash).copied()
@@ -135,25 +140,40 @@ impl<'a> Changes<'a> {
 
     /// The last handlers that wrote to the disk before this crash: `lost` of their writes are gone.
     pub(super) fn lost_writes(&self, crash: EventId, lost: u32) -> Option<String> {
+        let writes = self.unsynced(crash, lost);
+        let text = format!("not synced: {}", self.listed(&writes, ""));
+        (!writes.is_empty()).then(|| shown(&text, self.room(DETAIL)))
+    }
+
+    /// The changes of these writes.
+    pub(super) fn unsynced(&self, crash: EventId, lost: u32) -> Vec<&StateChange<'a>> {
         let lane = self.threads.lane(crash);
         let is_synced = |id: &EventId| {
             self.threads.lane(*id) == lane
                 && matches!(self.threads.kind(*id), EventKind::Synced { .. } | EventKind::Start)
         };
-        let since = (0..crash.0).map(EventId).rfind(is_synced)?;
+        let since = (0..crash.0).map(EventId).rfind(is_synced).unwrap_or(crash);
         let is_write = |change: &&StateChange<'_>| {
             (since..crash).contains(&change.event)
                 && self.threads.lane(change.event) == lane
                 && change.field.starts_with("disk")
         };
         let mut writes: Vec<_> = self.all.iter().rev().filter(is_write).collect();
-        writes.truncate(usize::try_from(lost).ok()?);
+        writes.truncate(lost as usize);
         writes.reverse();
-        let text = format!("not synced: {}", self.listed(&writes, ""));
-        (!writes.is_empty()).then(|| shown(&text, self.room(DETAIL)))
+        writes
     }
 
-    fn listed(&self, changes: &[&StateChange<'_>], value: &str) -> String {
+    /// One change, after the name of its node.
+    pub(super) fn one(&self, change: &StateChange<'_>) -> String {
+        format!(
+            "{}: {}",
+            self.threads.name(self.threads.lane(change.event)),
+            self.listed(&[change], "")
+        )
+    }
+
+    pub(super) fn listed(&self, changes: &[&StateChange<'_>], value: &str) -> String {
         let words = |change: &&StateChange<'_>| change_in_words(change, value, self.room(VALUE));
         changes.iter().map(words).collect::<Vec<_>>().join("; ")
     }

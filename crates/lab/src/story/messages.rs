@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_core::{DropReason, EventId, EventKind, OperationId, SharedSort, Time};
 use splitbrain_judges::show::visible::{clock, listed};
 
-use super::{StoryBuilder, weight};
+use super::{StoryBuilder, input, weight};
 use crate::evidence::{Fate, Flight};
 
 /// Messages that arrived again: the sender, the receiver, the text; and each further arrival.
@@ -81,6 +81,56 @@ impl StoryBuilder<'_> {
         self.add_rare_copies();
     }
 
+    /// Adds the messages on which the first and the last answer were given: a node that passes an
+    /// answer on has not decided it.
+    pub(super) fn add_sources_of_answers(&mut self) {
+        let threads = self.threads;
+        let ends = [self.answers.iter().max().copied(), self.answers.iter().min().copied()];
+        for (earlier, (answer, _)) in (0..).zip(ends.into_iter().flatten()) {
+            let flight = threads.cause(answer).and_then(|it| threads.flight(it));
+            let Some(flight) = flight.filter(|it| !self.between_clients(it)) else { continue };
+            let Some(author) = self.author(flight.send) else { continue };
+            let to =
+                if flight.to == flight.from { "itself".into() } else { threads.name(flight.to) };
+            let sentence =
+                format!("{} sends {} to {to}", threads.name(flight.from), threads.label(flight));
+            let mut weight = weight::SOURCE_OF_ANSWER - earlier * 8;
+            // The history already shows the wrong answer, so its only source takes its rank.
+            let is_only = flight.arrival().is_some_and(|it| self.quorum(it).is_none());
+            if let Some((other, _)) = self
+                .lines
+                .iter_mut()
+                .find(|(_, line)| earlier == 0 && is_only && line.event == answer)
+            {
+                std::mem::swap(other, &mut weight);
+            }
+            self.add(weight, flight.send, &sentence, flight.source);
+            let why = input(threads, self.decider(author)).map(|why| format!("after {why}"));
+            let parts: Vec<String> =
+                [why, self.changes.body(flight.send, "")].into_iter().flatten().collect();
+            self.detail((!parts.is_empty()).then(|| parts.join(": ")));
+        }
+    }
+
+    /// In which way the message of this arrival is late, if it is.
+    pub(super) fn lateness(&self, arrival: EventId) -> Option<String> {
+        let threads = self.threads;
+        let flight = threads.flight(arrival)?;
+        let overtakes = |other: &Flight| {
+            (other.from, other.to) == (flight.from, flight.to)
+                && flight.send < other.send
+                && other.arrival().is_some_and(|it| it < arrival)
+        };
+        if flight.copies.contains(&arrival) {
+            Some("a second copy".into())
+        } else if threads.flights.iter().any(overtakes) {
+            Some(format!("sent at {}, and overtaken", clock(flight.sent)))
+        } else {
+            (flight.sent + OUTDATED <= threads.at(arrival))
+                .then(|| format!("sent at {}", clock(flight.sent)))
+        }
+    }
+
     /// The events that led to an answer, each with its distance from the answer.
     fn past_of_answers(&self) -> BTreeMap<EventId, u32> {
         let answers = self.operations.iter().filter_map(|id| self.threads.completed(*id));
@@ -137,7 +187,7 @@ impl StoryBuilder<'_> {
                 }
                 _ => continue,
             };
-            if !self.changes.of(id).is_empty() {
+            if self.has_effect(id) {
                 outdated.push((self.erring.contains(&event.lane), id, when));
             }
         }
@@ -147,9 +197,9 @@ impl StoryBuilder<'_> {
         for (_, arrival, when) in outdated.into_iter().rev().take(RARE_MAX - 1) {
             let Some(sentence) = self.sentence(arrival) else { continue };
             self.add(weight, arrival, &sentence, threads.flight(arrival).and_then(|it| it.source));
-            let parts = [Some(when), self.changes.body(arrival, "")];
+            let parts = [Some(when), self.changes.in_words(arrival, "")];
             self.detail([parts.into_iter().flatten().collect::<Vec<_>>().join("; ")]);
-            self.detail(self.changes.in_words(arrival, ""));
+            self.detail(self.changes.body(arrival, ""));
         }
     }
 

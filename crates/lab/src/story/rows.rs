@@ -4,6 +4,7 @@
 //!             belongs to another request, and in the write that it has crossed.
 //! IDEA        A row is printed as `x=7`. Look for the handlers after which a node has this text.
 
+use splitbrain_core::workload::{Fact, key_name};
 use splitbrain_core::{EventId, OperationId};
 
 use super::excerpt::contains;
@@ -13,18 +14,10 @@ use crate::evidence::Flight;
 impl StoryBuilder<'_> {
     /// Adds the handlers in which the database read the row of the wrong answer and the cache
     /// stored it, and the last message of the write that reached this cache.
-    pub(super) fn add_way_of_row(&mut self) {
+    pub(super) fn add_way_of_row(&mut self, key: u64, value: u64) {
         let threads = self.threads;
-        let Some(read) = self.operations.last().map(|id| &self.evidence.operations[id.index()])
-        else {
-            return;
-        };
-        let (Some(key), Some(&(answer, _))) =
-            (read.request.strip_prefix("read "), self.answers.last())
-        else {
-            return;
-        };
-        let row = format!("{key}={}", read.answer);
+        let Some(&(answer, _)) = self.answers.last() else { return };
+        let row = format!("{}={value}", key_name(key));
         let gains = self.changes.all.iter().filter(|change| {
             change.event < answer && contains(change.after, &row) && !contains(change.before, &row)
         });
@@ -35,7 +28,7 @@ impl StoryBuilder<'_> {
         };
         let origin = threads.past(stored).find(|event| gains.contains(event));
         let is_write = |id: &&OperationId| {
-            self.evidence.operations[id.index()].request.starts_with("write ")
+            self.facts.iter().any(|(of, fact)| of == *id && matches!(fact, Fact::Writes { .. }))
                 && Some(**id) != threads.root(stored)
         };
         let write = self.operations.iter().find(is_write).copied();

@@ -127,7 +127,10 @@ impl StoryBuilder<'_> {
             let source = flights.first().and_then(|flight| flight.source);
             // Messages that have an effect may be ordinary heartbeats.
             let is_futile = remark.is_some() || weight == weight::VIOLATED;
-            self.add(if is_futile { weight } else { weight::ANSWER }, group[0], &sentence, source);
+            // An answer that is given again and again may be the refusal that stops all work.
+            let is_answer = flights.first().is_some_and(|flight| threads.is_response(flight));
+            let ordinary = if is_answer { weight::SILENCE } else { weight::REPEATED };
+            self.add(if is_futile { weight } else { ordinary }, group[0], &sentence, source);
             let parts = [self.changes.body(group[0], ""), remark];
             let parts: Vec<String> = parts.into_iter().flatten().collect();
             self.detail((!parts.is_empty()).then(|| parts.join("; ")));

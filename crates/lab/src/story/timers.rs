@@ -140,7 +140,7 @@ impl<'a> StoryBuilder<'a> {
     }
 
     /// The handler that has set the timer of this event, if it only postpones work.
-    fn postponed_by(&self, expiry: EventId) -> Option<EventId> {
+    pub(super) fn postponed_by(&self, expiry: EventId) -> Option<EventId> {
         let set = self.threads.cause(expiry)?;
         let EventKind::TimerSet { expires_ns, .. } = self.threads.kind(set) else { return None };
         self.threads.cause(set).filter(|_| expires_ns <= self.threads.at(set) + POSTPONED)

@@ -3,15 +3,16 @@
 //! PROBLEM     A value is missing in an answer, or a wrong one is there. The messages do not show
 //!             which node had it, and which handler removed or replaced it.
 //! IDEA        Look for the value in the changes of the nodes' states.
-//! CAVEATS     Values are compared as text, so a small number may also be a term or an index.
+//! READ NEXT   places.rs
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::{EventId, SharedSort, StateChange};
+use splitbrain_core::{EventId, OperationId, SharedSort, StateChange};
 use splitbrain_judges::show::visible::listed;
 
 use super::excerpt::{contains, field_name};
 use super::messages::loss;
+use super::places::Element;
 use super::{StoryBuilder, StoryLine, weight};
 use crate::evidence::{Fate, Flight};
 
@@ -22,19 +23,21 @@ const HANDLERS_MAX: usize = 3;
 /// The fields that contain a value, by node, each with the event in which it got the value.
 type Holders<'a> = BTreeMap<u16, BTreeMap<&'a str, EventId>>;
 
-impl<'a> StoryBuilder<'a> {
+impl StoryBuilder<'_> {
     /// Adds the handlers that removed a missing value, the nodes that still have it, and the last
     /// message in which one of them could have passed it on.
-    pub(super) fn add_lost_value(&mut self) {
-        let Some((value, asked)) = self.lost_value() else { return };
+    pub(super) fn add_lost_value(&mut self, operation: OperationId, element: u64) {
+        let Some(asked) = self.arrival(operation) else { return };
+        let element = Element::new(element, self.threads.trace, &self.facts);
+        let value = &*element.text;
         let Some(&(answer, lane)) = self.answers.iter().max() else { return };
         let (mut holders, mut removals) = (Holders::new(), Vec::new());
         let since = self.changes.all.iter().filter(|it| (asked..answer).contains(&it.event));
         for change in since.filter(|it| !is_number(it.before) || !is_number(it.after)) {
             let fields = holders.entry(self.threads.lane(change.event)).or_default();
-            match (has_value(change.before, value), has_value(change.after, value)) {
-                (false, true) => _ = fields.entry(change.field).or_insert(change.event),
-                (true, false) => {
+            match element.around(change) {
+                [false, true] => _ = fields.entry(change.field).or_insert(change.event),
+                [true, false] => {
                     fields.retain(|field, _| !field.starts_with(change.field));
                     removals.extend((!is_task(change.before)).then_some(change.event));
                 }
@@ -54,9 +57,14 @@ impl<'a> StoryBuilder<'a> {
             let Some(sentence) = self.sentence(event) else { continue };
             let source = self.threads.flight(event).and_then(|flight| flight.source);
             self.add(weight::VALUE - later * 10, event, &sentence, source);
-            self.detail(self.changes.about(event, value));
+            self.detail(self.changes.about(event, value).into_iter().rev());
         }
-        self.add_last_chance(value, lane, &holders);
+        self.add_last_chance(&element, lane, &holders);
+        // The node has heard of the value, and has not put it where its answers come from.
+        let heard = holders.get(&lane).and_then(|fields| fields.values().min());
+        if let Some(heard) = heard.filter(|heard| **heard != asked) {
+            self.add_handler(weight::SILENCE, *heard);
+        }
         // The lines above say why the node cannot know the value.
         let is_vague = |(weight, line): &(u32, StoryLine)| {
             *weight == weight::UNINFORMED && line.says.is_empty() && !holders.is_empty()
@@ -70,16 +78,15 @@ impl<'a> StoryBuilder<'a> {
     }
 
     /// Adds the handlers that wrote a value to a log, if an answer shows this value twice.
-    pub(super) fn add_doubled_value(&mut self) {
+    pub(super) fn add_doubled_value(&mut self, element: u64) {
         let Some(&(answer, lane)) = self.answers.iter().max() else { return };
-        let answers =
-            self.operations.iter().map(|id| &*self.evidence.operations[id.index()].answer);
-        let Some(value) = answers.rev().find_map(doubled_number) else { return };
-        let gains = self.changes.all.iter().filter(|change| {
-            change.event < answer
-                && has_value(change.after, value)
-                && !has_value(change.before, value)
-        });
+        let element = Element::new(element, self.threads.trace, &self.facts);
+        let value = &*element.text;
+        let gains = self
+            .changes
+            .all
+            .iter()
+            .filter(|change| change.event < answer && element.around(change) == [false, true]);
         let gains: Vec<_> =
             gains.filter(|change| !is_number(change.after) || change.before.is_empty()).collect();
         let is_first = |change: &&&StateChange<'_>| {
@@ -97,7 +104,10 @@ impl<'a> StoryBuilder<'a> {
         for (weight, _) in self.lines.iter_mut().filter(|_| events.len() > 1) {
             *weight = (*weight).min(weight::CRASH_WITH_LOSS);
         }
-        for event in events.into_iter().rev().take(HANDLERS_MAX) {
+        if let [first, second, ..] = *events {
+            self.add_forgetting(first, second);
+        }
+        for event in events.into_iter().take(HANDLERS_MAX) {
             let Some(sentence) = self.sentence(event) else { continue };
             let source = self.threads.flight(event).and_then(|flight| flight.source);
             self.add(weight::VALUE, event, &sentence, source);
@@ -162,8 +172,10 @@ impl<'a> StoryBuilder<'a> {
         if let Some(event) = turning_point {
             self.add_earlier_removal(event);
         }
-        if events.is_empty() {
-            self.add_undone();
+        if events.is_empty()
+            && let Some(request) = self.operations.first().and_then(|id| self.arrival(*id))
+        {
+            self.add_undone(weight::RARE, request, self.end);
         }
         let weights = [weight::VALUE, weight::RARE, weight::RARE - 1];
         for (weight, event) in weights.into_iter().zip(events) {
@@ -191,20 +203,18 @@ impl<'a> StoryBuilder<'a> {
             && contains(change.before, added.after)
     }
 
-    /// Adds the first handler that removed something which the request of an operation had added.
-    fn add_undone(&mut self) {
-        let Some(request) = self.operations.first().and_then(|id| self.arrival(*id)) else {
-            return;
-        };
-        let added =
-            self.changes.of(request).iter().filter(|it| it.before.is_empty() && !is_task(it.after));
+    /// Adds the first handler before `end` that removed something which this handler had added.
+    pub(super) fn add_undone(&mut self, weight: u32, handler: EventId, end: EventId) {
+        let added = self.changes.of(handler).iter().filter(|it| {
+            it.before.is_empty() && !is_task(it.after) && !self.changes.is_buffer(it.field)
+        });
         let undone = added.filter_map(|added| {
-            let mut later =
-                self.changes.all.iter().filter(|it| (request..self.end).contains(&it.event));
+            let mut later = self.changes.all.iter().filter(|it| (handler..end).contains(&it.event));
             later.find(|change| self.removes(change, added))
         });
-        let first = undone.map(|change| change.event).min();
-        first.into_iter().for_each(|event| self.add_handler(weight::RARE, event));
+        if let Some(first) = undone.min_by_key(|change| change.event).copied() {
+            self.add_remarked(weight, first.event, Some(self.changes.one(&first)));
+        }
     }
 
     /// The nodes that were asked for this answer, if there are any.
@@ -222,24 +232,16 @@ impl<'a> StoryBuilder<'a> {
         (!names.is_empty()).then(|| format!("{} has asked {}", threads.name(lane), listed(&names)))
     }
 
-    /// The value that the first operation has stored, and the arrival of its request.
-    fn lost_value(&self) -> Option<(&'a str, EventId)> {
-        let id = *self.operations.first()?;
-        let (_, rest) = self.evidence.operations[id.index()].request.split_once(' ')?;
-        let value = rest.split(|char: char| !char.is_ascii_digit()).next()?;
-        Some((value, self.arrival(id)?)).filter(|_| !value.is_empty())
-    }
-
     /// Adds the last message that a node with the value has sent to the node that lacks it.
-    fn add_last_chance(&mut self, value: &str, lane: u16, holders: &Holders<'_>) {
-        let threads = self.threads;
+    fn add_last_chance(&mut self, element: &Element, lane: u16, holders: &Holders<'_>) {
+        let (threads, value) = (self.threads, &*element.text);
         let is_chance = |flight: &&Flight| {
             let since = holders.get(&flight.from).and_then(|fields| fields.values().min());
             flight.to == lane
                 && since.is_some_and(|since| (*since..self.end).contains(&flight.send))
         };
         let chances: Vec<&Flight> = threads.flights.iter().filter(is_chance).collect();
-        let has_it = |flight: &&&Flight| has_value(threads.trace.message(flight.message).1, value);
+        let has_it = |flight: &&&Flight| element.is_in(threads.trace.message(flight.message));
         // A node that asks others for its answer need not have the value itself.
         let asks = self.answers.iter().max().is_some_and(|(it, _)| self.asked_for(*it).is_some());
         let brings = |flight: &&Flight| match (flight.fate, holders.get(&flight.to)) {
@@ -249,7 +251,13 @@ impl<'a> StoryBuilder<'a> {
             _ => false,
         };
         let all: Vec<&Flight> = threads.flights.iter().filter(brings).collect();
-        let with_value = if asks { all.iter().rfind(has_it) } else { chances.iter().rfind(has_it) };
+        let is_lost = |it: &&Flight| it.send < self.end && it.loss().is_some() && has_it(&it);
+        let lost = threads.flights.iter().rfind(is_lost).filter(|_| asks);
+        let with_value = if asks {
+            all.iter().rfind(has_it).into_iter().chain(&lost).max_by_key(|it| it.send)
+        } else {
+            chances.iter().rfind(has_it)
+        };
         let Some(last) = with_value.or(chances.last()).filter(|_| !holders.contains_key(&lane))
         else {
             return;
@@ -272,8 +280,9 @@ impl<'a> StoryBuilder<'a> {
             Some(_) => format!("no later message to {to} contains {value}"),
             None => format!("{from} has {value}, but no message to {to} contains it"),
         };
-        let parts = [self.changes.body(last.send, value), Some(remark)];
+        let parts = [Some(remark), self.changes.body(last.send, value)];
         self.detail([parts.into_iter().flatten().collect::<Vec<_>>().join("; ")]);
+        self.detail(last.loss().and_then(|_| self.changes_of_sender(last)).filter(|_| asks));
     }
 
     /// The nodes that have the value in the end, and the fields in which it is. The fields of the
@@ -297,28 +306,8 @@ impl<'a> StoryBuilder<'a> {
     }
 }
 
-/// A number that an answer shows twice.
-fn doubled_number(answer: &str) -> Option<&str> {
-    let elements = answer.split([' ', '{', '}', '[', ']', ',']);
-    let mut numbers = elements.filter_map(|it| it.split('→').next()).filter(|it| is_number(it));
-    let mut seen = BTreeSet::new();
-    numbers.find(|number| !seen.insert(*number))
-}
-
 fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
-}
-
-/// Whether the text contains the value. A single digit does not count as the key of a map or of a
-/// field, where it is usually a position.
-fn has_value(text: &str, value: &str) -> bool {
-    match value.len() {
-        1 => contains(
-            &text.replace(&format!("{value}: "), "").replace(&format!("key: {value}"), ""),
-            value,
-        ),
-        _ => contains(text, value),
-    }
 }
 
 /// Whether the text is the record of a request, or of other work under way: it is removed when the

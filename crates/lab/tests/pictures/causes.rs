@@ -10,7 +10,7 @@ use crate::worlds::{World, at};
 const SECOND: u64 = 1_000_000;
 
 /// The whole story, with single blanks between its words.
-fn told(world: &World) -> String {
+pub(crate) fn told(world: &World) -> String {
     whole_story(&world.evidence(), Style::PLAIN).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -28,11 +28,11 @@ fn expire(world: &mut World, set: EventId) -> EventId {
     world.event(expires_ns.as_nanos() / 1_000, event.lane, Some(set), kind)
 }
 
-fn change(world: &mut World, event: EventId, field: &str, [before, after]: [&str; 2]) {
+pub(crate) fn change(world: &mut World, event: EventId, field: &str, [before, after]: [&str; 2]) {
     world.text(&format!("state\t{}\t{field}\t{before}\t{after}", event.0));
 }
 
-fn crash(world: &mut World, micros: u64, lane: u16, why: &str, lost: u32) {
+pub(crate) fn crash(world: &mut World, micros: u64, lane: u16, why: &str, lost: u32) {
     let why = world.text(why);
     world.event(micros, lane, None, EventKind::Crash { why, lost });
 }

@@ -4,10 +4,14 @@
 #[cfg(test)]
 mod causes;
 #[cfg(test)]
+mod decisions;
+#[cfg(test)]
 mod golden;
 #[cfg(test)]
 mod hostile;
 #[cfg(test)]
 mod shapes;
+#[cfg(test)]
+mod suspects;
 #[cfg(test)]
 mod worlds;

@@ -13,12 +13,12 @@ use crate::worlds::{self, HOSTILE, World};
 
 const ASCII: Style = Style { glyphs: Glyphs::Ascii, ..Style::PLAIN };
 
-fn show(world: &mut World, event: EventId, node: u16, name: &str, shape: &Value) {
+pub(crate) fn show(world: &mut World, event: EventId, node: u16, name: &str, shape: &Value) {
     world.text(&format!("shape\t{}\t{node}\t{name}\t{shape}", event.0));
 }
 
 /// A log with twenty old entries, and these after them.
-fn log(new: &[(u64, &str)], committed: u64) -> Value {
+pub(crate) fn log(new: &[(u64, &str)], committed: u64) -> Value {
     let old = (1..=20).map(|value| json!([1, format!("y={value}")]));
     let entries: Vec<Value> = old.chain(new.iter().map(|entry| json!(entry))).collect();
     json!({"kind": "log", "first": 1, "entries": entries, "committed": committed})

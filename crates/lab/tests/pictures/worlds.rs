@@ -277,6 +277,7 @@ pub(crate) fn lost_broadcast() -> World {
     });
     let (read, asked) = world.ask(3_000_000, 1, 2, "read");
     world.answer(3_000_200, read, asked, "{}", "crates/algorithms/src/flood.rs:38");
+    world.trace.add_facts([vec![splitbrain_core::workload::Fact::Adds(5)]]);
     world.findings.push(
         Finding::new("SET-LOST", "5 was acknowledged, and the last read of n3 is without it")
             .operations([tell, read]),
