@@ -17,4 +17,4 @@ mod text;
 
 pub use mermaid::mermaid;
 pub use svg::{Caption, picture, svg};
-pub use text::{Frame, Frames, RunStep, frames, same_as_text, signs, steps, text};
+pub use text::{Frames, frames, same_as_text, signs, steps, text};

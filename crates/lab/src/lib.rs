@@ -22,6 +22,7 @@ pub mod exercise;
 mod judging;
 mod lies;
 mod measured;
+mod run_step;
 pub mod runs;
 mod scenario_text;
 mod screen;
@@ -42,11 +43,12 @@ pub use campaign::{
 };
 pub use coverage::Coverage;
 pub use diagram::{Caption, picture};
-pub use diagram::{Frame, Frames, RunStep, frames, mermaid, same_as_text, signs, steps, svg, text};
+pub use diagram::{Frames, frames, mermaid, same_as_text, signs, steps, svg, text};
 pub use evidence::{Evidence, evidence};
 pub use judging::judging;
 pub use lies::with_lies_marked;
 pub use measured::Measured;
+pub use run_step::{Frame, RunStep};
 pub use runs::Keep;
 pub use scenario_text::telling;
 #[doc(hidden)]

@@ -21,8 +21,8 @@ use splitbrain_core::workload::{Fact, key_name};
 use splitbrain_core::{EventId, Shape, SharedSort};
 use splitbrain_judges::show::visible::{clock, shown, width};
 
-use crate::diagram::RunStep;
 use crate::evidence::{Evidence, Threads};
+use crate::run_step::RunStep;
 use crate::style::{COLUMNS, Ink, Line, Style, page_width, write};
 use figure::Figure;
 pub(crate) use lost_entry::{Holds, LostEntry};

@@ -493,7 +493,10 @@ impl<'a> StoryBuilder<'a> {
         match sentence.filter(|sentence| sentence.chars().count() <= SENTENCE) {
             Some(sentence) => self.add(weight::TURNING_POINT, *event, &sentence, source),
             None => {
-                self.add(weight::TURNING_POINT, *event, &what, source);
+                // A refusal that ends only shows when the node has heard of the matter.
+                let is_first_answer = changed.is_none() && before.starts_with('✗');
+                let weight = if is_first_answer { weight::LATE } else { weight::TURNING_POINT };
+                self.add(weight, *event, &what, source);
                 let wrong = || format!("{} would get a wrong answer", shown(&asked.request, 24));
                 self.detail([format!("from now on, {}", changed.unwrap_or_else(wrong))]);
             }

@@ -10,6 +10,7 @@ use splitbrain_core::{EventId, LaneKind, NodeId, SharedSort, Time};
 
 use super::scene::Scene;
 use crate::evidence::{Evidence, Fate, Flight, Threads};
+use crate::run_step::{Frame, RunStep};
 use crate::story::{Changes, Item, ItemKind, Rank, Story, items, sentence};
 use crate::style::{COLUMNS, Ink, Line, Style, write};
 use splitbrain_judges::show::visible::{clock, plural, shown, width};
@@ -64,39 +65,10 @@ pub struct Frames {
     pub frames: Vec<Frame>,
 }
 
-/// One row of the diagram, and its description.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Frame {
-    /// The row.
-    pub row: String,
-    /// What happens, in a sentence. Safe to print.
-    pub sentence: String,
-    /// The line of code that sent the message, `file:line`.
-    pub source: Option<String>,
-    /// Whether the event is one of the few that decide the run, as in the story.
-    pub is_decisive: bool,
-}
-
 /// The diagram of the run up to the last event that can explain the error, row by row.
 pub fn frames(evidence: &Evidence<'_>, lines: usize, style: Style) -> Frames {
     let (head, steps) = steps(evidence, lines, style);
     Frames { head, frames: steps.into_iter().map(|step| step.frame).collect() }
-}
-
-/// One row of the diagram, with everything that a reader may ask about it.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RunStep {
-    /// The row, and its description.
-    pub frame: Frame,
-    /// The event of the row.
-    pub event: EventId,
-    /// The whole message with its fields, and in a second line the changes of the node's state.
-    /// The message is left out if the row and its description already contain everything. Safe to
-    /// print.
-    pub says: String,
-    /// The nodes that take part, each with the time of its part: for a message, first the sender
-    /// and then the receiver, if the message arrived.
-    pub nodes: Vec<(NodeId, Time)>,
 }
 
 /// The maximum width of a message, in columns.

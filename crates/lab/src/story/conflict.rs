@@ -200,7 +200,7 @@ impl StoryBuilder<'_> {
         let both = first
             .iter()
             .filter_map(|(from, ids)| Some([*ids.first()?, *second.get(from)?.first()?]));
-        both.max().unwrap_or([one, other])
+        both.filter(|[one, other]| one != other).max().unwrap_or([one, other])
     }
 
     /// The lie that best explains why a node broke a rule. Only a lie that made this node send

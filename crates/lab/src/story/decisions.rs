@@ -2,8 +2,8 @@
 //!
 //! PROBLEM     A message has the line that sent it, but the mistake is often the receiver's. And a
 //!             node that works in batches acts in a later handler than the one that has decided.
-//! RULES       The line of a handler is that of its last decision in words. Else it is the one of its
-//!             writes and messages that the run has executed least often. A line that checks
+//! RULES       The line of a handler is that of its last decision in words. Else it is the one of
+//!             its writes and messages that the run has executed least often. A line that checks
 //!             several rules only passes on the assertions of others, and is not cited.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -98,7 +98,10 @@ impl<'a> StoryBuilder<'a> {
     /// after the commit, or else the leader at that time, if it has not made the commit.
     fn election_without(&self, entry: &LostEntry) -> Option<(EventId, EventId)> {
         let threads = self.threads;
-        let leads = |id: &EventId| matches!(threads.kind(*id), EventKind::Role { text } if LEADS.contains(&threads.trace.text(text)));
+        let leads = |id: &EventId| match threads.kind(*id) {
+            EventKind::Role { text } => LEADS.contains(&threads.trace.text(text)),
+            _ => false,
+        };
         let lacks = |id: &EventId| !entry.has(threads.lane(*id), *id);
         let earlier = (0..entry.commit.0)
             .map(EventId)

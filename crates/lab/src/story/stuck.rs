@@ -112,18 +112,7 @@ impl StoryBuilder<'_> {
                 (false, _) => format!("timer {name} of {who} expires {times}"),
             };
             let flights: Vec<&Flight> = group.iter().filter_map(|id| threads.flight(*id)).collect();
-            let arrivals: BTreeSet<EventId> =
-                flights.iter().filter_map(|it| it.arrival()).collect();
-            let receivers: BTreeSet<String> =
-                flights.iter().map(|it| threads.name(it.to)).collect();
-            let receivers = listed(&Vec::from_iter(receivers));
-            let remark = match (is_sent, arrivals.is_empty()) {
-                (true, true) => Some(format!("always to {receivers}, and none arrives")),
-                (true, false) => {
-                    self.are_ignored(&arrivals).then(|| format!("no effect on {receivers}"))
-                }
-                (false, _) => None,
-            };
+            let remark = self.futility(&flights).filter(|_| is_sent);
             let source = flights.first().and_then(|flight| flight.source);
             // Messages that have an effect may be ordinary heartbeats.
             let is_futile = remark.is_some() || weight == weight::VIOLATED;
@@ -134,6 +123,18 @@ impl StoryBuilder<'_> {
             let parts = [self.changes.body(group[0], ""), remark];
             let parts: Vec<String> = parts.into_iter().flatten().collect();
             self.detail((!parts.is_empty()).then(|| parts.join("; ")));
+        }
+    }
+
+    /// A remark if none of these messages arrives, or none has an effect.
+    fn futility(&self, flights: &[&Flight]) -> Option<String> {
+        let arrivals: BTreeSet<EventId> = flights.iter().filter_map(|it| it.arrival()).collect();
+        let receivers: BTreeSet<String> =
+            flights.iter().map(|it| self.threads.name(it.to)).collect();
+        let receivers = listed(&Vec::from_iter(receivers));
+        match arrivals.is_empty() {
+            true => Some(format!("always to {receivers}, and none arrives")),
+            false => self.are_ignored(&arrivals).then(|| format!("no effect on {receivers}")),
         }
     }
 

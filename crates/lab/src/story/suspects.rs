@@ -10,12 +10,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::workload::Fact;
-use splitbrain_core::{EventId, EventKind, StateChange};
+use splitbrain_core::{End, EventId, EventKind, StateChange};
 
 use super::details::is_increment;
 use super::excerpt::{contains, field_name};
 use super::places::{last_name, numbers};
-use super::{StoryBuilder, weight};
+use super::{StoryBuilder, answered, weight};
 use crate::evidence::Flight;
 
 /// A number usually grows if it does so this many times as often as it falls.
@@ -33,7 +33,7 @@ impl StoryBuilder<'_> {
         self.add_forgotten_number(&growing);
     }
 
-    /// Adds the handler that has emptied a field which this one fills again, if it is after `since`.
+    /// Adds the handler after `since` that has emptied a field which the handler `again` fills.
     pub(super) fn add_forgetting(&mut self, since: EventId, again: EventId) {
         let lane = self.threads.lane(again);
         let is_own = |it: &&StateChange<'_>| {
@@ -208,6 +208,9 @@ impl StoryBuilder<'_> {
         let Some((crash, lost, answer)) = found else { return };
         let sentence =
             format!("{} sends {} before a sync", threads.name(answer.from), threads.label(answer));
+        let operation = threads.root(answer.send).filter(|_| threads.is_client(answer.to));
+        let operation = operation.and_then(|id| self.evidence.operations.get(id.index()));
+        let sentence = operation.filter(|it| it.end == End::Ok).map_or(sentence, answered);
         self.add(weight::SUSPECT + 1, answer.send, &sentence, answer.source);
         self.detail(self.changes.lost_writes(crash, lost));
         if let Some(sentence) = self.sentence(crash) {
@@ -224,7 +227,10 @@ impl StoryBuilder<'_> {
 
     /// Whether the new value is one that a client has written: these have no order.
     fn is_written(&self, change: &StateChange<'_>) -> bool {
-        let is_it = |(_, fact): &(_, Fact)| matches!(fact, Fact::Writes { value, .. } if change.after.parse() == Ok(*value));
+        let is_it = |(_, fact): &(_, Fact)| match fact {
+            Fact::Writes { value, .. } => change.after.parse() == Ok(*value),
+            _ => false,
+        };
         change.field.contains('[') && self.facts.iter().any(is_it)
     }
 

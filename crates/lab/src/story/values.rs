@@ -213,7 +213,9 @@ impl StoryBuilder<'_> {
             later.find(|change| self.removes(change, added))
         });
         if let Some(first) = undone.min_by_key(|change| change.event).copied() {
-            self.add_remarked(weight, first.event, Some(self.changes.one(&first)));
+            // A message takes the room of the changes, so the one that matters comes before it.
+            let remark = self.changes.body(first.event, "").map(|_| self.changes.one(&first));
+            self.add_remarked(weight, first.event, remark);
         }
     }
 

@@ -35,7 +35,8 @@ impl Node for Hasty {
         if cx.id() == NodeId(0) {
             story::decided(|| format!("gives {element} a place")); // decides
         }
-        cx.agree("one order: {value} is at {subject}", self.known.len() as u64, element); // asserts
+        cx.agree("one order: {value} is at {subject}", self.known.len() as u64, element);
+        cx.always(element != 7, "no seven"); // asserts
         for peer in cx.peers() {
             self.post(peer, element); // queues
         }
@@ -97,7 +98,7 @@ fn cited(line: &StoryLine) -> Option<&'static str> {
 }
 
 #[test]
-fn decisions_assertions_and_queued_messages_cite_their_lines() {
+fn decisions_and_queued_messages_cite_their_lines() {
     let recipe = recipe();
     let told = run(&hasty(), &recipe, Detail::Full).unwrap();
     let story = Story::whole(&evidence(told.trace.as_ref().unwrap(), &told.verdict, &recipe));
@@ -110,9 +111,18 @@ fn decisions_assertions_and_queued_messages_cite_their_lines() {
     };
     assert!(line("decides").says.starts_with("n1 gives 5 a place"));
     assert_eq!(line("queues").sentence, "Some(5) of n1 reaches n2 when it is down");
-    assert_eq!(line("asserts").sentence, "n2 breaks a rule: one order");
     assert_eq!(told.digest, run(&hasty(), &recipe, Detail::Verdict).unwrap().digest);
     story::decided(|| unreachable!("nobody listens outside a story"));
+}
+
+#[test]
+fn a_broken_rule_cites_its_assertion() {
+    let mut recipe = recipe();
+    recipe.operations.remove(0);
+    recipe.operations[0].request = serde_json::to_value(Request::Add { element: 7 }).ok();
+    let told = run(&hasty(), &recipe, Detail::Full).unwrap();
+    let story = Story::tell(&evidence(told.trace.as_ref().unwrap(), &told.verdict, &recipe), 1);
+    assert_eq!(cited(&story.lines[0]), Some("asserts"), "{story:?}");
 }
 
 #[test]

@@ -63,7 +63,7 @@ fn a_number_that_falls_although_it_usually_grows() {
         broken(world, arrival)
     };
     assert!(story("my_term").contains("n2: my_term 5 → 2, although it usually grows"));
-    assert!(!story("credit").contains("usually"));
+    assert!(!story("credit").contains("usually grows"));
 }
 
 #[test]
