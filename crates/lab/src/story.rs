@@ -141,6 +141,7 @@ impl Story {
             Symptom::Standstill => builder.add_standstill(),
             Symptom::Unfinished => builder.add_last_changes(),
             Symptom::Unanswered => builder.add_forgotten_request(),
+            Symptom::Relation => builder.prefer_operations(),
             Symptom::Doubled(element) => builder.add_doubled_value(element),
             Symptom::OldRow { key, value } => builder.add_way_of_row(key, value),
             Symptom::Lost(operation, element) => builder.add_lost_value(operation, element),
@@ -479,6 +480,15 @@ impl<'a> StoryBuilder<'a> {
             self.detail(
                 quorum.map(|(label, from)| from.replacen(" it ", &format!(" {label} "), 1)),
             );
+        }
+    }
+
+    /// Puts the operations first, with what their nodes have stored and have not known.
+    fn prefer_operations(&mut self) {
+        for (weight, line) in &mut self.lines {
+            if *weight == weight::UNINFORMED || self.answers.iter().any(|it| it.0 == line.event) {
+                *weight = weight::SUSPECT;
+            }
         }
     }
 

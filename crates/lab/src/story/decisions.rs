@@ -36,10 +36,10 @@ impl<'a> Citations<'a> {
             match citation.cited {
                 Cited::Queued(send) => _ = all.queued_by.insert(send, citation.handler),
                 Cited::Assertion(rule) => {
-                    _ = all.rules.entry(citation.source).or_default().insert(rule)
+                    _ = all.rules.entry(citation.source).or_default().insert(rule);
                 }
                 Cited::Write => {
-                    _ = all.handlers.entry(citation.source).or_default().insert(citation.handler)
+                    _ = all.handlers.entry(citation.source).or_default().insert(citation.handler);
                 }
                 _ => (),
             }

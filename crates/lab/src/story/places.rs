@@ -79,7 +79,7 @@ pub(super) fn numbers(field: &str, text: &str) -> Vec<(String, u64)> {
             (_, Ok(number)) if is_key => found.push((format!("{place} key"), number)),
             (_, Ok(number)) => found.push((place.clone(), number)),
             ('(' | '[' | '{', _) if open.len() < DEPTH_MAX => {
-                open.push((place.clone(), (char == '(').then_some(0)))
+                open.push((place.clone(), (char == '(').then_some(0)));
             }
             (')' | ']' | '}', _) => place = open.pop().map_or(place, |(around, _)| around),
             (',', _) => {

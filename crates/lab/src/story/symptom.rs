@@ -20,6 +20,8 @@ pub(super) enum Symptom {
         key: u64,
         value: u64,
     },
+    /// An answer is wrong about which of two operations has known of the other.
+    Relation,
     /// Any other wrong answer, or a broken rule.
     Wrong,
     Panic(EventId),
@@ -47,6 +49,7 @@ impl Symptom {
             ("LIVE-NO-PROGRESS" | "LIVE-UNAVAILABLE" | "LIVE-STANDSTILL", _) => {
                 return Self::Standstill;
             }
+            ("CHAT-FALSE-RELATION", _) => return Self::Relation,
             ("LIVE-UNANSWERED", _) => return Self::Unanswered,
             (GOAL_MISSED | OPEN_WORK, _) => return Self::Unfinished,
             ("SET-LOST" | "LEDGER-LOST" | "DHT-LOST" | "QUEUE-LOST", _) => {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use splitbrain_core::{Fault, Time, ms, us};
 
 use super::set_duration;
-use crate::{Latency, Recipe};
+use crate::{Latency, Planned, Recipe};
 
 /// The time between two concurrent operations.
 const CLOSE: Duration = us(100);
@@ -19,14 +19,30 @@ const CLOSE: Duration = us(100);
 const APART: Duration = ms(100);
 
 /// Recipes without faults in which the first two, three, ... operations are concurrent. There are
-/// none unless all faults of `recipe` are crashes and pauses.
+/// none unless `recipe` has a crash or a pause.
 pub(super) fn races(recipe: &Recipe) -> Vec<Recipe> {
     let is_outage = |fault: &Fault| matches!(fault, Fault::Crash { .. } | Fault::Pause { .. });
-    if recipe.faults.is_empty() || !recipe.faults.iter().all(|it| is_outage(&it.fault)) {
+    if !recipe.faults.iter().any(|it| is_outage(&it.fault)) {
         return Vec::new();
     }
     let planned = recipe.operations.iter().filter(|plan| !plan.last).count();
-    (2..=planned).map(|concurrent| race(recipe, concurrent)).collect()
+    let mut races = Vec::new();
+    for concurrent in 2..=planned {
+        let race = race(recipe, concurrent);
+        races.push(race.clone());
+        // The parts of a deployment take different requests.
+        let movable = if recipe.deployment.is_none() { concurrent - 1 } else { 0 };
+        races.extend((0..movable).map(|at| joined(race.clone(), at)));
+    }
+    races
+}
+
+/// Lets the client of the next operation send this one, too. Its node then knows of it without a
+/// message.
+fn joined(mut race: Recipe, at: usize) -> Recipe {
+    let Planned { client, node, .. } = race.operations[at + 1];
+    (race.operations[at].client, race.operations[at].node) = (client, node);
+    race
 }
 
 fn race(recipe: &Recipe, concurrent: usize) -> Recipe {
