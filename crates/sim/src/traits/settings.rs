@@ -11,6 +11,7 @@ use crate::{Config, Latency, Recipe};
 /// No trait makes a run longer than this, or gives it more operations.
 const DURATION_MAX: Duration = ms(60_000);
 const OPERATIONS_MAX: u32 = 2_000;
+const HEAVY_LOSS: Ratio = Ratio(1, 5);
 
 pub(super) const TRAITS: &[Trait] = &[
     Trait {
@@ -79,7 +80,7 @@ pub(super) const TRAITS: &[Trait] = &[
         name: "heavy losses",
         percent: 3,
         fits: |asked| !asked.usual.links.loss.is_never(),
-        settings: |config, _, _| config.links.loss = Ratio(1, 5),
+        settings: |config, _, _| config.links.loss = HEAVY_LOSS,
         need: Need::Sign(|recipe, _| {
             recipe.config.links.lost.len() > 2 || !recipe.config.links.loss.is_never()
         }),
@@ -136,10 +137,14 @@ pub(super) fn with_time_to_recover(mut config: Config, usual: &Config) -> Config
     let operations = ratio(config.operations.into(), usual.operations.into());
     let longer = ratio(config.duration.as_nanos(), usual.duration.as_nanos());
     let larger = ratio(config.nodes.into(), usual.nodes.into());
-    // Requests pile up at a node with a slow disk: it gets the time for one sync per request.
-    let syncs = config.sync.bound().saturating_mul(config.operations.into());
+    // Work piles up at a node with a slow disk. It gets the time for one sync per request, or for
+    // ten per second that it may have missed.
+    let writes = u64::from(config.operations).max(config.duration.as_secs() * 10);
+    let syncs = config.sync.bound().saturating_mul(writes);
     config.settle = config.settle.max(Duration::from_nanos(syncs).min(DURATION_MAX));
-    config.grace = config.grace.saturating_mul(operations);
+    // The losses go on in the last phase, and a client that waits longer has fewer tries.
+    let is_hard = config.links.loss == HEAVY_LOSS || config.timeout > usual.timeout;
+    config.grace = config.grace.saturating_mul(operations.max(if is_hard { 5 } else { 1 }));
     config.events_max = config.events_max.saturating_mul((operations.max(longer) * larger).into());
     config
 }
