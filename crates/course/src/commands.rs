@@ -28,6 +28,7 @@ mod pages;
 mod report;
 mod served;
 mod texts;
+mod version;
 mod watch;
 
 use std::collections::BTreeSet;
@@ -150,11 +151,12 @@ fn check_for_medals(names: &[PathBuf], all: bool, json: bool) -> Result<u8> {
             foreign: None,
         };
         let meter = Meter { on: session.progress };
+        let version = lab.version(folder);
         let outcome = job.run(stop.flag(), &|step| meter.show(folder.name, step))?;
         meter.clear();
         let (mut text, status) = text_and_status(&outcome);
         if let Outcome::Graded(graded) = &outcome {
-            let noted = lab.note(graded, Record::Verify);
+            let noted = lab.note(graded, &version, Record::Verify);
             if let Err(why) = &noted {
                 text += &pages::not_kept(why);
             }

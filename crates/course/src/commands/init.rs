@@ -111,6 +111,7 @@ path = \"exercises/echo/echo.rs\"
         let old = Lab::open(&root).unwrap();
         let [echo, unique_ids] = ["echo", "unique-ids"].map(|name| lab::find(name).unwrap());
         assert!(Medal::ALL.into_iter().all(|medal| old.has(echo, medal)));
+        assert!(old.held(echo).is_empty(), "nobody knows which version has won them");
         assert_eq!(old.current().unwrap().name, "unique-ids");
         let tried = old.tried(unique_ids);
         assert_eq!((tried.medals.len(), tried.hints), (1, 2));

@@ -180,7 +180,7 @@ impl Job<'_> {
         }
         command.arg(format!("--runs={}", desk.runs.display()));
         command.arg(format!("--columns={}", columns().unwrap_or(COLUMNS)));
-        command.args(self.lab.tried(self.folder).medals.iter().map(|won| format!("--won={won}")));
+        command.args(self.lab.held(self.folder).iter().map(|won| format!("--won={won}")));
         Ok((command, folder.join(report)))
     }
 

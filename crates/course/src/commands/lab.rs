@@ -15,6 +15,7 @@ use splitbrain_lab::write_err;
 use splitbrain_runner::nearest;
 
 use super::files;
+use super::version::Version;
 use crate::{Folder, exercises};
 
 /// The file that marks a lab folder.
@@ -44,7 +45,7 @@ pub(crate) struct State {
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Tried {
-    /// The medals that were won.
+    /// The medals that any version of the program has won.
     pub(crate) medals: BTreeSet<Medal>,
     /// The last finding or exceeded limit, if there was one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -60,12 +61,15 @@ pub(crate) struct Tried {
     pub(crate) story: Vec<String>,
     /// The number of hints that were given for it.
     pub(crate) hints: usize,
+    /// The version that has won each medal last, if that is known.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    won_by: BTreeMap<Medal, Version>,
 }
 
 /// Whether grading may take medals away.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Record {
-    /// Medals stay, so that learners can experiment without losing them.
+    /// The medals of other versions stay, so that an experiment locks no exercise again.
     Experiment,
     /// Only the medals of the current program count.
     Verify,
@@ -155,6 +159,19 @@ impl Lab {
         self.state.exercise.get(folder.name).cloned().unwrap_or_default()
     }
 
+    /// The version of the learner's program that is on the disk.
+    pub(crate) fn version(&self, folder: &Folder) -> Version {
+        Version::of(&self.root.join(Self::source(folder)).with_file_name(""))
+    }
+
+    /// The medals that the present program has won.
+    pub(crate) fn held(&self, folder: &Folder) -> BTreeSet<Medal> {
+        let Some(tried) = self.state.exercise.get(folder.name) else { return BTreeSet::new() };
+        let present = self.version(folder);
+        tried.medals.iter().copied().filter(|it| tried.won_by.get(it) == Some(&present)).collect()
+    }
+
+    /// Whether any version of the program has won this medal.
     pub(crate) fn has(&self, folder: &Folder, medal: Medal) -> bool {
         let tried = self.state.exercise.get(folder.name);
         tried.is_some_and(|tried| tried.medals.contains(&medal))
@@ -168,15 +185,31 @@ impl Lab {
         all[at..].iter().find(open).or_else(|| all[..at].iter().find(open))
     }
 
-    /// Records the result of grading.
-    pub(crate) fn note(&mut self, graded: &Grades, record: Record) -> Result<()> {
+    /// Records the result of a grading that began with this version.
+    pub(crate) fn note(
+        &mut self,
+        graded: &Grades,
+        version: &Version,
+        record: Record,
+    ) -> Result<()> {
+        let folder = find(&graded.exercise)?;
+        // After a save in between, nobody knows which version the compiler has read.
+        let is_known = self.version(folder) == *version;
         let tried = self.state.exercise.entry(graded.exercise.clone()).or_default();
+        let mut is_missed = false;
         for medal in Medal::ALL {
+            is_missed |= graded.standing(medal) == Standing::Missed;
+            if is_known && graded.standing(medal) == Standing::Won {
+                tried.won_by.insert(medal, version.clone());
+            } else if is_missed && tried.won_by.get(&medal) == Some(version) {
+                tried.won_by.remove(&medal); // the exercise has become stricter
+            }
             match (graded.standing(medal), record) {
                 (Standing::Won, _) => _ = tried.medals.insert(medal),
                 (Standing::Missed | Standing::Open, Record::Experiment) => {}
                 (Standing::Missed | Standing::Open, Record::Verify) => {
                     tried.medals.remove(&medal);
+                    tried.won_by.remove(&medal);
                 }
             }
         }
@@ -189,8 +222,7 @@ impl Lab {
         tried.seed = graded.seed;
         tried.run.clone_from(&graded.run);
         tried.story.clone_from(&graded.story);
-        let is_done = tried.medals.contains(&Medal::Correct);
-        if is_done && let Ok(folder) = find(&graded.exercise) {
+        if tried.medals.contains(&Medal::Correct) {
             self.show_solution(folder)?;
         }
         self.save()

@@ -28,30 +28,39 @@ pub(super) fn list(lab: &Lab) -> String {
 
 /// One line about an exercise.
 pub(super) fn entry(lab: &Lab, folder: &Folder) -> String {
-    let won = |medal: &Medal| if lab.has(folder, *medal) { '*' } else { '.' };
+    let held = lab.held(folder);
+    let won = |medal: &Medal| match (held.contains(medal), lab.has(folder, *medal)) {
+        (true, _) => '*',
+        (false, true) => 'o',
+        (false, false) => '.',
+    };
     let medals: String = Medal::ALL.iter().map(won).collect();
     let Folder { name, settings, .. } = folder;
     format!("{medals}  {name:<20} {:>3} min  {}", settings.minutes, settings.title)
 }
 
 /// What the stars of a list mean.
-pub(super) const LEGEND: &str = "\n  *.. correct   .*. efficient   ..* proven or tested\n";
+pub(super) const LEGEND: &str =
+    "\n  *.. correct   .*. efficient   ..* proven or tested   o by an earlier version\n";
 
 /// The width of the progress bar.
 const BAR: usize = 20;
 
-/// `Progress: [####>---------------] 2/8   exercises/broadcast/broadcast.rs`
+/// `Progress: [#####oo>------------] 2/8 (+1)   exercises/broadcast/broadcast.rs`: two programs are
+/// correct, and one more was correct in an earlier version.
 pub(super) fn bar(lab: &Lab) -> String {
     let all = exercises().len();
-    let done = exercises().iter().filter(|folder| lab.has(folder, Medal::Correct)).count();
-    let filled = (BAR * done).checked_div(all).unwrap_or(0);
-    let mut bar = "#".repeat(filled);
+    let solved = exercises().iter().filter(|folder| lab.has(folder, Medal::Correct)).count();
+    let done = exercises().iter().filter(|it| lab.held(it).contains(&Medal::Correct)).count();
+    let [firm, filled] = [done, solved].map(|count| (BAR * count).checked_div(all).unwrap_or(0));
+    let earlier = if solved > done { format!(" (+{})", solved - done) } else { String::new() };
+    let mut bar = "#".repeat(firm) + &"o".repeat(filled - firm);
     if filled < BAR {
         bar.push('>');
         bar += &"-".repeat(BAR - filled - 1);
     }
     let source = lab.current().map(|folder| Lab::source(folder).display().to_string());
-    format!("Progress: [{bar}] {done}/{all}   {}\n", source.unwrap_or_default())
+    format!("Progress: [{bar}] {done}/{all}{earlier}   {}\n", source.unwrap_or_default())
 }
 
 /// The text about the current step.
@@ -305,4 +314,56 @@ pub(super) fn board(folder: &Folder, tried: &Tried, columns: usize) -> String {
     }
     _ = writeln!(text, "The same list: {}", super::files::list_of_bugs(folder).display());
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use serde_json::json;
+
+    use super::super::lab::{Record, State};
+    use super::*;
+
+    fn grades([correct, efficient, proven]: [&str; 3]) -> Grades {
+        let medals = json!({"correct": correct, "efficient": efficient, "proven": proven});
+        let report = json!({
+            "exercise": "echo", "verdict": splitbrain_core::Validity::Valid, "medals": medals,
+            "worlds": 200, "digest": "", "limits": [], "proofs": [], "story": [], "screen": "",
+        });
+        serde_json::from_value(report).unwrap()
+    }
+
+    #[test]
+    fn a_star_is_a_medal_of_the_present_program() {
+        let root = std::env::temp_dir().join(format!("splitbrain-stars-{}", std::process::id()));
+        let (echo, mut lab) =
+            (&exercises()[0], Lab { root: root.clone(), state: State::default() });
+        let folder = root.join("exercises/echo");
+        fs::create_dir_all(&folder).unwrap();
+        let save = |file, text| fs::write(folder.join(file), text).unwrap();
+        let stars = || entry(&Lab::open(&root).unwrap(), echo)[..3].to_owned();
+        let grade = |lab: &mut Lab, medals| {
+            lab.note(&grades(medals), &lab.version(echo), Record::Experiment).unwrap();
+            stars()
+        };
+        save("echo.rs", "first");
+        assert_eq!(grade(&mut lab, ["won"; 3]), "***");
+        assert!(bar(&lab).contains("] 1/"));
+        save("echo.rs", "second");
+        assert_eq!(stars(), "ooo");
+        assert!(bar(&lab).contains("] 0/") && bar(&lab).contains("(+1)"));
+        assert_eq!(grade(&mut lab, ["won", "missed", "open"]), "*oo");
+        save("echo.rs", "first");
+        save("echo.rs.1", "a copy is no part of the program");
+        assert_eq!(grade(&mut lab, ["won", "won", "open"]), "***");
+        assert_eq!(grade(&mut lab, ["won", "missed", "open"]), "*oo", "a stricter limit");
+        let before = lab.version(echo);
+        save("module.rs", "saved while the compiler runs");
+        lab.note(&grades(["won"; 3]), &before, Record::Experiment).unwrap();
+        assert_eq!(stars(), "ooo");
+        fs::remove_file(folder.join("module.rs")).unwrap();
+        assert_eq!(stars(), "*oo");
+        fs::remove_dir_all(&root).unwrap();
+    }
 }

@@ -51,6 +51,7 @@ pub fn report() -> Result<u8> {
         let style = session.style;
         let job = Job { lab: &lab, folder, exercise, prove: true, style, foreign: None };
         let meter = Meter { on: session.progress };
+        let version = lab.version(folder);
         let outcome = job.run(stop.flag(), &|step| meter.show(folder.name, step))?;
         meter.clear();
         let Outcome::Graded(graded) = &outcome else {
@@ -60,7 +61,7 @@ pub fn report() -> Result<u8> {
                 text_and_status(&outcome).0
             );
         };
-        lab.note(graded, Record::Verify)?;
+        lab.note(graded, &version, Record::Verify)?;
         if lab.has(folder, Medal::Correct) {
             claimed.push(Claim::new(&lab, folder, graded)?);
         }

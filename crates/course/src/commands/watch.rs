@@ -33,6 +33,7 @@ use splitbrain_sim::Choice;
 use super::fold::fold;
 use super::judge::{Job, Outcome, Step};
 use super::lab::{Lab, Record};
+use super::version::Version;
 use super::{
     blank_page, desk, function, give_hints, page_columns, pages, reset_exercise, style,
     text_and_status,
@@ -47,8 +48,8 @@ enum Event {
     Key(Key),
     Step(u64, &'static str, Step),
     /// A solved exercise was graded again.
-    Checked(u64, Box<Grades>),
-    Done(u64, Result<Outcome>),
+    Checked(u64, Version, Box<Grades>),
+    Done(u64, Version, Result<Outcome>),
 }
 
 /// How often the file is read.
@@ -166,10 +167,12 @@ impl Watch {
                 Ok(Event::Step(job, name, step)) if job == self.job => {
                     self.on_step(name, step)?;
                 }
-                Ok(Event::Checked(job, graded)) if job == self.job => {
-                    self.on_checked(&graded);
+                Ok(Event::Checked(job, version, graded)) if job == self.job => {
+                    self.on_checked(&graded, &version);
                 }
-                Ok(Event::Done(job, outcome)) if job == self.job => self.on_done(outcome?)?,
+                Ok(Event::Done(job, version, outcome)) if job == self.job => {
+                    self.on_done(outcome?, &version)?
+                }
                 Ok(Event::Step(..) | Event::Checked(..) | Event::Done(..))
                 | Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return Ok(0),
@@ -199,7 +202,7 @@ impl Watch {
             return;
         }
         while let Ok(event) = receiver.recv_timeout(ENDING_MAX) {
-            if matches!(event, Event::Done(job, _) if job == self.job) {
+            if matches!(event, Event::Done(job, ..) if job == self.job) {
                 return;
             }
         }
@@ -231,13 +234,14 @@ impl Watch {
             let all = || -> Result<Outcome> {
                 let done = exercises().iter().filter(|it| lab.has(it, Medal::Correct));
                 for folder in done.filter(|_| asked == Asked::All) {
+                    let version = lab.version(folder);
                     if let Outcome::Graded(graded) = run(folder, true)? {
-                        let _ = sender.send(Event::Checked(number, graded));
+                        let _ = sender.send(Event::Checked(number, version, graded));
                     }
                 }
                 run(folder, asked == Asked::Proof)
             };
-            let _ = sender.send(Event::Done(number, all()));
+            let _ = sender.send(Event::Done(number, lab.version(folder), all()));
         });
         self.on_step(folder.name, Step::Building)
     }
@@ -261,18 +265,20 @@ impl Watch {
     }
 
     /// Records the result of an exercise that was graded again. Lost medals are removed.
-    fn on_checked(&mut self, graded: &Grades) {
-        self.keep(|lab| lab.note(graded, Record::Verify));
+    fn on_checked(&mut self, graded: &Grades, version: &Version) {
+        self.keep(|lab| lab.note(graded, version, Record::Verify));
         let passes = graded.standing(Medal::Correct) == Standing::Won;
         let sign = if passes { "passes" } else { "FAILS " };
         self.below += &format!("  {sign} {}\n", graded.exercise);
     }
 
-    fn on_done(&mut self, outcome: Outcome) -> Result<()> {
+    fn on_done(&mut self, outcome: Outcome, version: &Version) -> Result<()> {
         self.doing = None;
         match &outcome {
             Outcome::Stopped => return Ok(()),
-            Outcome::Graded(graded) => self.keep(|lab| lab.note(graded, Record::Experiment)),
+            Outcome::Graded(graded) => {
+                self.keep(|lab| lab.note(graded, version, Record::Experiment))
+            }
             Outcome::Refused(_) | Outcome::Failed(_) => {}
         }
         self.outcome = Some(outcome);
@@ -326,8 +332,8 @@ impl Watch {
 
     /// The next steps for a learner who has solved the exercise.
     fn next_exercise_text(&self) -> String {
-        let is_done = self.lab.has(self.folder, Medal::Correct);
-        if !is_done || !self.passes() {
+        let held = self.lab.held(self.folder);
+        if !held.contains(&Medal::Correct) || !self.passes() {
             return String::new();
         }
         let next = match self.lab.next(self.folder) {
@@ -336,10 +342,10 @@ impl Watch {
                 "This was the last exercise: 'splitbrain report' writes a page about it.".into()
             }
         };
-        if !self.lab.has(self.folder, Medal::Efficient) {
+        if !held.contains(&Medal::Efficient) {
             return format!("  The medal 'efficient' needs a cost within each limit.\n  {next}\n");
         }
-        let may_prove = self.can_prove() && !self.lab.has(self.folder, Medal::Proven);
+        let may_prove = self.can_prove() && !held.contains(&Medal::Proven);
         let now = if may_prove { "m tries for the last medal" } else { "Experiment if you like" };
         let ours = Lab::solution(self.folder);
         format!("  Our solution: {} (d shows the differences)\n  {now}. {next}\n", ours.display())

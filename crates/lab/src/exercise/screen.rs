@@ -67,7 +67,7 @@ pub(super) fn passed(
 ) -> String {
     let columns = page_width(learner.columns);
     let mut lines = headline(exercise, report, graded, columns);
-    // A medal that was won earlier stays, even if this run did not try for it.
+    // A medal that this program has won stays, even if this run did not try for it.
     let is_kept =
         |medal: Medal| graded.standing(medal) == Standing::Open && learner.medals.contains(&medal);
     let row = |medal: Medal| {
@@ -180,7 +180,9 @@ fn proofs(exercise: &Exercise, graded: &Graded, learner: &Learner, columns: usiz
     texts.extend(match graded.standing(Medal::Proven) {
         Standing::Won if !is_proof => Some("not proven: not every possible run was tried"),
         _ if !texts.is_empty() => None,
-        _ if learner.medals.contains(&Medal::Proven) => Some("won earlier; not tried again now"),
+        _ if learner.medals.contains(&Medal::Proven) => {
+            Some("this program has won it; not tried again")
+        }
         _ if graded.standing(Medal::Efficient) == Standing::Missed => Some("comes after efficient"),
         _ if is_proof => Some("not tried yet: every run of a small cluster"),
         _ => Some("not tried yet: many more clusters"),

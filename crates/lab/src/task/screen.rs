@@ -50,11 +50,11 @@ pub(super) fn passed(
         let standing = if named.holds() { Standing::Won } else { Standing::Missed };
         lines.push(row(if at == 0 { name(Medal::Efficient) } else { "" }, standing, cost(named)));
     }
-    // A medal that was won earlier stays, even if this run did not try for it.
+    // A medal that this program has won stays, even if this run did not try for it.
     let (standing, said) = match grades.proofs.last() {
         Some(said) => (grades.standing(Medal::Proven), &**said),
         None if learner.medals.contains(&Medal::Proven) => {
-            (Standing::Won, "won earlier; not tried again now")
+            (Standing::Won, "this program has won it; not tried again")
         }
         None if missed.is_some() => (Standing::Open, "comes after efficient"),
         None => (Standing::Open, "not tried yet: more inputs, and unusual ones"),
