@@ -97,8 +97,12 @@ impl Node for Branches {
         match message {
             Message::Pay { payments } => self.wait(&payments),
             Message::Blocks { blocks } => {
+                let is_news = blocks.len() == 1;
                 for block in blocks {
                     if block.parent != 0 && !self.blocks.contains_key(&block.parent) {
+                        if !is_news {
+                            return; // an answer with a gap is forged
+                        }
                         // The last blocks of the chain, and then ever older ones.
                         let back = std::iter::successors(Some(1), |back| Some(back * 2));
                         let known = back.map_while(|back| self.chain.len().checked_sub(back));
@@ -149,13 +153,20 @@ fn mine(cx: &mut Context<Branches>) {
 }
 
 impl Branches {
-    /// Stores a block that is new.
+    /// Stores a block that is new and valid.
     fn learn(&mut self, cx: &mut Context<Self>, block: Block) {
-        if !self.blocks.contains_key(&ledger::hash(&block)) {
+        if !self.blocks.contains_key(&ledger::hash(&block)) && self.spends_once(&block) {
             cx.disk.append(Record::Block(block.clone()));
             cx.sync();
             self.keep(&block);
         }
+    }
+
+    /// Whether each coin of a block is spent only once in the block's branch.
+    fn spends_once(&self, block: &Block) -> bool {
+        let parent = |it: &&Block| self.blocks.get(&it.parent).map(|(_, parent)| parent);
+        let all = || std::iter::successors(Some(block), parent).flat_map(|it| &it.payments);
+        block.payments.iter().all(|new| all().filter(|it| it.coin == new.coin).count() == 1)
     }
 
     /// Keeps a block, and changes to its branch if this is now the longest one.
@@ -201,5 +212,5 @@ impl Branches {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Branches>()
+    splitbrain::encoded::exercise::<Branches>()
 }

@@ -1,6 +1,6 @@
 //! Proof of work: a ledger without a leader.
 //!
-//! Read README.md in this folder first. There are four TODOs.
+//! Read README.md in this folder first. There are five TODOs.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -82,6 +82,7 @@ impl Node for ProofOfWork {
         match message {
             Message::Pay { payments } => self.add(&payments, cx.disk.log()),
             Message::Found { length, block } => {
+                // TODO 5: the sender may lie, about this block and about its chain.
                 if block.parent == last(cx.disk.log()) {
                     self.append(cx, block);
                 } else if length > cx.disk.log().len() {
@@ -156,5 +157,5 @@ impl ProofOfWork {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<ProofOfWork>()
+    splitbrain::encoded::exercise::<ProofOfWork>()
 }

@@ -85,7 +85,7 @@ impl Node for ProofOfWork {
             Message::Pay { payments } => self.add(&payments, cx.disk.log()),
             Message::Found { length, block } => {
                 if length > cx.disk.log().len() {
-                    if block.parent == last(cx.disk.log()) {
+                    if may_follow(cx.disk.log(), &block) {
                         self.append(cx, block);
                     } else {
                         cx.send(from, Message::Ask);
@@ -98,7 +98,7 @@ impl Node for ProofOfWork {
             }
             Message::Ask => cx.send(from, Message::Chain { blocks: cx.disk.log().to_vec() }),
             Message::Chain { blocks } => {
-                if blocks.len() > cx.disk.log().len() {
+                if blocks.len() > cx.disk.log().len() && is_valid(&blocks, cx.disk.log()) {
                     self.replace(cx, blocks);
                 }
             }
@@ -132,6 +132,19 @@ fn mine(cx: &mut Context<ProofOfWork>) {
 /// The hash of the last block.
 fn last(chain: &[Block]) -> u64 {
     chain.last().map_or(0, ledger::hash)
+}
+
+/// Whether a block names the last one of this chain, and spends only coins that are not spent yet.
+fn may_follow(chain: &[Block], block: &Block) -> bool {
+    let all = || payments(chain).chain(&block.payments);
+    let is_single = |new: &Payment| all().filter(|it| it.coin == new.coin).count() == 1;
+    block.parent == last(chain) && block.payments.iter().all(is_single)
+}
+
+/// Whether each block may follow those before it. The blocks of the own chain were checked before.
+fn is_valid(blocks: &[Block], own: &[Block]) -> bool {
+    let known = own.iter().zip(blocks).take_while(|(mine, new)| mine == new).count();
+    (known..blocks.len()).all(|at| may_follow(&blocks[..at], &blocks[at]))
 }
 
 fn payments(chain: &[Block]) -> impl Iterator<Item = &Payment> {
@@ -180,5 +193,5 @@ impl ProofOfWork {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<ProofOfWork>()
+    splitbrain::encoded::exercise::<ProofOfWork>()
 }

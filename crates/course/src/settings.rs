@@ -7,7 +7,7 @@ use splitbrain_explore::{Bounds, Budget, Clocks, Order, Timers};
 use splitbrain_lab::exercise::{Ask, Exercise, Measure, Proof, Runs, Stage, Terms, Worlds};
 use splitbrain_runner::{Changes, consistency_model};
 use splitbrain_sim::deployment::Deployment;
-use splitbrain_sim::{Config, Variety};
+use splitbrain_sim::{Config, Duty, Variety};
 
 use crate::terms::{Cap, measured, stage};
 
@@ -38,6 +38,8 @@ pub struct Settings {
     /// The library's nodes that run beside the learner's.
     #[serde(default)]
     given: Vec<String>,
+    #[serde(default)]
+    duties: Vec<Duty>,
     #[serde(default)]
     consistency_models: Vec<String>,
     worlds: World,
@@ -152,6 +154,7 @@ impl Settings {
     pub(crate) fn terms(&self) -> Result<Terms, String> {
         let mut terms = Terms::default();
         terms.given.clone_from(&self.given);
+        terms.duties.clone_from(&self.duties);
         if !self.worlds.deployments.is_empty() {
             return Err("the deployments of `[worlds]` are the tables `[[deployment]]`".into());
         }

@@ -79,11 +79,12 @@ impl Plan {
 
     /// The recipe of the world with this seed.
     pub fn recipe(&self, subject: &dyn Subject, seed: u64) -> Recipe {
-        draw_world(subject, self.variety, &self.config, seed).unwrap_or_else(|_| {
+        let drawn = draw_world(subject, self.variety, &self.config, seed).unwrap_or_else(|_| {
             // The program cannot run in this world. The error is reported when the world is run.
             let config = self.variety.settings(self.config.clone(), seed);
             Recipe::draw(subject.name(), subject.workload(), config, seed)
-        })
+        });
+        drawn.with_duties(subject.duties())
     }
 }
 

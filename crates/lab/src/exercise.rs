@@ -14,6 +14,7 @@
 
 mod costs;
 mod grade;
+mod liars;
 mod measure;
 mod missed;
 mod named;
@@ -33,6 +34,7 @@ use splitbrain_judges::show::visible::plural;
 use splitbrain_sim::{Config, Variety};
 
 pub use grade::{GradeError, Grader, SHRINK, grade, grade_for, grade_on};
+pub use liars::NO_LIES;
 pub use measure::{Limit, Measure, Measured, Thousandths};
 pub use named::{Grades, Named};
 pub use prove::{Prover, prover};
@@ -188,7 +190,7 @@ pub enum Standing {
 pub struct Learner {
     /// The number of columns of the terminal.
     pub columns: usize,
-    /// The medals that the learner has won in this exercise so far.
+    /// The medals that this very program has won before.
     pub medals: BTreeSet<Medal>,
 }
 

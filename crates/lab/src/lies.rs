@@ -23,7 +23,7 @@ pub fn with_lies_marked(trace: &Trace) -> Cow<'_, Trace> {
 
 /// A lie is sent directly after the note about it. After a note about a withheld message, the next
 /// message is an honest one.
-fn lies(trace: &Trace) -> impl Iterator<Item = MessageId> {
+pub(crate) fn lies(trace: &Trace) -> impl Iterator<Item = MessageId> {
     trace.events.windows(2).filter_map(|pair| match (pair[0].kind, pair[1].kind) {
         (EventKind::Note { text }, EventKind::Send { message, .. }) => {
             let (_, what) = trace.text(text).strip_prefix(LIES)?.split_once(": ")?;

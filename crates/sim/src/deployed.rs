@@ -7,7 +7,7 @@ use splitbrain_core::{Fault, Key, NodeId, SharedSort, Target, Time, ms};
 use crate::deployment::Deployment;
 use crate::recipe::stream;
 use crate::traits::with_own_size;
-use crate::{Cluster, Config, Planned, Recipe, RecipeError, Subject, Tolerance, Variety};
+use crate::{Cluster, Config, Duty, Planned, Recipe, RecipeError, Subject, Tolerance, Variety};
 
 /// A program with other deployments than its own.
 #[derive(Clone, Copy)]
@@ -15,12 +15,20 @@ use crate::{Cluster, Config, Planned, Recipe, RecipeError, Subject, Tolerance, V
 pub struct Deployed<'a> {
     subject: &'a dyn Subject,
     deployments: &'a [Deployment],
+    duties: &'a [Duty],
 }
 
 impl<'a> Deployed<'a> {
     /// The program in these deployments. The seeds take turns among them.
     pub const fn new(subject: &'a dyn Subject, deployments: &'a [Deployment]) -> Self {
-        Self { subject, deployments }
+        Self { subject, deployments, duties: &[] }
+    }
+
+    /// The same program with these duties.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn owing(self, duties: &'a [Duty]) -> Self {
+        Self { duties, ..self }
     }
 }
 
@@ -50,7 +58,13 @@ impl Subject for Deployed<'_> {
     }
 
     fn tolerance(&self) -> Tolerance {
-        self.subject.tolerance()
+        let mut tolerance = self.subject.tolerance();
+        tolerance.minority_gone |= self.duties.contains(&Duty::OutliveMinority);
+        tolerance
+    }
+
+    fn duties(&self) -> &[Duty] {
+        self.duties
     }
 
     fn usual(&self) -> Config {

@@ -22,14 +22,16 @@ use crate::deployment::Deployment;
 use crate::encoding::{Encoding, Wire};
 use crate::recipe::stream;
 use crate::slab::Slab;
-use crate::{Assumptions, Config, Planned, Recipe, RecipeError, Subject, Tolerance};
+use crate::{Assumptions, Config, Duty, Planned, Recipe, RecipeError, Subject, Tolerance};
 
 mod answer_now;
 mod copies;
+mod forger;
 mod node;
 mod rules;
 
 use copies::Copies;
+use forger::Forger;
 use node::{Alarm, Call, HostedNode, Timers, catch};
 pub use rules::{Rule, View};
 
@@ -71,6 +73,7 @@ pub struct Hosted<N: OpaqueNode<Api: Workload>> {
     deployments: Vec<Deployment>,
     judge_faults: JudgeFaults<N::Api>,
     encoding: Option<Encoding<N::Message>>,
+    forger: Option<Forger<N::Message>>,
     start: Start<N>,
     assumptions: Option<Assumptions>,
     rules: Vec<Rule<N>>,
@@ -91,6 +94,7 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
             deployments: Vec::new(),
             judge_faults: |_, _| Verdict::NOTHING,
             encoding: None,
+            forger: None,
             start: N::start,
             assumptions: None,
             rules: Vec::new(),
@@ -150,6 +154,10 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
         N::Message: Data + Serialize + DeserializeOwned,
     {
         self.encoding = Some(Encoding::new());
+        // JSON takes long to compile, and only ledgers have blocks.
+        if const { matches!(N::Api::NAME.as_bytes(), b"ledger") } {
+            self.forger = Some(Forger::new());
+        }
         self
     }
 
@@ -222,6 +230,9 @@ impl<N: OpaqueNode<Api: Workload>> Subject for Hosted<N> {
     fn cluster(&self, recipe: &Recipe) -> Result<Box<dyn Cluster>, RecipeError> {
         let mut nodes = Nodes::<N>::new(recipe, self.judging, self.models, self.start)?;
         nodes.wire = self.encoding.as_ref().map(|encoding| encoding.wire(recipe.seed));
+        if recipe.duties.contains(&Duty::CheckBlocks) {
+            nodes.forger = self.forger.as_ref().map(Forger::fresh);
+        }
         nodes.clients.judge_faults = self.judge_faults;
         nodes.assumptions = self.assumptions.unwrap_or_default();
         nodes.rules.clone_from(&self.rules);
@@ -272,6 +283,7 @@ struct Nodes<N: OpaqueNode<Api: Workload>> {
     nodes: Vec<HostedNode<N>>,
     messages: Slab<N::Message>,
     wire: Option<Wire<N::Message>>,
+    forger: Option<Forger<N::Message>>,
     clients: Clients<N::Api>,
     topology: Topology,
     has_setup: bool,
@@ -317,6 +329,7 @@ impl<N: OpaqueNode<Api: Workload>> Nodes<N> {
             nodes: NodeId::all(config.nodes).map(hosted).collect(),
             messages: Slab::default(),
             wire: None,
+            forger: None,
             clients: Clients::new(recipe, judging, models)?,
             topology: config.topology,
             has_setup: N::Api::setup(NodeId(0), config.nodes, config.topology).is_some(),
@@ -369,10 +382,16 @@ impl<N: OpaqueNode<Api: Workload>> Nodes<N> {
 
     /// Translates the effects of a handler into acts, which have no types.
     fn translate(&mut self, node: NodeId, acts: &mut Vec<Act>) {
-        let Self { nodes, messages, clients, remarks, copies, .. } = self;
+        let Self { nodes, messages, clients, remarks, copies, forger, .. } = self;
         let hosted = &mut nodes[node.index()];
         if let (Some(lie), Some(copies)) = (hosted.lie, copies) {
-            (copies.deceive)(hosted, *remarks, lie);
+            match forger {
+                Some(forger) if !matches!(lie, Lie::Silence | Lie::Replay) => {
+                    let accepted = || forger::accepted(clients.history());
+                    forger.deceive(lie, node, &accepted, hosted.cx.effects());
+                }
+                _ => (copies.deceive)(hosted, *remarks, lie),
+            }
         }
         let HostedNode { cx, timers, owes_setup, .. } = hosted;
         for effect in cx.effects().drain(..) {

@@ -17,6 +17,7 @@ mod clients;
 mod cluster;
 mod deployed;
 pub mod deployment;
+mod duty;
 mod encoding;
 mod hosted;
 mod latency;
@@ -41,6 +42,7 @@ pub use cluster::{
     Act, AnswerKind, Ask, Clocks, Cluster, Failure, Input, Operations, SIGNAL, Signal, Slot,
 };
 pub use deployed::{Deployed, draw_deployed};
+pub use duty::Duty;
 pub use hosted::{Hosted, Isolation, Rule, View};
 pub use latency::Latency;
 pub use metrics::{Histogram, Metrics};

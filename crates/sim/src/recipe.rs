@@ -20,7 +20,7 @@ use splitbrain_core::{
 };
 
 use crate::deployment::Deployment;
-use crate::{Ask, FaultPlan, Latency, Links, Sent, Timed, nemesis};
+use crate::{Ask, Duty, FaultPlan, Latency, Links, Sent, Timed, nemesis};
 
 /// The streams of a run's random values.
 pub(crate) mod stream {
@@ -445,6 +445,9 @@ pub struct Recipe {
     /// has changed a run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timed: Vec<Timed>,
+    /// What an exercise demands beyond the workload. Files without this field demand nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) duties: Vec<Duty>,
     /// The parts of the cluster, its machines, its load and its limits. Its incidents are among the
     /// faults, and its orders among the operations. Files without this field have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -485,6 +488,7 @@ impl Recipe {
             slow_syncs_recover: true,
             at_once: Vec::new(),
             timed: Vec::new(),
+            duties: Vec::new(),
             deployment: None,
             config,
             faults,

@@ -30,7 +30,7 @@ use crate::recipe::stream;
 use crate::recorder::{NO_EVENT, Recorder};
 use crate::runaway::Runaway;
 use crate::{
-    Asking, Assumptions, Config, Delivery, Metrics, Network, Recipe, RecipeError, Tolerance,
+    Asking, Assumptions, Config, Delivery, Duty, Metrics, Network, Recipe, RecipeError, Tolerance,
 };
 
 mod adversary;
@@ -45,6 +45,7 @@ mod event_heap;
 mod faults;
 mod health;
 mod machines;
+mod mandates;
 mod messages;
 mod meter;
 mod nodes;
@@ -74,6 +75,7 @@ use event_heap::{Due, Entry, EventHeap};
 use faults::FaultState;
 use health::HealthCheck;
 use machines::Queues;
+use mandates::Mandates;
 use messages::Envelope;
 use meter::Meter;
 use nodes::Host;
@@ -151,6 +153,12 @@ pub trait Subject: Send + Sync {
     /// The deployments in which the program is tested, if it has any. The seeds take turns among
     /// them.
     fn deployments(&self) -> &[Deployment] {
+        &[]
+    }
+
+    /// What an exercise demands of the program beyond its workload.
+    #[doc(hidden)]
+    fn duties(&self) -> &[Duty] {
         &[]
     }
 
@@ -379,6 +387,7 @@ pub(crate) struct World<'a> {
     health: HealthCheck,
     standstill: Standstill,
     endings: Option<Endings>,
+    mandates: Option<Box<Mandates>>,
     /// Watches the run and adds faults to it. Only `provoked_by` sets it.
     adversary: Option<Box<Adversary>>,
     /// The only finding that the caller looks for, if there is one. The run ends as soon as it is
@@ -449,6 +458,7 @@ impl<'a> World<'a> {
             stopped: false,
             health: HealthCheck::new(recipe),
             endings: None,
+            mandates: Mandates::new(recipe),
             adversary: None,
             target_finding: None,
             asked: None,
@@ -498,6 +508,7 @@ impl<'a> World<'a> {
             }
             self.step(entry);
         }
+        self.report_missing_mandate();
         self.report_unanswered_setups();
         self.report_unanswered_last_requests();
         self.report_failed_health_check();

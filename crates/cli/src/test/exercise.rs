@@ -11,7 +11,9 @@ use anyhow::{Result, anyhow};
 use splitbrain_core::{FaultKind, Ratio};
 use splitbrain_course::Folder;
 use splitbrain_judges::Judge;
-use splitbrain_lab::exercise::{Graded, Grader, Measure, Measured, Medal, Standing, grade};
+use splitbrain_lab::exercise::{
+    Graded, Grader, Learner, Measure, Measured, Medal, Standing, grade_on,
+};
 use splitbrain_lab::{Session, write_err, write_out};
 use splitbrain_maelstrom::{HostError, Interrupt, Lockstep, TestRun};
 use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
@@ -63,9 +65,9 @@ fn graded<W: Judge>(options: &Test, folder: &Folder, mut subject: Lockstep<W>) -
     };
     let seeds = &folder.exercise.worlds.seeds;
     let graded = watched(session.progress, seeds.end - seeds.start, |progress| {
-        grade(&grader, progress, interrupt.flag())
+        grade_on(&folder.terms(), &Learner::default(), &grader, progress, interrupt.flag())
     });
-    let graded = graded.map_err(|error| anyhow!("{error}"))?;
+    let graded = graded.map_err(|error| anyhow!("{error}"))?.graded;
     let mut text = graded.screen.clone();
     if let Some(finding) = &graded.finding {
         text += &format!("\n  splitbrain explain {finding}\n");

@@ -1,7 +1,8 @@
-//! Counts the bytes of a solution whose `main` does not ask for it.
+//! Encodes the messages of a solution whose `main` does not ask for it.
 //!
-//! PROBLEM     A limit on bytes needs `splitbrain::encoded::exercise`. A solution from an older lab
-//!             folder or report calls `splitbrain::exercise`, and should keep its medals.
+//! PROBLEM     Limits on bytes and forged blocks need `splitbrain::encoded::exercise`. A solution
+//!             from an older lab folder or report calls `splitbrain::exercise`, and should keep its
+//!             medals.
 //! IDEA        Compile a copy with the other call. If the copy does not compile, the file itself is
 //!             compiled, and its verdict says what to change.
 
@@ -12,6 +13,7 @@ use std::sync::atomic::AtomicBool;
 use anyhow::{Context, Result};
 use splitbrain_builder::Library;
 use splitbrain_lab::exercise::Measure;
+use splitbrain_sim::Duty;
 
 use super::linked::{self, Source};
 use crate::Folder;
@@ -43,7 +45,8 @@ pub(super) fn compile(
 fn copy(folder: &Folder, text: &str) -> Option<String> {
     let limits_bytes =
         folder.exercise.limits.iter().any(|it| it.measure == Measure::BytesPerMessage);
-    (limits_bytes && text.contains(PLAIN)).then(|| text.replace(PLAIN, ENCODED))
+    let is_forged = folder.terms().duties.contains(&Duty::CheckBlocks);
+    ((limits_bytes || is_forged) && text.contains(PLAIN)).then(|| text.replace(PLAIN, ENCODED))
 }
 
 #[cfg(test)]
@@ -51,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_older_solutions_with_a_limit_on_bytes_are_copied() {
+    fn only_older_solutions_that_need_encoded_messages_are_copied() {
         let mut copied = Vec::new();
         for folder in crate::exercises() {
             assert_eq!(copy(folder, folder.skeleton), None, "{}", folder.name);
@@ -60,6 +63,7 @@ mod tests {
                 copied.push(folder.name);
             }
         }
+        assert!(copied.contains(&"proof-of-work"), "{copied:?}");
         assert!(copied.contains(&"replication") && !copied.contains(&"echo"), "{copied:?}");
     }
 }

@@ -159,7 +159,7 @@ fn troubles(Worlds { config, variety, .. }: &Worlds) -> Vec<String> {
     let percent =
         |ratio: splitbrain_core::Ratio| u64::from(ratio.0) * 100 / u64::from(ratio.1.max(1));
     let mut parts = Vec::new();
-    let of_all = |part| *variety != Variety::Swarm && percent(part) > 0;
+    let of_all = |part| !matches!(variety, Variety::Swarm | Variety::Mixed) && percent(part) > 0;
     for (part, name) in [(config.links.loss, "lost"), (config.links.duplicate, "duplicated")] {
         if of_all(part) {
             parts.push(format!("at least {} % of the messages are {name}", percent(part)));
@@ -228,7 +228,12 @@ fn told(exercise: &Exercise, worlds: &Worlds, stage: &Stage) -> String {
              bad ones ({troubles}){costs}",
             worlds.sizes()
         ),
-        Variety::None | Variety::Temper | Variety::Adversary | Variety::Mixed => format!(
+        Variety::Mixed => format!(
+            "{count} clusters of {} that combine rare troubles, such as very late messages, long \
+             runs, and many faults within moments ({troubles}){costs}",
+            worlds.sizes()
+        ),
+        Variety::None | Variety::Temper | Variety::Adversary => format!(
             "{count} clusters of {}, {} clients and {} operations plus last requests ({troubles}){costs}",
             worlds.sizes(),
             config.clients,

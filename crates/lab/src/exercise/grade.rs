@@ -14,6 +14,7 @@ use splitbrain_judges::show::visible::plural;
 use splitbrain_sim::{Deployed, FaultPlan, Subject, Variety};
 
 use super::costs::Costs;
+use super::liars;
 use super::missed::Missed;
 use super::screen::{self, Failed};
 use super::{
@@ -202,6 +203,7 @@ impl Grading<'_> {
     fn subject(&self) -> Deployed<'_> {
         let (node, asked) = (self.grader.subject, &self.terms.stage(self.stage).deployments);
         Deployed::new(node, if asked.is_empty() { node.deployments() } else { asked })
+            .owing(&self.terms.duties)
     }
 
     /// Runs these worlds, and measures the named limits there.
@@ -267,7 +269,14 @@ impl Grading<'_> {
         graded: &mut Grades,
     ) -> Result<(), GradeError> {
         match (proof, self.grader.prover) {
-            (Proof::Worlds(worlds), _) => {
+            (Proof::Worlds(worlds), prover) => {
+                // Only nodes in Rust can lie.
+                if let Some(why) = prover
+                    .and_then(|_| liars::complaint(&self.subject(), &self.plan(worlds), control))
+                {
+                    graded.proved(Standing::Missed, why);
+                    return Ok(());
+                }
                 let (more, named) = self.run(worlds, control)?;
                 self.tell_more_worlds(worlds, &more, &named, graded);
                 match graded.standing(Medal::Proven) {
@@ -394,7 +403,9 @@ impl Grading<'_> {
             }
             _ if !self.terms.stage(self.stage).deployments.is_empty() => worlds,
             (_, Variety::Adversary) => format!("{worlds} with faults aimed at each new leader"),
-            (_, Variety::None | Variety::Temper | Variety::Mixed | Variety::Swarm) => {
+            (_, Variety::Mixed) => format!("{worlds} that combine rare troubles"),
+            (Some(FaultPlan::LongLies), _) => format!("{worlds} of {}, with liars", asked.sizes()),
+            (_, Variety::None | Variety::Temper | Variety::Swarm) => {
                 format!("{worlds} of {}", asked.sizes())
             }
         };

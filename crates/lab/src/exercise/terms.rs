@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use splitbrain_sim::Duty;
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::Limit;
 
@@ -20,7 +21,7 @@ pub struct Assignment {
     pub terms: Terms,
 }
 
-/// The given nodes, the deployments and the named limits of an exercise.
+/// The given nodes, the deployments, the named limits and the duties of an exercise.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
@@ -30,6 +31,9 @@ pub struct Terms {
     pub given: Vec<String>,
     /// First the stage of the exercise's own worlds, then one for each proof in more worlds.
     pub stages: Vec<Stage>,
+    /// What the simulator tests beyond the workload.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub duties: Vec<Duty>,
 }
 
 /// The deployments and the named limits of some worlds.

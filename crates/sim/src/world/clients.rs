@@ -198,6 +198,7 @@ impl<'a> World<'a> {
             self.complete(operation, Some((answer, kind)), delivered);
             if kind == AnswerKind::Ok {
                 self.watch(node, Event::Answer);
+                self.check_mandate(node, operation, sent);
             }
         } else if kind == AnswerKind::Ok && self.users.is_none() {
             self.watch_for_standstill(operation, kind);

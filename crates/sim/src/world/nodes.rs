@@ -218,7 +218,12 @@ impl World<'_> {
                 self.count(node, |counted| counted.requests += 1);
                 (Mark::Request, u64::from(operation.0))
             }
-            Input::Message { from, .. } => (Mark::Message, u64::from(from.0)),
+            Input::Message { from, .. } => {
+                if let Some(mandates) = &mut self.mandates {
+                    mandates.on_message(from, node);
+                }
+                (Mark::Message, u64::from(from.0))
+            }
             Input::Timer(_) => (Mark::Timer, 0),
         };
         self.recorder.mark(self.now, mark, node, detail);
