@@ -143,6 +143,12 @@ impl Node for Worker {
         }
     }
 
+    /// What must end when all faults have healed: each add gets an answer.
+    fn open_work(&self) -> Vec<String> {
+        let adds = self.waiting.iter().chain(&self.adding);
+        adds.map(|(_, delta)| format!("an add of {delta}")).collect()
+    }
+
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         if let Some(token) = self.lender.lent {
             shapes.value("token", token);

@@ -117,6 +117,12 @@ impl Node for TwoPhase {
         }
     }
 
+    /// What must end when all faults have healed: each transfer is decided, and nobody is in doubt.
+    fn open_work(&self) -> Vec<String> {
+        let transfers = self.open.keys().chain(self.prepared.keys());
+        transfers.map(|it| format!("transfer {}", it.request.sequence)).collect()
+    }
+
     /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));

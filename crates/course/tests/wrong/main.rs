@@ -16,6 +16,7 @@
 #[path = "../built/mod.rs"]
 mod built;
 mod programs;
+mod rules;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -26,7 +27,7 @@ use built::{COURSE, Tested, check_each, chosen, is_slow};
 use programs::Wrong;
 use serde::Deserialize;
 use splitbrain_course::{NODE, exercises};
-use splitbrain_lab::exercise::{Grades, Medal, Standing};
+use splitbrain_lab::exercise::{Grades, Medal, NO_LIES, Standing};
 
 /// The number of wrong programs that may win all medals, in all exercises together. Each of them
 /// shows what an exercise does not test, so mend the exercise rather than raise this number.
@@ -34,6 +35,8 @@ const UNNOTICED_MAX: usize = 3;
 /// The reason why a program misses *proven* if it cannot be explored, because it reads a clock or
 /// chooses among too many numbers.
 const UNEXPLORED: &str = "unexplored";
+/// The reason if its liars have nothing false to say.
+const HONEST: &str = "no-lies";
 
 /// The part of `unnoticed.toml` about wrong programs.
 #[derive(Deserialize)]
@@ -60,7 +63,9 @@ fn unnoticed(exercise: &str) -> BTreeMap<String, String> {
 /// The first medal that the program did not win, and the finding or limit that cost it.
 fn missed(graded: &Grades) -> Option<(Medal, String)> {
     let medal = Medal::ALL.into_iter().find(|medal| graded.standing(*medal) != Standing::Won)?;
-    Some((medal, graded.problem().unwrap_or_else(|| UNEXPLORED.into())))
+    let is_honest = graded.proofs.iter().any(|proof| proof.starts_with(NO_LIES));
+    let other = if is_honest { HONEST } else { UNEXPLORED };
+    Some((medal, graded.problem().unwrap_or_else(|| other.into())))
 }
 
 #[test]
