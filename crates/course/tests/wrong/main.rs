@@ -31,7 +31,7 @@ use splitbrain_lab::exercise::{Grades, Medal, NO_LIES, Standing};
 
 /// The number of wrong programs that may win all medals, in all exercises together. Each of them
 /// shows what an exercise does not test, so mend the exercise rather than raise this number.
-const UNNOTICED_MAX: usize = 3;
+const UNNOTICED_MAX: usize = 2;
 /// The reason why a program misses *proven* if it cannot be explored, because it reads a clock or
 /// chooses among too many numbers.
 const UNEXPLORED: &str = "unexplored";
