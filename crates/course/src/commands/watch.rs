@@ -171,7 +171,7 @@ impl Watch {
                     self.on_checked(&graded, &version);
                 }
                 Ok(Event::Done(job, version, outcome)) if job == self.job => {
-                    self.on_done(outcome?, &version)?
+                    self.on_done(outcome?, &version)?;
                 }
                 Ok(Event::Step(..) | Event::Checked(..) | Event::Done(..))
                 | Err(RecvTimeoutError::Timeout) => {}
@@ -277,7 +277,7 @@ impl Watch {
         match &outcome {
             Outcome::Stopped => return Ok(()),
             Outcome::Graded(graded) => {
-                self.keep(|lab| lab.note(graded, version, Record::Experiment))
+                self.keep(|lab| lab.note(graded, version, Record::Experiment));
             }
             Outcome::Refused(_) | Outcome::Failed(_) => {}
         }
