@@ -52,7 +52,8 @@ pub(super) fn bar(lab: &Lab) -> String {
     let all = exercises().len();
     let solved = exercises().iter().filter(|folder| lab.has(folder, Medal::Correct)).count();
     let done = exercises().iter().filter(|it| lab.held(it).contains(&Medal::Correct)).count();
-    let [firm, filled] = [done, solved].map(|count| (BAR * count).checked_div(all).unwrap_or(0));
+    let cells = |count: usize| (BAR * count).checked_div(all).unwrap_or(0).max(count.min(1));
+    let (firm, filled) = (cells(done), cells(solved));
     let earlier = if solved > done { format!(" (+{})", solved - done) } else { String::new() };
     let mut bar = "#".repeat(firm) + &"o".repeat(filled - firm);
     if filled < BAR {

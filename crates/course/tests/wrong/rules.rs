@@ -17,9 +17,9 @@ fn every_rule_is_in_the_text_and_costs_a_medal() {
     let (wrong, mut untested) = (programs::all(), 0);
     for folder in exercises() {
         let (name, text) = (folder.name, folder.readme.replace('*', ""));
-        let bugs = folder.bugs.iter().map(|it| format!("[{0}]({name}/bugs/{0}.patch)", it.name));
+        let bugs = folder.bugs.iter().map(|it| format!("[`{0}`]({name}/bugs/{0}.patch)", it.name));
         let losers = wrong.iter().filter(|it| it.folder.name == name && it.medal.is_some());
-        let losers = losers.map(|it| format!("[{}]({name}/wrong/{})", it.name, it.file));
+        let losers = losers.map(|it| format!("[`{}`]({name}/wrong/{})", it.name, it.file));
         let losers: Vec<String> = losers.chain(bugs).collect();
         let rows = rows(&page, name);
         assert!(!rows.is_empty(), "RULES.md has no rule of {name}");

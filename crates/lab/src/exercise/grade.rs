@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use serde_json::json;
-use splitbrain_core::{Finding, Trace, Validity, Verdict};
+use splitbrain_core::{FaultKind, Finding, Trace, Validity, Verdict};
 use splitbrain_explore::{Counterexample, ExploreError, Explored};
 use splitbrain_judges::show::visible::plural;
 use splitbrain_sim::{Deployed, FaultPlan, Subject, Variety};
@@ -252,6 +252,9 @@ impl Grading<'_> {
 
     /// Tests the node for the medal *proven*, up to the first proof that fails.
     fn prove(&self, control: Control<'_>, graded: &mut Grades) -> Result<(), GradeError> {
+        if let Some(why) = self.lack_of_lies(control) {
+            graded.proved(Standing::Missed, why);
+        }
         let mut stage = 0;
         for proof in &self.grader.exercise.proofs {
             stage += usize::from(matches!(proof, Proof::Worlds(_)));
@@ -262,6 +265,17 @@ impl Grading<'_> {
         Ok(())
     }
 
+    /// What the learner must change, if the first proof with liars has no false message. Later ones
+    /// may have plans of faults in which nobody lies.
+    fn lack_of_lies(&self, control: Control<'_>) -> Option<String> {
+        self.grader.prover?; // only nodes in Rust can lie
+        let worlds = self.grader.exercise.proofs.iter().find_map(|proof| match proof {
+            Proof::Worlds(it) if it.config.faults.contains(&FaultKind::Lie) => Some(it),
+            Proof::Worlds(_) | Proof::Runs(_) => None,
+        })?;
+        liars::complaint(&self.subject(), &self.plan(worlds), control)
+    }
+
     fn try_proof(
         &self,
         proof: &Proof,
@@ -269,14 +283,7 @@ impl Grading<'_> {
         graded: &mut Grades,
     ) -> Result<(), GradeError> {
         match (proof, self.grader.prover) {
-            (Proof::Worlds(worlds), prover) => {
-                // Only nodes in Rust can lie.
-                if let Some(why) = prover
-                    .and_then(|_| liars::complaint(&self.subject(), &self.plan(worlds), control))
-                {
-                    graded.proved(Standing::Missed, why);
-                    return Ok(());
-                }
+            (Proof::Worlds(worlds), _) => {
                 let (more, named) = self.run(worlds, control)?;
                 self.tell_more_worlds(worlds, &more, &named, graded);
                 match graded.standing(Medal::Proven) {

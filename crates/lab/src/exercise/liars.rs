@@ -7,7 +7,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use splitbrain_core::{Fault, FaultKind, Lie};
+use splitbrain_core::{Fault, Lie};
 use splitbrain_sim::{Detail, Duty, Subject, run};
 
 use crate::campaign::{Control, Plan, Progress};
@@ -20,7 +20,7 @@ pub const NO_LIES: &str = "no liar has sent a false message";
 /// The search ends after this number of clusters. The first few usually have a false message.
 const CLUSTERS_MAX: u64 = 200;
 
-/// What the learner must change, if these clusters have liars but no false message.
+/// What the learner must change, if these clusters have no false message.
 pub(super) fn complaint(
     subject: &dyn Subject,
     plan: &Plan,
@@ -38,10 +38,7 @@ pub(super) fn complaint(
         let trace = run(subject, &recipe, Detail::Events).ok().and_then(|run| run.trace);
         trace.is_some_and(|trace| lies(&trace).next().is_some())
     };
-    let has_liars = plan.config.faults.contains(&FaultKind::Lie);
-    if !has_liars
-        || (0..CLUSTERS_MAX).any(|done| control.stop.load(Ordering::Relaxed) || has_forgery(done))
-    {
+    if (0..CLUSTERS_MAX).any(|done| control.stop.load(Ordering::Relaxed) || has_forgery(done)) {
         return None;
     }
     let remedy = if subject.duties().contains(&Duty::CheckBlocks) {
