@@ -342,7 +342,7 @@ impl ProofOfStake {
     }
 }
 
-const ONE_VOTE: &str = "an honest validator votes once for each number";
+const ONE_VOTE: &str = "an honest validator votes once for each number: its vote is #{value}";
 const NEVER_BACK: &str = "an honest node does not forget what was justified";
 const ONE_JUSTIFIED: &str = "no two blocks are justified as the same checkpoint: block #{value} is \
                              justified as checkpoint {subject}";

@@ -347,7 +347,7 @@ impl ProofOfStake {
     }
 }
 
-const ONE_VOTE: &str = "an honest validator votes once for each number";
+const ONE_VOTE: &str = "an honest validator votes once for each number: its vote is #{value}";
 const NEVER_BACK: &str = "an honest node does not forget what was justified";
 const NO_GAP: &str = "only votes for the checkpoint directly after it make a checkpoint final";
 const ONE_JUSTIFIED: &str = "no two blocks are justified as the same checkpoint: block #{value} is \

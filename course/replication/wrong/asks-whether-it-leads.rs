@@ -275,7 +275,8 @@ impl Replication {
         while self.committed < length {
             let Entry { term, command } = cx.disk.log()[self.committed].clone();
             // The place and the term identify the command. All nodes must execute the same one.
-            cx.agree("one command in each place", self.committed as u64, term);
+            let rule = "one command in each place: place {subject} is from term {value}";
+            cx.agree(rule, self.committed as u64, term);
             let answer = self.carry_out(&command);
             if let Role::Leader(leader) = &mut self.role
                 && let Some(client) = leader.waiting.remove(&self.committed)
