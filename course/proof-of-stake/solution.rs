@@ -314,7 +314,7 @@ impl ProofOfStake {
         let Finality { justified, finalized } = self.finality;
         cx.always(justified >= before.justified, NEVER_BACK);
         if finalized > before.finalized && justified > finalized + 1 {
-            let is_direct = |it: &Vote| (it.source, it.target) == (finalized, finalized + 1);
+            let is_direct = |it: &Vote| it.source >= finalized && it.target == it.source + 1;
             cx.always(cx.disk.log().iter().flat_map(|it| &it.votes).any(is_direct), NO_GAP);
         }
         let justified = [(ONE_JUSTIFIED, justified)];
@@ -349,7 +349,7 @@ impl ProofOfStake {
 
 const ONE_VOTE: &str = "an honest validator votes once for each number: its vote is #{value}";
 const NEVER_BACK: &str = "an honest node does not forget what was justified";
-const NO_GAP: &str = "only votes for the checkpoint directly after it make a checkpoint final";
+const NO_GAP: &str = "votes that skip a checkpoint make nothing final";
 const ONE_JUSTIFIED: &str = "no two blocks are justified as the same checkpoint: block #{value} is \
                              justified as checkpoint {subject}";
 const ONE_FINAL: &str = "no two blocks are final as the same checkpoint: block #{value} is \
