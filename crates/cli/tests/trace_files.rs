@@ -191,3 +191,10 @@ fn every_kind_of_event() {
     let kinds: BTreeSet<_> = trace.events.iter().filter_map(name).collect();
     assert_eq!(kinds.len(), 21, "{kinds:?}");
 }
+
+/// The file is that of a release, and is never written anew.
+#[test]
+fn a_file_without_facts_and_cited_lines_opens() {
+    let read = TraceFile::read(&fs::read("tests/without-citations.sbt").unwrap()).unwrap();
+    assert!(read.missing.is_none() && read.trace.state_changes().next().is_some());
+}

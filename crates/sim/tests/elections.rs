@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
 use splitbrain_core::{
     Context, Cut, ErrorCode, EventKind, Fault, FaultKind, Injection, Node, NodeId, RequestId,
-    Target, Time, Verdict, Wal, ms,
+    Target, Verdict, Wal, ms,
 };
 use splitbrain_sim::{
     Config, Detail, FaultPlan, Hosted, Judging, Recipe, Variety, draw_world, run, trait_names,

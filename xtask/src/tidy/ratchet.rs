@@ -26,10 +26,11 @@ pub(super) const FACADE_NAMES_MAX: usize = 38;
 pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     (
         "crates/lab/src/campaign.rs",
-        &["std::thread", "Instant"],
-        "each thread runs some of the seeds; the measured time is printed, and affects no verdict",
+        &["Instant"],
+        "the measured time is printed, and ends a test with `--for`; it changes no run",
     ),
-    ("crates/lab/src/campaign/each_seed.rs", &["std::thread"], "the same, without a time"),
+    ("crates/lab/src/campaign/chunks.rs", &["std::thread"], "each thread runs some of the seeds"),
+    ("crates/lab/src/campaign/each_seed.rs", &["std::thread"], "the same"),
     ("crates/splitbrain/src/compared.rs", &["fs::"], "a test writes its first baseline"),
     (
         "crates/lab/src/coverage.rs",
