@@ -13,7 +13,7 @@ fn main() -> std::process::ExitCode {
 
 #[test]
 fn it_passes_with_snapshots_and_changes_of_members() {
-    let simulated = test().coverage().run();
+    let simulated = test().seeds(0..200).coverage().run();
     simulated.assert_valid();
     let text = simulated.to_string();
     assert!(text.contains("sends a snapshot") && text.contains("changes the members"), "{text}");

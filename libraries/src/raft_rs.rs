@@ -19,6 +19,9 @@ use crate::{node, number};
 pub struct Data {
     log: MemStorage,
     store: Store,
+    /// The commit index when the log was last written. Without it, a restarted node could be two
+    /// changes of members behind its own log, and win an election among former members.
+    committed: u64,
 }
 
 pub struct Server {
@@ -43,8 +46,10 @@ impl OpaqueNode for Server {
         (config.election_tick, config.max_size_per_msg) = (10, 1 << 20);
         (config.check_quorum, config.pre_vote) = (true, true);
         let raft = RawNode::new(&config, log, &slog::Logger::root(slog::Discard, slog::o!()));
+        let mut raft = raft.unwrap();
+        raft.raft.raft_log.commit_to(cx.disk.read().committed);
         cx.set_timer((), ms(0)..ms(30));
-        Self { raft: raft.unwrap(), open: BTreeSet::new() }
+        Self { raft, open: BTreeSet::new() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
@@ -98,9 +103,10 @@ impl Server {
             );
             self.send(cx, ready.take_messages());
             let (snapshot, entries) = (ready.snapshot().clone(), ready.entries().clone());
-            let HardState { term, vote, .. } = self.raft.raft.hard_state();
+            let HardState { term, vote, commit, .. } = self.raft.raft.hard_state();
             if ready.must_sync() {
-                cx.disk.write(move |Data { log, store }| {
+                cx.disk.write(move |Data { log, store, committed }| {
+                    *committed = commit;
                     if !snapshot.is_empty() {
                         *store = from_slice(&snapshot.data).unwrap();
                         log.wl().apply_snapshot(snapshot).unwrap();
@@ -140,7 +146,7 @@ impl Server {
             self.raft.apply_conf_change(&ConfChange::parse_from_bytes(&entry.data).unwrap()).ok()
         });
         let (members, command) = (members.flatten(), from_slice::<Command>(&entry.data).ok());
-        let answer = cx.disk.write(move |Data { log, store }| {
+        let answer = cx.disk.write(move |Data { log, store, .. }| {
             log.wl().mut_hard_state().commit = index;
             members.into_iter().for_each(|members| log.wl().set_conf_state(members));
             log.wl().compact(index.saturating_sub(10)).unwrap();
