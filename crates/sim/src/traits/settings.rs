@@ -142,8 +142,11 @@ pub(super) fn with_time_to_recover(mut config: Config, usual: &Config) -> Config
     let writes = u64::from(config.operations).max(config.duration.as_secs() * 10);
     let syncs = config.sync.bound().saturating_mul(writes);
     config.settle = config.settle.max(Duration::from_nanos(syncs).min(DURATION_MAX));
-    // The losses go on in the last phase, and a client that waits longer has fewer tries.
-    let is_hard = config.links.loss == HEAVY_LOSS || config.timeout > usual.timeout;
+    // In the last phase, the losses go on, a client that waits longer has fewer tries, and many
+    // clients queue at a slow disk.
+    let is_hard = config.links.loss == HEAVY_LOSS
+        || config.timeout > usual.timeout
+        || (config.clients > usual.clients && config.sync != usual.sync);
     config.grace = config.grace.saturating_mul(operations.max(if is_hard { 5 } else { 1 }));
     config.events_max = config.events_max.saturating_mul((operations.max(longer) * larger).into());
     config

@@ -6,6 +6,7 @@
 //!             3. A node hears of each change after all earlier messages of its peer, and before
 //!                all later ones.
 //!             4. A node that restarts gets no message of an earlier connection.
+//!             5. Messages that a partition holds back are lost with their connection.
 
 use std::collections::BTreeSet;
 
@@ -13,6 +14,7 @@ use splitbrain_core::{DropReason, NodeId};
 
 use super::World;
 use super::event_heap::{Due, Entry};
+use super::messages::Envelope;
 use crate::cluster::{Input, Signal};
 use crate::recorder::{Cause, NO_EVENT};
 
@@ -32,6 +34,11 @@ impl World<'_> {
             self.tell_both(one, other, false, cause);
             let due = Due::Connect { one: one.0, other: other.0 };
             self.events.push(self.now + RETRY_AFTER, NO_EVENT, due);
+        }
+        let is_theirs =
+            |it: &mut Envelope| [(one, other), (other, one)].contains(&(it.from, it.to));
+        for held in self.held.extract_if(.., is_theirs).collect::<Vec<_>>() {
+            self.drop_message(held, DropReason::Partition); // rule 5
         }
     }
 
