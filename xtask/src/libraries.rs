@@ -30,7 +30,7 @@ const KNOWN: [Known; 3] = [
         what: "a refusal counts as a vote, so a node with an old log leads",
         releases: ["0.9.14", "0.9.15"],
         example: "openraft-plain",
-        seeds: "0..200",
+        seeds: "0..2000",
         verdict: "vote_granted: false",
     },
     Known {
@@ -46,8 +46,8 @@ const KNOWN: [Known; 3] = [
         what: "replication panics on an empty range of entries",
         releases: ["0.9.24", "0.9.25"],
         example: "openraft-plain",
-        // The first 2,400 clusters pass.
-        seeds: "2400..2600",
+        // One cluster in some thousands shows it.
+        seeds: "0..10000",
         verdict: "openraft-0.9.24/src/replication/mod.rs",
     },
 ];
