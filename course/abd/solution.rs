@@ -1,9 +1,16 @@
+//<
 //! ABD: a register that survives the loss of any minority (Attiya, Bar-Noy and Dolev 1995; Lynch
 //! and Shvartsman 1997).
+//>
+//| //! ABD: a register that survives the loss of any minority.
 //!
+//<
 //! A write asks a majority for the largest stamp, and stores its value on a majority with a larger
 //! stamp. A read asks a majority for the newest version, and stores it on a majority before it
 //! returns the value.
+//>
+//| //! Read README.md in this folder first. There are five TODOs. A write has one phase already, with
+//| //! its retries; the other phases are yours to design.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,13 +20,19 @@ use splitbrain::workload::key_name;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
+//<
 /// How long to wait for a majority before asking the silent replicas again.
+//>
+//| /// How long to wait for answers before asking the silent replicas again.
 const RETRY: Duration = ms(200);
 
 /// A replica of all keys, and the coordinator of its clients' requests.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Abd {
+    //<
     /// This replica's copy of every key. All of it is on disk.
+    //>
+    //| /// This replica's copy of every key.
     copies: BTreeMap<u64, Version>,
     /// The requests in progress, by their current phase.
     open: BTreeMap<Phase, Operation>,
@@ -30,11 +43,16 @@ struct Abd {
 /// A value, and the stamp of its write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Version {
+    //<
     /// Decides which of two versions is newer.
     stamp: Stamp,
     /// The value of the register.
+    //>
+    //| /// The larger stamp is newer. TODO 4: two writers may choose the same one.
+    //| stamp: u64,
     value: u64,
 }
+//<
 
 /// Ordered by the counter, and by the writer where counters are equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -44,6 +62,7 @@ struct Stamp {
     /// The node that coordinated the write.
     writer: NodeId,
 }
+//>
 
 /// Names one round trip of one coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -54,9 +73,13 @@ struct Phase {
     number: u64,
 }
 
+//<
 /// The messages between nodes.
+//>
+//| /// The messages between nodes. TODO 2: a coordinator can send a version, but not ask for one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 enum Message {
+    //<
     /// Which version do you have?
     Query {
         /// To be returned with the answer.
@@ -64,7 +87,9 @@ enum Message {
         /// The key.
         key: u64,
     },
+    //>
     /// Keep this version if it is newer than yours.
+    //<
     Update {
         /// To be returned with the answer.
         phase: Phase,
@@ -80,6 +105,10 @@ enum Message {
         /// The version, unless the key was never written.
         held: Option<Version>,
     },
+    //>
+    //| Update { phase: Phase, key: u64, version: Version },
+    //| /// I have a version that is at least as new.
+    //| Answer { phase: Phase },
 }
 
 /// The timers of a node.
@@ -89,16 +118,23 @@ enum Timer {
     Retry(Phase),
 }
 
+//<
 /// A client's request in progress.
+//>
+//| /// A client's request in progress: a write that tells all replicas its version.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Operation {
     request: RequestId,
     key: u64,
+    //<
     goal: Goal,
     step: Step,
+    //>
+    //| version: Version,
     /// The replicas that have answered in this phase.
     answered: BTreeSet<NodeId>,
 }
+//<
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Goal {
@@ -113,6 +149,7 @@ enum Step {
     /// Sending this version to a majority.
     Update(Version),
 }
+//>
 
 impl Node for Abd {
     type Api = LinKv;
@@ -131,8 +168,22 @@ impl Node for Abd {
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
+            //<
             Request::Read { key } => self.query(cx, id, key, Goal::Read),
             Request::Write { key, value } => self.query(cx, id, key, Goal::Write(value)),
+            //>
+            //| // TODO 3: this is one copy of five. Which phases does a read need before it answers?
+            //| Request::Read { key } => match self.copies.get(&key) {
+            //|     Some(version) => cx.reply(id, Response::ReadOk { value: version.value }),
+            //|     None => cx.reply_error(id, ErrorCode::KEY_DOES_NOT_EXIST, "no such key"),
+            //| },
+            //| Request::Write { key, value } => {
+            //|     // TODO 2: other nodes may know newer versions than this one.
+            //|     let stamp = self.copies.get(&key).map_or(0, |held| held.stamp) + 1;
+            //|     let version = Version { stamp, value };
+            //|     self.keep(cx, key, version);
+            //|     self.begin(cx, Operation { request: id, key, version, answered: BTreeSet::new() });
+            //| }
             Request::Cas { .. } => {
                 cx.reply_error(id, ErrorCode::NOT_SUPPORTED, "registers cannot compare and set");
             }
@@ -141,14 +192,18 @@ impl Node for Abd {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
+            //<
             Message::Query { phase, key } => {
                 cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() });
             }
+            //>
             Message::Update { phase, key, version } => {
                 self.keep(cx, key, version);
-                cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() });
+                //| cx.send(from, Message::Answer { phase });
+                cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() }); //<
             }
-            Message::Answer { phase, held } => self.on_answer(cx, from, phase, held),
+            //| Message::Answer { phase } => self.on_answer(cx, from, phase),
+            Message::Answer { phase, held } => self.on_answer(cx, from, phase, held), //<
         }
     }
 
@@ -161,9 +216,13 @@ impl Node for Abd {
         }
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        //<
         let words =
             |it: &Version| format!("{} @{},{}", it.value, it.stamp.counter, it.stamp.writer);
+        //>
+        //| let words = |it: &Version| format!("{} @{:?}", it.value, it.stamp);
         shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
     }
 }
@@ -176,13 +235,15 @@ impl Abd {
         if self.copies.get(&key).is_none_or(|held| held.stamp < version.stamp) {
             self.copies.insert(key, version);
             cx.disk.append((key, version));
-            cx.sync(); // before the node confirms the version
+            //| // TODO 5: if the power fails now, what does this replica know after the restart?
+            cx.sync(); // before the node confirms the version //<
         }
     }
 }
 
 /// The coordinator.
 impl Abd {
+    //<
     /// Both reads and writes begin by asking for the newest version.
     fn query(&mut self, cx: &mut Context<Self>, request: RequestId, key: u64, goal: Goal) {
         let step = Step::Query(self.copies.get(&key).copied());
@@ -198,6 +259,7 @@ impl Abd {
         self.begin(cx, operation);
     }
 
+    //>
     /// Starts a phase: asks all other nodes, and counts this node's own answer.
     fn begin(&mut self, cx: &mut Context<Self>, operation: Operation) {
         self.phase.number += 1;
@@ -205,9 +267,11 @@ impl Abd {
         cx.broadcast(operation.message(phase));
         cx.set_timer(Timer::Retry(phase), RETRY);
         self.open.insert(phase, operation);
-        self.on_answer(cx, cx.id(), phase, None);
+        //| self.on_answer(cx, cx.id(), phase);
+        self.on_answer(cx, cx.id(), phase, None); //<
     }
 
+    //<
     fn on_answer(
         &mut self,
         cx: &mut Context<Self>,
@@ -253,15 +317,31 @@ impl Abd {
             (Step::Update(_), Goal::Write(_)) => cx.reply(request, Response::WriteOk),
         }
     }
+    //>
+    //| fn on_answer(&mut self, cx: &mut Context<Self>, from: NodeId, phase: Phase) {
+    //|     let Some(operation) = self.open.get_mut(&phase) else {
+    //|         return; // the phase is over
+    //|     };
+    //|     operation.answered.insert(from);
+    //|     // TODO 1: here one answer is enough, our own. How many nodes must have answered?
+    //|     if !operation.answered.is_empty() {
+    //|         cx.reply(operation.request, Response::WriteOk);
+    //|         cx.cancel_timer(Timer::Retry(phase));
+    //|         self.open.remove(&phase);
+    //|     }
+    //| }
 }
 
 impl Operation {
     const fn message(&self, phase: Phase) -> Message {
+        //<
         let key = self.key;
         match self.step {
             Step::Query(_) => Message::Query { phase, key },
             Step::Update(version) => Message::Update { phase, key, version },
         }
+        //>
+        //| Message::Update { phase, key: self.key, version: self.version }
     }
 }
 

@@ -1,5 +1,11 @@
+//<
 //! Contracts: all nodes execute the same programs in the same order. Before each call, the state is
 //! copied, and a call that fails gets the copy back.
+//>
+//| //! Contracts: a ledger that executes programs.
+//| //!
+//| //! Read README.md in this folder first. There are five TODOs. The replication at the end of the
+//| //! file is complete, except for the last TODO, which is for the medal *efficient*.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,11 +22,16 @@ const SEQUENCER: NodeId = NodeId(0);
 /// The time after which a node asks again.
 const ROUND: Duration = ms(100);
 
+//<
 /// The gas for a transaction, for an instruction with the storage, and for a call.
 const TRANSACTION: u64 = 10;
+//>
+//| /// The gas for every transaction, for an instruction with the storage, and for a call.
+//| const _TRANSACTION: u64 = 10;
 const STORAGE: u64 = 10;
 const CALL: u64 = 30;
 
+//<
 const ESCROW: &str = "
     value if deposit
     caller 0 input hash load   not if refuse   ; is there a deposit?
@@ -34,6 +45,21 @@ deposit:
 refuse:
     revert
 ";
+//>
+//| /// TODO 4: the thief robs this escrow.
+//| const ESCROW: &str = "
+//|     value if deposit
+//|     caller 0 input hash load   not if refuse   ; is there a deposit?
+//|     caller 0 input hash load                   ; the coins to pay
+//|     0 0 input call   not if refuse             ; pay the seller
+//|     caller 0 input hash   0 store              ; the deposit is gone
+//|     stop
+//| deposit:
+//|     caller 0 input hash   caller 0 input hash load   value add store
+//|     stop
+//| refuse:
+//|     revert
+//| ";
 
 const TOKEN: &str = "
     caller load   0 input         less if refuse
@@ -130,17 +156,27 @@ impl State {
         if !Contracts::can_sign(it.from) || cost.is_none_or(|cost| cost > self.coins(it.from)) {
             return (Outcome::Refused, 0);
         }
+        //<
         let mut gas = it.gas;
         self.pay(it.from, Contracts::FEES, gas);
+        //>
+        //| // TODO 1: the gas is free, and everybody gets the same.
+        //| let mut gas = 1_000;
         let call = Call { from: it.from, to: it.to, value: it.value, input: &it.input };
+        //<
         let result = spend(&mut gas, TRANSACTION).and_then(|()| self.call(call, &mut gas));
         self.pay(Contracts::FEES, it.from, gas);
+        //>
+        //| let result = self.call(call, &mut gas);
         let outcome = match result {
             Ok(()) => Outcome::Done,
             Err(Halt::Reverted) => Outcome::Reverted,
             Err(Halt::OutOfGas) => Outcome::OutOfGas,
         };
+        //<
         (outcome, it.gas - gas)
+        //>
+        //| (outcome, 0)
     }
 
     /// Pays an account, and runs its program.
@@ -148,13 +184,17 @@ impl State {
         if call.value > self.coins(call.from) {
             return Err(Halt::Reverted);
         }
-        let before = self.clone();
+        //| // TODO 3: what if the program fails?
+        let before = self.clone(); //<
         self.pay(call.from, call.to, call.value);
+        //<
         let result = self.run(call, gas);
         if result.is_err() {
             *self = before;
         }
         result
+        //>
+        //| self.run(call, gas)
     }
 
     fn run(&mut self, call: Call<'_>, gas: &mut u64) -> Result<(), Halt> {
@@ -186,12 +226,17 @@ impl State {
                     self.storage.insert((call.to, key), value);
                 }
                 "call" => {
+                    //<
                     let (to, input, value) = (stack.pop()?, stack.pop()?, stack.pop()?);
                     let call = Call { from: call.to, to, value, input: &[input] };
                     match self.call(call, gas) {
                         Err(Halt::OutOfGas) => return Err(Halt::OutOfGas),
                         result => stack.0.push(u64::from(result.is_ok())),
                     }
+                    //>
+                    //| let (_to, _input, _value) = (stack.pop()?, stack.pop()?, stack.pop()?);
+                    //| // TODO 2: this contract calls another one.
+                    //| stack.0.push(0);
                 }
                 other => stack.compute(other)?,
             }
@@ -200,12 +245,19 @@ impl State {
     }
 }
 
+//<
 /// Takes gas for the next step. If there is too little, all of it is lost.
 fn spend(gas: &mut u64, price: u64) -> Result<(), Halt> {
     let left = gas.checked_sub(price);
     *gas = left.unwrap_or(0);
     left.map(|_| ()).ok_or(Halt::OutOfGas)
 }
+//>
+//| /// Takes gas for the next step. TODO 1: this takes the same for every step.
+//| fn spend(gas: &mut u64, _price: u64) -> Result<(), Halt> {
+//|     *gas = gas.checked_sub(1).ok_or(Halt::OutOfGas)?;
+//|     Ok(())
+//| }
 
 fn price(instruction: &str) -> u64 {
     match instruction {
@@ -333,10 +385,13 @@ impl Node for Ledger {
             cx.send(SEQUENCER, Message::Order(transaction.clone()));
         }
         if cx.id() != SEQUENCER {
-            cx.send(SEQUENCER, Message::Missing(self.receipts.len()));
+            //| // TODO 5: this is the whole log, every time.
+            //| cx.send(SEQUENCER, Message::Missing(0));
+            cx.send(SEQUENCER, Message::Missing(self.receipts.len())); //<
         }
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("executed", self.receipts.len());
         shapes.table("coins", &self.state.coins);

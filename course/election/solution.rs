@@ -1,37 +1,52 @@
+//<
 //! Election: at most one leader in each term, and a new leader soon after the old one has failed
 //! (Ongaro and Ousterhout 2014).
+//>
+//| //! Election: at most one leader in each term, and a new leader soon after the old one has failed.
 //!
+//<
 //! A node that hears no leader for a while asks for votes in a new term. A node with the votes of a
 //! majority becomes the leader, and no node votes twice in a term.
+//>
+//| //! Read README.md in this folder first. There are four TODOs. Heartbeats, the election timer and
+//| //! tickets are already written.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeSet; //<
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::unique_ids::{Request, Response, UniqueIds};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
+//| use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
 /// How often a leader sends a heartbeat.
 const HEARTBEAT: Duration = ms(100);
+//<
 /// How long a node waits for a heartbeat before it starts an election. The time is random, so that
 /// two nodes rarely start an election at the same moment.
+//>
+//| /// How long a node waits for a heartbeat before it starts an election.
 const PATIENCE: RangeInclusive<Duration> = ms(300)..=ms(600);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Election {
     /// The newest term that this node knows.
     term: u64,
+    //<
     /// The node that this node voted for in this term.
     vote: Option<NodeId>,
+    //>
     role: Role,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Role {
     Follower,
+    //<
     /// Has asked for votes, and these nodes have voted for it.
     Candidate(BTreeSet<NodeId>),
+    //>
     /// Gives out tickets, and has given out this many in its term.
     Leader(u64),
 }
@@ -39,10 +54,12 @@ enum Role {
 /// The messages between nodes. Each has the term in which it was sent.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
+    //<
     /// Vote for me!
     Elect { term: u64 },
     /// You have my vote.
     Vote { term: u64 },
+    //>
     /// I lead.
     Heartbeat { term: u64 },
 }
@@ -59,13 +76,20 @@ impl Node for Election {
     type Api = UniqueIds;
     type Message = Message;
     type Timer = Timer;
+    //<
     /// The term, and the vote in this term.
     type Disk = Wal<(u64, Option<NodeId>), ()>;
+    //>
+    //| /// TODO 4: what must a node still know after a crash?
+    //| type Disk = ();
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let (term, vote) = *cx.disk.get();
+        let (term, vote) = *cx.disk.get(); //<
         cx.set_timer(Timer::Silence, PATIENCE);
+        //<
         Self { term, vote, role: Role::Follower }
+        //>
+        //| Self { term: 0, role: Role::Follower }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, _: Request) {
@@ -78,6 +102,7 @@ impl Node for Election {
         }
     }
 
+    //<
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let (Message::Elect { term } | Message::Vote { term } | Message::Heartbeat { term }) =
             message;
@@ -97,6 +122,18 @@ impl Node for Election {
             }
         }
     }
+    //>
+    //| fn on_message(&mut self, cx: &mut Context<Self>, _from: NodeId, message: Message) {
+    //|     let Message::Heartbeat { term } = message;
+    //|     // TODO 3: what if the message is of an older term, and what if it is of a newer one?
+    //|     self.term = self.term.max(term);
+    //|     match message {
+    //|         Message::Heartbeat { .. } => {
+    //|             self.follow(cx);
+    //|             cx.set_timer(Timer::Silence, PATIENCE);
+    //|         }
+    //|     }
+    //| }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
@@ -105,24 +142,33 @@ impl Node for Election {
         }
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
+        //| // Show the fields that you add in the same way.
         shapes.value("term", self.term);
-        shapes.value("vote", self.vote.map_or("none".into(), |node| node.to_string()));
+        shapes.value("vote", self.vote.map_or("none".into(), |node| node.to_string())); //<
     }
 }
 
 impl Election {
+    //<
     /// Asks for votes, in a new term.
+    //>
+    //| /// TODO 1: one node has to lead. But who has decided that it is this one?
     fn campaign(&mut self, cx: &mut Context<Self>) {
         self.term += 1;
+        //<
         self.role = Role::Candidate(BTreeSet::new());
         cx.role("candidate");
         self.vote_for(cx, cx.id());
         cx.broadcast(Message::Elect { term: self.term });
         cx.set_timer(Timer::Silence, PATIENCE); // to try again if the votes are split
         self.on_vote(cx, cx.id());
+        //>
+        //| self.lead(cx);
     }
 
+    //<
     fn on_elect(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
         if self.vote.is_none_or(|chosen| chosen == candidate) {
             self.vote_for(cx, candidate);
@@ -146,6 +192,8 @@ impl Election {
             }
         }
     }
+    //>
+    //| // TODO 2: a node that is asked for its vote may give it. How often in one term?
 
     fn lead(&mut self, cx: &mut Context<Self>) {
         self.role = Role::Leader(0);

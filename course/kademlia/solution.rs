@@ -1,6 +1,9 @@
 //! Kademlia: a hash table on nodes that come and go, and of which some lie.
+//| //!
+//| //! Read README.md in this folder first. There are four TODOs.
 
-use std::collections::{BTreeMap, BTreeSet};
+//| use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet}; //<
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -22,9 +25,13 @@ struct Kademlia {
     me: NodeId,
     /// The contacts, by the number of first bits that their ids have in common with ours.
     buckets: BTreeMap<u32, Vec<NodeId>>,
+    //<
     /// The values by their keys. With each value: whether somebody has stored it since the last
     /// round.
     values: BTreeMap<u32, (u32, bool)>,
+    //>
+    //| /// The values by their keys.
+    //| values: BTreeMap<u32, u32>,
     /// The searches under way, by the keys that they look for.
     searches: BTreeMap<u32, Search>,
     rounds: u32,
@@ -37,10 +44,13 @@ struct Search {
     nodes: BTreeMap<u32, (NodeId, State)>,
     /// The clients that want the value.
     finding: Vec<RequestId>,
+    //<
     /// The value to store, the clients that wait for it, and the nodes that have confirmed it.
+    //>
+    //| /// The value to store, and the clients that wait for it.
     value: Option<u32>,
     storing: Vec<RequestId>,
-    confirmed: BTreeSet<NodeId>,
+    confirmed: BTreeSet<NodeId>, //<
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -110,15 +120,21 @@ impl Node for Kademlia {
         self.meet(from);
         match message {
             Message::Find { key } => {
-                let value = self.values.get(&key).map(|(value, _)| *value);
+                //| let value = self.values.get(&key).copied();
+                let value = self.values.get(&key).map(|(value, _)| *value); //<
                 cx.send(from, Message::Found { key, value, closest: self.closest(key) });
             }
+            //<
             Message::Found { key, value, closest } => self.on_found(cx, from, key, value, &closest),
+            //>
+            //| Message::Found { key, value, .. } => self.on_found(cx, from, key, value),
             Message::Store { value } => {
-                self.values.insert(dht::hash(value), (value, true));
+                //| self.values.insert(dht::hash(value), value);
+                self.values.insert(dht::hash(value), (value, true)); //<
                 cx.send(from, Message::Stored { key: dht::hash(value) });
             }
-            Message::Stored { key } => self.on_stored(cx, from, key),
+            //| Message::Stored { .. } => {} // TODO 3: how many nodes have the value?
+            Message::Stored { key } => self.on_stored(cx, from, key), //<
         }
     }
 
@@ -136,10 +152,12 @@ impl Node for Kademlia {
         vec![found(Some(1_000_000), vec![self.me]), found(None, vec![self.me])]
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let contacts = self.buckets.values().flatten().map(|node| u64::from(id(*node)));
         shapes.ring("contacts", 32, u64::from(id(self.me)), contacts, None);
-        shapes.table("values", self.values.iter().map(|(key, (value, _))| (key, value)));
+        //| shapes.table("values", &self.values);
+        shapes.table("values", self.values.iter().map(|(key, (value, _))| (key, value))); //<
     }
 }
 
@@ -204,10 +222,21 @@ impl Kademlia {
         for client in search.finding.drain(..) {
             cx.reply(client, Response::FindOk { value: search.value });
         }
+        //<
         let Some(value) = search.value else { return self.forget(cx, key) };
         for node in closest {
             cx.send(node, Message::Store { value });
         }
+        //>
+        //| if let Some(value) = search.value {
+        //|     for node in closest {
+        //|         cx.send(node, Message::Store { value });
+        //|     }
+        //| }
+        //| for client in search.storing.drain(..) {
+        //|     cx.reply(client, Response::StoreOk); // TODO 3: perhaps nobody has it yet
+        //| }
+        //| self.forget(cx, key);
     }
 
     fn forget(&mut self, cx: &mut Context<Self>, key: u32) {
@@ -215,6 +244,7 @@ impl Kademlia {
         cx.cancel_timer(Timer::Search(key));
     }
 
+    //<
     fn on_found(
         &mut self,
         cx: &mut Context<Self>,
@@ -252,6 +282,23 @@ impl Kademlia {
             self.forget(cx, key);
         }
     }
+    //>
+    //| fn on_found(&mut self, cx: &mut Context<Self>, from: NodeId, key: u32, value: Option<u32>) {
+    //|     let Some(search) = self.searches.get_mut(&key) else { return };
+    //|     // TODO 2: who says that this is the right value?
+    //|     if let Some(value) = value {
+    //|         for client in search.finding.drain(..) {
+    //|             cx.reply(client, Response::FindOk { value: Some(value) });
+    //|         }
+    //|         if search.value.is_none() {
+    //|             return self.forget(cx, key);
+    //|         }
+    //|     }
+    //|     let Some((_, state)) = search.nodes.get_mut(&distance(id(from), key)) else { return };
+    //|     *state = State::Answered;
+    //|     // TODO 1: the answer names nodes that are closer.
+    //|     self.go_on(cx, key);
+    //| }
 
     /// Asks silent nodes again, and at last goes on without them.
     fn on_patience_over(&mut self, cx: &mut Context<Self>, key: u32) {
@@ -269,7 +316,10 @@ impl Kademlia {
         self.go_on(cx, key);
     }
 
+    //<
     /// Looks for new nodes, and stores the values again that nobody else has just stored.
+    //>
+    //| /// Looks for new nodes.
     fn on_round(&mut self, cx: &mut Context<Self>) {
         cx.set_timer(Timer::Round, ROUND * 9 / 10..=ROUND * 11 / 10);
         self.search(cx, id(self.me), |_| {});
@@ -279,6 +329,7 @@ impl Kademlia {
         let quarter = id(self.me) ^ (self.rounds << 30);
         let public: Vec<NodeId> = cx.peers().take(PUBLIC).collect();
         self.search(cx, quarter, |search| search.hear_of(quarter, &public));
+        //<
         let mut old = Vec::new();
         for (key, (value, is_fresh)) in &mut self.values {
             if !*is_fresh {
@@ -289,6 +340,8 @@ impl Kademlia {
         for (key, value) in old {
             self.search(cx, key, |search| search.value = Some(value));
         }
+        //>
+        //| // TODO 4: nodes leave, and take their values with them.
     }
 }
 

@@ -1,4 +1,9 @@
+//<
 //! A chat that is sorted by Lamport clocks: no answer appears before its question (Lamport 1978).
+//>
+//| //! Lamport: a chat in which no answer appears before its question.
+//| //!
+//| //! Read README.md in this folder first. There are four TODOs.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,8 +18,10 @@ const RETRY: Duration = ms(400);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Chat {
+    //<
     /// The largest time of all messages that this node has posted or received.
     clock: u64,
+    //>
     /// The conversation. All of it is on disk.
     posts: BTreeSet<Post>,
     /// The posts that each peer may not know yet.
@@ -29,14 +36,21 @@ struct Post {
     message: u64,
 }
 
+//<
 /// How two messages are related, as far as their times can show it.
+//>
+//| /// How two messages are related, judging by their times. TODO 4: is this correct?
 fn relation(first: Post, second: Post) -> Relation {
     match first.time.cmp(&second.time) {
+        //<
         // If a message happened before another, it has the smaller time. So a message with the
         // smaller time did not happen after the other. But the two may be concurrent.
         Ordering::Less => Relation::NotAfter,
+        //>
+        //| Ordering::Less => Relation::Before,
         Ordering::Equal => Relation::Concurrent,
-        Ordering::Greater => Relation::NotBefore,
+        //| Ordering::Greater => Relation::After,
+        Ordering::Greater => Relation::NotBefore, //<
     }
 }
 
@@ -51,17 +65,26 @@ impl Node for Chat {
         let posts: BTreeSet<Post> = cx.disk.log().iter().copied().collect();
         let owed = cx.peers().map(|peer| (peer, posts.clone())).collect();
         cx.set_timer(Timer::Retry, RETRY);
+        //<
         // With a clock that starts at zero, the next message would come before the known ones.
         let clock = posts.last().map_or(0, |post| post.time);
         Self { clock, posts, owed }
+        //>
+        //| // TODO 3: add a clock of your own. With which value does it start after a crash?
+        //| Self { posts, owed }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
             Request::Post { message } => {
+                //<
                 // The time is later than the times of all messages that could be a cause.
                 self.clock += 1;
                 let post = Post { time: self.clock, message };
+                //>
+                //| // TODO 1: this is the wall clock. Which time is later than the times of all
+                //| // messages that this one may be an answer to?
+                //| let post = Post { time: cx.wall().as_millis(), message };
                 self.learn(cx, &BTreeSet::from([post]));
                 self.tell(cx, post);
                 cx.reply(id, Response::PostOk);
@@ -99,8 +122,10 @@ impl Node for Chat {
         cx.set_timer(Timer::Retry, RETRY);
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
-        shapes.clock("clock", [self.clock]);
+        //| // Once you have a clock, show it with `shapes.clock("clock", [its value])`.
+        shapes.clock("clock", [self.clock]); //<
         shapes.table("times", self.posts.iter().map(|post| (post.message, post.time)));
     }
 }
@@ -110,7 +135,8 @@ impl Chat {
     /// show and confirm them.
     fn learn(&mut self, cx: &mut Context<Self>, posts: &BTreeSet<Post>) {
         for post in posts {
-            self.clock = self.clock.max(post.time);
+            //| // TODO 2: what does this node learn from `post.time`?
+            self.clock = self.clock.max(post.time); //<
             if self.posts.insert(*post) {
                 cx.disk.append(*post);
             }

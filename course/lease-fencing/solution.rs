@@ -1,5 +1,10 @@
+//<
 //! A counter that is protected by a lock that expires: the store refuses requests with an old
 //! lease.
+//>
+//| //! Lease: a counter that is protected by a lock that expires.
+//| //!
+//| //! Read README.md in this folder first. There are three TODOs.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -7,7 +12,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::g_counter::{self, Request, Response};
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
+//| use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
 /// The node that lends the lock, and the node that stores the counter. Both are workers, too.
 const LENDER: NodeId = NodeId(0);
@@ -58,8 +64,10 @@ enum Message {
     Store { token: u64, sum: u64 },
     /// The answer: the sum is stored.
     Stored { token: u64 },
+    //<
     /// The answer to `Fetch` or `Store` if a worker with a later lease has already come.
     Refused { token: u64 },
+    //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -79,9 +87,12 @@ struct Kept {
     boots: u64,
     /// For the lender: the last token.
     lent: Option<u64>,
+    //<
     /// For the store: the sum, and the largest token that it has seen.
+    //>
+    //| /// For the store: the sum. TODO 2: what else must survive a crash?
     sum: u64,
-    newest: u64,
+    newest: u64, //<
 }
 
 impl Node for Worker {
@@ -131,7 +142,7 @@ impl Node for Worker {
             Message::Granted { attempt, token } => self.on_granted(cx, attempt, token),
             Message::Fetched { token, sum } => self.on_fetched(cx, token, sum),
             Message::Stored { token } => self.on_stored(cx, token),
-            Message::Refused { token } => self.on_refused(cx, token),
+            Message::Refused { token } => self.on_refused(cx, token), //<
         }
     }
 
@@ -149,6 +160,7 @@ impl Node for Worker {
         adds.map(|(_, delta)| format!("an add of {delta}")).collect()
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         if let Some(token) = self.lender.lent {
             shapes.value("token", token);
@@ -159,8 +171,12 @@ impl Node for Worker {
     }
 }
 
+//<
 /// The store.
+//>
+//| /// The store. TODO 1: it accepts every request from every worker.
 impl Worker {
+    //<
     /// Whether no larger token has come before. If so, the store remembers this token.
     fn admits(cx: &mut Context<Self>, token: u64) -> bool {
         let kept = cx.disk.get().clone();
@@ -171,7 +187,9 @@ impl Worker {
         token == newest
     }
 
+    //>
     fn fetch(cx: &mut Context<Self>, from: NodeId, token: u64) {
+        //<
         // A worker that reads will also write, and no other worker may write in between. So the
         // token of a read counts, too.
         let answer = if Self::admits(cx, token) {
@@ -181,9 +199,12 @@ impl Worker {
         };
         cx.sync();
         cx.send(from, answer);
+        //>
+        //| cx.send(from, Message::Fetched { token, sum: cx.disk.get().sum });
     }
 
     fn store(cx: &mut Context<Self>, from: NodeId, token: u64, sum: u64) {
+        //<
         let answer = if Self::admits(cx, token) {
             let kept = cx.disk.get().clone();
             cx.disk.set(Kept { sum, ..kept });
@@ -191,8 +212,12 @@ impl Worker {
         } else {
             Message::Refused { token }
         };
+        //>
+        //| let kept = cx.disk.get().clone();
+        //| cx.disk.set(Kept { sum, ..kept });
         cx.sync();
-        cx.send(from, answer);
+        //| cx.send(from, Message::Stored { token });
+        cx.send(from, answer); //<
     }
 }
 
@@ -241,6 +266,7 @@ impl Worker {
         }
     }
 
+    //<
     fn on_refused(&mut self, cx: &mut Context<Self>, token: u64) {
         if self.step == Some(Message::Fetch { token }) {
             self.finish(cx, token); // nothing was written, so start again
@@ -253,6 +279,8 @@ impl Worker {
             self.finish(cx, token);
         }
     }
+    //>
+    //| // TODO 3: what does a worker know when it is refused, and what does it answer its clients?
 
     fn is_storing(&self, token: u64) -> bool {
         matches!(self.step, Some(Message::Store { token: mine, .. }) if mine == token)

@@ -1,4 +1,6 @@
 //! PBFT: a replicated store that works although some of its nodes lie, fewer than a third of all.
+//| //!
+//| //! Read README.md in this folder first. There are four TODOs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,8 +14,12 @@ const ROUND: Duration = ms(100);
 /// The number of rounds that a primary has. In each view, it is this many more.
 const PATIENCE: u64 = 3;
 
+//<
 /// The votes that decide what comes at a place.
 const LAST: Step = Step::Commit;
+//>
+//| /// The votes that decide what comes at a place. TODO 2: these are too early.
+//| const LAST: Step = Step::Prepare;
 
 /// A request of a client, with the client's signature.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -120,9 +126,15 @@ fn hash(block: &[Ask]) -> u64 {
     splitbrain::workload::ledger::hash(&block)
 }
 
+//<
 /// The number of nodes that must say the same: more than two thirds.
+//>
+//| /// The number of nodes that must say the same. TODO 1: how many?
 fn quorum(cx: &Context<Pbft>) -> usize {
+    //<
     cx.node_count() * 2 / 3 + 1
+    //>
+    //| cx.node_count().div_ceil(2)
 }
 
 /// The node that may propose a block: all nodes take turns.
@@ -156,6 +168,7 @@ impl Node for Pbft {
             Message::Ask(ask) if !self.done.contains(&(ask.node, ask.number)) => {
                 self.waiting.insert(ask);
             }
+            //<
             Message::Propose { place, view, block, changes } if place >= next => {
                 let is_allowed =
                     view == 0 || is_allowed(quorum(cx), (place, view), &block, &changes);
@@ -163,6 +176,13 @@ impl Node for Pbft {
                     self.proposals.entry((place, view)).or_insert(block);
                 }
             }
+            //>
+            //| Message::Propose { place, view, block, .. } if place >= next => {
+            //|     // TODO 4: the primary of a later view may lie, too.
+            //|     if from == primary(cx, place, view) {
+            //|         self.proposals.entry((place, view)).or_insert(block);
+            //|     }
+            //| }
             Message::Vote(vote) if vote.place >= next => {
                 self.votes.entry(vote).or_default().insert(from);
             }
@@ -253,6 +273,7 @@ impl Node for Pbft {
         }
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("view", self.view);
         // A block is named by the first digits of its hash.
@@ -278,6 +299,7 @@ impl Change {
     }
 }
 
+//<
 /// The block that was prepared in the latest view.
 fn latest(changes: &Changes) -> Option<&Proof> {
     changes.values().filter_map(|it| it.prepared.as_ref()).max_by_key(|proof| proof.vote.view)
@@ -290,6 +312,7 @@ fn is_allowed(quorum: usize, at: (usize, u64), block: &[Ask], changes: &Changes)
         && latest(changes).is_none_or(|proof| proof.block == *block)
 }
 
+//>
 impl Pbft {
     /// Tells all nodes, and this one, too.
     fn say(&mut self, cx: &mut Context<Self>, message: Message) {
@@ -308,14 +331,18 @@ impl Pbft {
         let Some(block) = self.proposals.get(&(place, view)) else { return self.propose(cx) };
         let prepare = Vote { place, view, step: Step::Prepare, digest: hash(block) };
         if !self.said.contains(&Message::Vote(prepare)) {
-            return self.say(cx, Message::Vote(prepare));
+            //| self.say(cx, Message::Vote(prepare));
+            return self.say(cx, Message::Vote(prepare)); //<
         }
+        //<
         let commit = Message::Vote(Vote { step: Step::Commit, ..prepare });
         let signers = self.votes.get(&prepare).cloned().unwrap_or_default();
         if signers.len() >= quorum(cx) && !self.said.contains(&commit) {
             self.prepared = Some(Proof { block: block.clone(), vote: prepare, signers });
             self.say(cx, commit);
         }
+        //>
+        //| // TODO 2: what if enough nodes have sent the same vote?
     }
 
     /// Proposes a block, if it is this node's turn.
@@ -325,8 +352,12 @@ impl Pbft {
         let may_begin =
             if view == 0 { !self.waiting.is_empty() } else { changes.len() >= quorum(cx) };
         if may_begin && primary(cx, place, view) == cx.id() {
+            //<
             let waiting = || self.waiting.iter().cloned().collect();
             let block = latest(&changes).map_or_else(waiting, |proof| proof.block.clone());
+            //>
+            //| // TODO 3: perhaps somebody has prepared a block in an earlier view.
+            //| let block = self.waiting.iter().cloned().collect();
             self.say(cx, Message::Propose { place, view, block, changes });
         }
     }

@@ -1,4 +1,6 @@
 //! Proof of stake: two thirds of the stake decide which blocks are final.
+//| //!
+//| //! This node counts the wrong thing, is too hasty, and breaks its promises. There are four TODOs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -58,8 +60,10 @@ enum Timer {
 struct Kept {
     /// The payments that clients made at this node: the receiver for each coin.
     payments: BTreeMap<u64, u64>,
+    //<
     /// The last checkpoint for which it has voted.
     voted: usize,
+    //>
 }
 
 /// The chain is the log on the disk, and nowhere else.
@@ -93,11 +97,18 @@ fn stake(validator: usize) -> u64 {
     if node_of(validator) == 3 { 3 } else { 14 }
 }
 
+//<
 /// Whether these validators have at least two thirds of the stake.
+//>
+//| /// Whether these validators have at least two thirds of the stake. TODO 1: they are two thirds of
+//| /// the validators.
 fn are_enough(nodes: usize, voters: &BTreeSet<usize>) -> bool {
+    //<
     let total: u64 = validators(nodes).map(stake).sum();
     let voted: u64 = voters.iter().copied().map(stake).sum();
     3 * voted >= 2 * total
+    //>
+    //| 3 * voters.len() >= 2 * validators(nodes).len()
 }
 
 /// The node that may add a block in this slot. More stake means more slots.
@@ -135,18 +146,28 @@ fn finality(nodes: usize, chain: &[Block]) -> Finality {
     for ((source, target), voters) in links {
         if justified.contains(&source) && are_enough(nodes, &voters) {
             justified.insert(target);
+            //<
             if target == source + 1 {
                 finalized = finalized.max(source);
             }
+            //>
+            //| // TODO 2: the target is only justified.
+            //| finalized = finalized.max(target);
         }
     }
     Finality { justified: justified.last().copied().unwrap_or(0), finalized }
 }
 
+//<
 /// The better of two chains has the higher rank.
 fn rank(finality: Finality, chain: &[Block]) -> (usize, usize) {
     (finality.justified, chain.len())
 }
+//>
+//| /// The better of two chains has the higher rank. TODO 4: a longer chain is not always better.
+//| fn rank(_: Finality, chain: &[Block]) -> (usize, usize) {
+//|     (0, chain.len())
+//| }
 
 impl Node for ProofOfStake {
     type Api = Ledger;
@@ -227,6 +248,7 @@ impl Node for ProofOfStake {
         }
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let chain = disk.log();
         let block = |id: u64, parent| (id, parent, format!("#{}", id % 10_000));
@@ -325,9 +347,14 @@ impl ProofOfStake {
         self.vote(cx);
     }
 
+    //<
     /// Votes for the last checkpoint of the chain, once for each number.
+    //>
+    //| /// Votes for the last checkpoint of the chain. TODO 3: perhaps this node has already voted for
+    //| /// this number: for another block, or from another source.
     fn vote(&mut self, cx: &mut Context<Self>) {
         let target = cx.disk.log().len() / SPACING;
+        //<
         let mut kept = cx.disk.get().clone();
         if target <= kept.voted {
             return;
@@ -335,6 +362,10 @@ impl ProofOfStake {
         kept.voted = target;
         cx.disk.set(kept);
         cx.sync();
+        //>
+        //| if target == 0 {
+        //|     return;
+        //| }
         let source = self.finality.justified;
         let block = checkpoint(cx.disk.log(), target).unwrap_or(0);
         let mine = validators(cx.node_count()).filter(|it| node_of(*it) == cx.id().index());

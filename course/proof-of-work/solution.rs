@@ -1,6 +1,12 @@
+//<
 //! Proof of work: each node keeps one chain of blocks, and replaces it if it hears of a longer one.
+//>
+//| //! Proof of work: a ledger without a leader.
+//| //!
+//| //! Read README.md in this folder first. There are five TODOs.
 
-use std::collections::BTreeMap;
+//| use std::collections::BTreeSet;
+use std::collections::BTreeMap; //<
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -10,14 +16,22 @@ use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 /// The average time between two blocks of the whole network. Do not change it: nobody can make
 /// computers faster.
 const INTERVAL: Duration = ms(500);
+//<
 /// How many blocks confirm a payment: its own, and those after it.
 const CONFIRMATIONS: usize = 7;
+//>
+//| /// How many blocks confirm a payment: its own, and those after it. TODO 4: one block is not enough.
+//| const CONFIRMATIONS: usize = 1;
 
 /// The chain is the log on the disk, and nowhere else.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct ProofOfWork {
+    //<
     /// Payments that are not in the chain: the receiver for each coin.
     waiting: BTreeMap<u64, u64>,
+    //>
+    //| /// Payments for the next block. TODO 1: two of them may spend the same coin.
+    //| waiting: BTreeSet<Payment>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -34,10 +48,12 @@ enum Message {
     Pay { payments: Vec<Payment> },
     /// I have found this block. It is the last one of a chain with this length.
     Found { length: usize, block: Block },
+    //<
     /// Send me your chain.
     Ask,
     /// My chain.
     Chain { blocks: Vec<Block> },
+    //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -51,7 +67,8 @@ impl Node for ProofOfWork {
     type Message = Message;
     type Timer = Timer;
     /// The payments that clients made at this node, and the chain.
-    type Disk = Wal<BTreeMap<u64, u64>, Block>;
+    //| type Disk = Wal<BTreeSet<Payment>, Block>;
+    type Disk = Wal<BTreeMap<u64, u64>, Block>; //<
 
     fn start(cx: &mut Context<Self>) -> Self {
         let mut node = Self { waiting: cx.disk.get().clone() };
@@ -64,7 +81,8 @@ impl Node for ProofOfWork {
         match request {
             Request::Pay(payment) => {
                 let mut accepted = cx.disk.get().clone();
-                accepted.entry(payment.coin).or_insert(payment.to);
+                //| accepted.insert(payment);
+                accepted.entry(payment.coin).or_insert(payment.to); //<
                 cx.disk.set(accepted);
                 cx.sync();
                 self.add(&[payment], cx.disk.log());
@@ -84,6 +102,7 @@ impl Node for ProofOfWork {
         match message {
             Message::Pay { payments } => self.add(&payments, cx.disk.log()),
             Message::Found { length, block } => {
+                //<
                 if length > cx.disk.log().len() {
                     if may_follow(cx.disk.log(), &block) {
                         self.append(cx, block);
@@ -91,17 +110,26 @@ impl Node for ProofOfWork {
                         cx.send(from, Message::Ask);
                     }
                 }
+                //>
+                //| // TODO 5: the sender may lie, about this block and about its chain.
+                //| if block.parent == last(cx.disk.log()) {
+                //|     self.append(cx, block);
+                //| } else if length > cx.disk.log().len() {
+                //|     // TODO 2: there is a longer chain than mine.
+                //| }
                 if !self.waiting.is_empty() {
                     // The miner did not know these payments.
                     cx.send(from, Message::Pay { payments: self.waiting() });
                 }
             }
+            //<
             Message::Ask => cx.send(from, Message::Chain { blocks: cx.disk.log().to_vec() }),
             Message::Chain { blocks } => {
                 if blocks.len() > cx.disk.log().len() && is_valid(&blocks, cx.disk.log()) {
                     self.replace(cx, blocks);
                 }
-            }
+                //>
+            } //<
         }
     }
 
@@ -113,6 +141,7 @@ impl Node for ProofOfWork {
         mine(cx);
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let chain = disk.log();
         let confirmed = &chain[..(chain.len() + 1).saturating_sub(CONFIRMATIONS)];
@@ -134,6 +163,7 @@ fn last(chain: &[Block]) -> u64 {
     chain.last().map_or(0, ledger::hash)
 }
 
+//<
 /// Whether a block names the last one of this chain, and spends only coins that are not spent yet.
 fn may_follow(chain: &[Block], block: &Block) -> bool {
     let all = || payments(chain).chain(&block.payments);
@@ -147,6 +177,7 @@ fn is_valid(blocks: &[Block], own: &[Block]) -> bool {
     (known..blocks.len()).all(|at| may_follow(&blocks[..at], &blocks[at]))
 }
 
+//>
 fn payments(chain: &[Block]) -> impl Iterator<Item = &Payment> {
     chain.iter().flat_map(|block| &block.payments)
 }
@@ -159,6 +190,7 @@ impl ProofOfWork {
         self.remove_spent(cx.disk.log());
     }
 
+    //<
     /// Replaces the chain by a longer one.
     fn replace(&mut self, cx: &mut Context<Self>, blocks: Vec<Block>) {
         let equal = cx.disk.log().iter().zip(&blocks).take_while(|(mine, new)| mine == new).count();
@@ -173,22 +205,34 @@ impl ProofOfWork {
     }
 
     /// Lets payments wait for a block. Of two payments with the same coin, the first one counts.
+    //>
+    //| /// Lets payments wait for a block.
     fn add(&mut self, payments: &[Payment], chain: &[Block]) {
+        //<
         for payment in payments {
             self.waiting.entry(payment.coin).or_insert(payment.to);
         }
+        //>
+        //| self.waiting.extend(payments);
         self.remove_spent(chain);
     }
 
+    //<
     /// Removes payments whose coins the chain spends.
+    //>
+    //| /// Removes the payments that are in the chain. TODO 3: some blocks may leave the chain again.
     fn remove_spent(&mut self, chain: &[Block]) {
         for payment in payments(chain) {
-            self.waiting.remove(&payment.coin);
+            //| self.waiting.remove(payment);
+            self.waiting.remove(&payment.coin); //<
         }
     }
 
     fn waiting(&self) -> Vec<Payment> {
+        //<
         self.waiting.iter().map(|(coin, to)| Payment { coin: *coin, to: *to }).collect()
+        //>
+        //| self.waiting.iter().copied().collect()
     }
 }
 

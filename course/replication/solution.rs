@@ -1,9 +1,19 @@
+//<
 //! Replication: a log that a majority has, and a store that is built from it (Ongaro and Ousterhout
 //! 2014, §5.3 and §5.4).
+//>
+//| //! Replication: a log that a majority has, and a store that is built from it.
 //!
+//<
 //! The leader appends commands to its log and sends them to all other nodes. An entry that a
 //! majority has on disk is committed. Every node executes the committed commands in the order of
 //! the log.
+//>
+//| //! Read README.md in this folder first. There are five TODOs, and the last one is for the medal
+//| //! *efficient*.
+//| //!
+//| //! The election is our solution of the last exercise. You may replace it with yours, if yours also
+//| //! writes each new term to disk: a node that returned to an older term would obey a deposed leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -14,12 +24,18 @@ use splitbrain::workload::key_name;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
+//<
 /// How often a leader sends a heartbeat, with all entries that are not confirmed.
+//>
+//| /// How often a leader sends a heartbeat.
 const HEARTBEAT: Duration = ms(100);
 /// How long a node waits for a heartbeat before it starts an election.
 const PATIENCE: RangeInclusive<Duration> = ms(300)..=ms(600);
 
+//<
 /// The log is on the disk, and nowhere else.
+//>
+//| /// The log is on the disk, and nowhere else: `cx.disk.log()`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Replication {
     /// The newest term that this node knows, and the node that it voted for in this term.
@@ -40,6 +56,7 @@ enum Role {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+//<
 struct Leader {
     /// The waiting clients, each by the place of its command in the log.
     waiting: BTreeMap<usize, RequestId>,
@@ -54,6 +71,11 @@ struct Follower {
     /// The place of the next entry to send. At first this is a guess.
     next: usize,
 }
+//>
+//| struct Leader {
+//|     /// The waiting clients, each by the place of its command in the log.
+//|     waiting: BTreeMap<usize, RequestId>,
+//| }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Entry {
@@ -62,6 +84,7 @@ struct Entry {
     command: Request,
 }
 
+//<
 /// The end of a log: the term of its last entry, and its length. Of two logs, the one with the
 /// larger term is ahead. The lengths decide only if the terms are equal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -70,13 +93,19 @@ struct Mark {
     length: usize,
 }
 
+//>
 /// The messages between nodes. Each has the term in which it was sent.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
+    //<
     /// Vote for me! This is the end of my log.
     Elect { term: u64, log: Mark },
+    //>
+    //| /// Vote for me!
+    //| Elect { term: u64 },
     /// You have my vote.
     Vote { term: u64 },
+    //<
     /// I lead. These entries follow the entry at the end of `after`, and the first `committed`
     /// entries of the log are committed.
     Append { term: u64, after: Mark, entries: Vec<Entry>, committed: usize },
@@ -84,6 +113,9 @@ enum Message {
     Have { term: u64, length: usize },
     /// I do not have the entry before the new ones. Try again from the place `length`.
     Lack { term: u64, length: usize },
+    //>
+    //| /// I lead, and this is my log. TODO 5: must it be the whole log every time?
+    //| Log { term: u64, log: Vec<Entry> },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -114,19 +146,27 @@ impl Node for Replication {
         };
         leader.waiting.insert(cx.disk.log().len(), id);
         cx.disk.append(Entry { term: self.term, command });
-        cx.sync(); // the leader counts its own copy, too
+        //| cx.sync();
+        cx.sync(); // the leader counts its own copy, too //<
         self.send_all(cx);
-        self.count(cx);
+        //| // TODO 1: the entry is in one log. When is it certain that every later leader has it?
+        //| self.commit(cx, cx.disk.log().len());
+        self.count(cx); //<
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
+        //<
         let (Message::Elect { term, .. }
         | Message::Vote { term }
         | Message::Append { term, .. }
         | Message::Have { term, .. }
         | Message::Lack { term, .. }) = message;
+        //>
+        //| let (Message::Elect { term } | Message::Vote { term } | Message::Log { term, .. }) =
+        //|     message;
         if term < self.term {
-            return; // the sender will learn of the newer term, too
+            //| return;
+            return; // the sender will learn of the newer term, too //<
         }
         if term > self.term {
             (self.term, self.vote) = (term, None);
@@ -134,8 +174,10 @@ impl Node for Replication {
             self.follow(cx);
         }
         match message {
-            Message::Elect { log, .. } => self.on_elect(cx, from, log),
+            //| Message::Elect { .. } => self.on_elect(cx, from),
+            Message::Elect { log, .. } => self.on_elect(cx, from, log), //<
             Message::Vote { .. } => self.on_vote(cx, from),
+            //<
             Message::Append { after, entries, committed, .. } => {
                 self.follow(cx);
                 cx.set_timer(Timer::Silence, PATIENCE);
@@ -143,6 +185,12 @@ impl Node for Replication {
             }
             Message::Have { length, .. } => self.on_have(cx, from, length),
             Message::Lack { length, .. } => self.on_lack(cx, from, length),
+            //>
+            //| Message::Log { log, .. } => {
+            //|     self.follow(cx);
+            //|     cx.set_timer(Timer::Silence, PATIENCE);
+            //|     self.on_log(cx, log);
+            //| }
         }
     }
 
@@ -153,6 +201,7 @@ impl Node for Replication {
         }
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("term", self.term);
         let entries = disk.log().iter().map(|entry| (entry.term, words(&entry.command)));
@@ -162,15 +211,22 @@ impl Node for Replication {
 
 /// The leader's log, and its copies on the followers.
 impl Replication {
+    //<
     /// Sends each follower the entries that it may lack. Without entries, the message is a
     /// heartbeat.
+    //>
     fn send_all(&self, cx: &mut Context<Self>) {
+        //<
         for peer in cx.peers() {
             self.send_log(cx, peer);
         }
+        //>
+        //| let log = cx.disk.log().to_vec();
+        //| cx.broadcast(Message::Log { term: self.term, log });
         cx.set_timer(Timer::Heartbeat, HEARTBEAT);
     }
 
+    //<
     fn send_log(&self, cx: &mut Context<Self>, to: NodeId) {
         let Role::Leader(leader) = &self.role else { return };
         let next = leader.followers[&to].next;
@@ -240,6 +296,14 @@ impl Replication {
             self.commit(cx, length);
         }
     }
+    //>
+    //| /// TODO 2: the leader must learn which entries each follower has. And a message may be late:
+    //| /// it may contain fewer entries than this log.
+    //| fn on_log(&self, cx: &mut Context<Self>, log: Vec<Entry>) {
+    //|     cx.disk.truncate(0);
+    //|     log.into_iter().for_each(|entry| cx.disk.append(entry));
+    //|     // TODO 3: when may a follower execute the commands in its log?
+    //| }
 
     /// Executes the entries up to `length` that are not executed yet, and answers their clients.
     fn commit(&mut self, cx: &mut Context<Self>, length: usize) {
@@ -286,11 +350,13 @@ impl Replication {
         self.role = Role::Candidate(BTreeSet::new());
         cx.role("candidate");
         self.vote_for(cx, cx.id());
-        cx.broadcast(Message::Elect { term: self.term, log: end(cx) });
+        //| cx.broadcast(Message::Elect { term: self.term });
+        cx.broadcast(Message::Elect { term: self.term, log: end(cx) }); //<
         cx.set_timer(Timer::Silence, PATIENCE);
         self.on_vote(cx, cx.id());
     }
 
+    //<
     fn on_elect(&mut self, cx: &mut Context<Self>, candidate: NodeId, log: Mark) {
         // A leader must have all committed entries, and this node may have one of them. So it votes
         // only for a log that is not behind its own.
@@ -301,6 +367,15 @@ impl Replication {
             cx.set_timer(Timer::Silence, PATIENCE);
         }
     }
+    //>
+    //| /// TODO 4: may every node become the leader?
+    //| fn on_elect(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
+    //|     if self.vote.is_none_or(|chosen| chosen == candidate) {
+    //|         self.vote_for(cx, candidate);
+    //|         cx.send(candidate, Message::Vote { term: self.term });
+    //|         cx.set_timer(Timer::Silence, PATIENCE);
+    //|     }
+    //| }
 
     fn vote_for(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
         self.vote = Some(candidate);
@@ -318,9 +393,12 @@ impl Replication {
     }
 
     fn lead(&mut self, cx: &mut Context<Self>) {
+        //<
         let next = cx.disk.log().len();
         let followers = cx.peers().map(|peer| (peer, Follower { has: 0, next })).collect();
         self.role = Role::Leader(Leader { followers, waiting: BTreeMap::new() });
+        //>
+        //| self.role = Role::Leader(Leader::default());
         cx.role("leader");
         let me = u64::from(cx.id().0) + 1;
         cx.agree("one leader per term: n{value} leads in term {subject}", self.term, me);
@@ -339,6 +417,7 @@ impl Replication {
     }
 }
 
+//<
 /// The end of this node's log.
 fn end(cx: &Context<Replication>) -> Mark {
     mark(cx, cx.disk.log().len())
@@ -350,6 +429,7 @@ fn mark(cx: &Context<Replication>, length: usize) -> Mark {
     Mark { term: last.map_or(0, |entry| entry.term), length }
 }
 
+//>
 /// A command in pictures: `x?` reads, `x=1` writes, and `x→2` is a compare-and-set.
 fn words(command: &Request) -> String {
     let key = key_name(command.key());

@@ -1,9 +1,17 @@
+//<
 //! Two-phase commit: both accounts change, or neither does (Gray 1978).
+//>
+//| //! Two-phase commit: both accounts change, or neither does.
 //!
+//<
 //! The coordinator asks the participants whether they can make their changes. A participant writes
 //! the changes to disk before it says yes, and then waits for the decision. The coordinator commits
 //! if all have said yes. It writes this decision to disk before it tells anyone. If it is asked
 //! about a transfer that it does not know, it answers that this transfer was aborted.
+//>
+//| //! Read README.md in this folder first. Both phases are written, and work as long as transfers do
+//| //! not overlap, no node refuses, no node crashes, and each message arrives once, soon and in order.
+//| //! There are five TODOs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,7 +19,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::bank::{Bank, Request, Response};
 use splitbrain::workload::key_name;
-use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
+//| use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
+use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
 /// How long to wait before asking again.
 const PATIENCE: Duration = ms(100);
@@ -49,6 +58,7 @@ struct Votes {
     yes: BTreeSet<NodeId>,
 }
 
+//<
 /// The records in the log on disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Record {
@@ -58,6 +68,7 @@ enum Record {
     Decided(Transfer, bool),
 }
 
+//>
 /// The messages between nodes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
@@ -69,8 +80,10 @@ enum Message {
     No { transfer: Transfer },
     /// Make these changes, or forget them.
     Decision { transfer: Transfer, commit: bool },
+    //<
     /// I have said yes: what was decided?
     Ask { transfer: Transfer },
+    //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -87,10 +100,13 @@ impl Node for TwoPhase {
     type Api = Bank;
     type Message = Message;
     type Timer = Timer;
-    type Disk = Wal<(), Record>;
+    //| /// TODO 2 and 3: a log, `Wal<(), Record>`, with records of your own.
+    //| type Disk = ();
+    type Disk = Wal<(), Record>; //<
 
     fn start(cx: &mut Context<Self>) -> Self {
         let mine = (0..Bank::ACCOUNTS).filter(|account| keeper(cx, *account) == cx.id());
+        //<
         let mut node = Self {
             balances: mine.map(|account| (account, Bank::OPENING)).collect(),
             prepared: BTreeMap::new(),
@@ -104,6 +120,14 @@ impl Node for TwoPhase {
             }
         }
         node
+        //>
+        //| // TODO 2: this may be a restart. The node had made promises, and had changed its accounts.
+        //| Self {
+        //|     balances: mine.map(|account| (account, Bank::OPENING)).collect(),
+        //|     prepared: BTreeMap::new(),
+        //|     committed: BTreeSet::new(),
+        //|     open: BTreeMap::new(),
+        //| }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
@@ -121,6 +145,8 @@ impl Node for TwoPhase {
             Message::Prepare { transfer, changes } => self.on_prepare(cx, transfer, changes),
             Message::Yes { transfer } => self.on_yes(cx, from, transfer),
             Message::No { transfer } => self.abort(cx, transfer, "there is not enough"),
+            //| Message::Decision { transfer, commit } => self.finish(cx, transfer, commit),
+            //<
             Message::Decision { transfer, commit } => {
                 if self.prepared.contains_key(&transfer) {
                     // No sync is needed: if a crash loses this record, the node asks again.
@@ -135,7 +161,8 @@ impl Node for TwoPhase {
                     let commit = self.committed.contains(&transfer);
                     cx.send(from, Message::Decision { transfer, commit });
                 }
-            }
+                //>
+            } //<
         }
     }
 
@@ -143,12 +170,16 @@ impl Node for TwoPhase {
         match timer {
             Timer::Votes(transfer) => self.canvass(cx, transfer),
             Timer::GiveUp(transfer) => self.abort(cx, transfer, "not all have said yes"),
+            //| // TODO 4: this node has not received the decision, and so it aborts. May it?
+            //| Timer::Doubt(transfer) => self.finish(cx, transfer, false),
+            //<
             Timer::Doubt(transfer) => {
                 if self.prepared.contains_key(&transfer) {
                     cx.send(transfer.coordinator, Message::Ask { transfer });
                     cx.set_timer(Timer::Doubt(transfer), PATIENCE);
                 }
-            }
+                //>
+            } //<
         }
     }
 
@@ -158,6 +189,7 @@ impl Node for TwoPhase {
         transfers.map(|it| format!("transfer {}", it.request.sequence)).collect()
     }
 
+    //| /// The state that verdicts and pictures show. It has no effect on the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
         shapes.value("prepared", self.prepared.len());
@@ -187,9 +219,12 @@ impl TwoPhase {
     }
 
     fn on_prepare(&mut self, cx: &mut Context<Self>, transfer: Transfer, changes: Changes) {
+        //<
         if self.committed.contains(&transfer) {
             return; // an old message
         }
+        //>
+        //| // TODO 5: this may be an old message about a transfer that is over.
         if !self.prepared.contains_key(&transfer) {
             if changes.keys().any(|account| self.is_locked(*account)) {
                 return; // not now: the coordinator will ask again
@@ -197,8 +232,11 @@ impl TwoPhase {
             if changes.iter().any(|(account, change)| self.balances[account] + change < 0) {
                 return cx.send(transfer.coordinator, Message::No { transfer });
             }
+            //| // TODO 2: a yes is a promise.
+            //<
             cx.disk.append(Record::Prepared(transfer, changes.clone()));
-            cx.sync(); // before the node says yes
+            //>
+            cx.sync(); // before the node says yes //<
             self.promise(cx, transfer, changes);
         }
         cx.send(transfer.coordinator, Message::Yes { transfer });
@@ -210,6 +248,7 @@ impl TwoPhase {
         cx.set_timer(Timer::Doubt(transfer), PATIENCE);
     }
 
+    //<
     fn finish(&mut self, cx: &mut Context<Self>, transfer: Transfer, commit: bool) {
         let RequestId { client, sequence } = transfer.request;
         let number = u64::from(client) * 1_000_000 + u64::from(sequence);
@@ -222,6 +261,16 @@ impl TwoPhase {
             }
         }
     }
+    //>
+    //| fn finish(&mut self, _cx: &mut Context<Self>, transfer: Transfer, commit: bool) {
+    //|     let changes = self.prepared.remove(&transfer).unwrap_or_default();
+    //|     if commit {
+    //|         self.committed.insert(transfer);
+    //|         for (account, change) in changes {
+    //|             *self.balances.entry(account).or_default() += change;
+    //|         }
+    //|     }
+    //| }
 }
 
 /// The coordinator.
@@ -250,16 +299,26 @@ impl TwoPhase {
     fn on_yes(&mut self, cx: &mut Context<Self>, from: NodeId, transfer: Transfer) {
         let Some(votes) = self.open.get_mut(&transfer) else { return };
         votes.yes.insert(from);
+        //<
         if votes.yes.len() == votes.participants.len() {
             cx.disk.append(Record::Decided(transfer, true));
             cx.sync(); // before the coordinator tells anyone
             cx.reply(transfer.request, Response::TransferOk);
             self.tell(cx, transfer, true);
         }
+        //>
+        //| // TODO 1: here one yes is enough. Which nodes must have said yes?
+        //| if !votes.yes.is_empty() {
+        //|     // TODO 3: what if the power fails when only one participant knows the decision?
+        //|     cx.reply(transfer.request, Response::TransferOk);
+        //|     self.tell(cx, transfer, true);
+        //| }
     }
 
+    //<
     /// Aborts a transfer. This needs no record on disk: a transfer that the coordinator does not
     /// know counts as aborted.
+    //>
     fn abort(&mut self, cx: &mut Context<Self>, transfer: Transfer, why: &str) {
         if self.open.contains_key(&transfer) {
             cx.reply_error(transfer.request, ErrorCode::ABORT, why);

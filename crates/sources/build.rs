@@ -28,8 +28,8 @@ const LEFT_OUT: [&str; 9] =
 /// The steps of the project have no planted bugs. Learners see these programs' headers instead.
 const MISTAKES: &str = "course/store/wrong";
 /// Files that only tests and authors of exercises need.
-const FILES_LEFT_OUT: [&str; 5] =
-    ["reference.rs", "second.rs", "seeds.json", "tests.rs", "unnoticed.toml"];
+const FILES_LEFT_OUT: [&str; 6] =
+    ["reference.rs", "second.patch", "second.rs", "seeds.json", "tests.rs", "unnoticed.toml"];
 
 /// The suffix that `cargo xtask package` adds to the names of manifests when it copies them into
 /// this package. Without it, cargo leaves out every folder with a `Cargo.toml`.

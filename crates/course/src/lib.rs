@@ -6,7 +6,7 @@
 //!             the requirements on a node as data. The gate, a test, builds all of it, and checks
 //!             that each part keeps these rules.
 //! RULES       1. A skeleton compiles without a warning, and fails with its declared finding.
-//!             2. A solution wins all three medals, and so does the second design, if there is one.
+//!             2. A solution wins all three medals, and so does a second one, if there is one.
 //!             3. Each planted bug is detected within 200 worlds, by a finding or a limit that it
 //!                declares.
 //!             4. Each declared finding has three hints: a question, a pointer, and the code to
@@ -14,10 +14,10 @@
 //!             5. A text has at most 1,500 words.
 //!             6. A solution does the same on every machine: `measured.toml` records its behaviour
 //!                and its costs.
-//!             7. If a solution has marks, its skeleton is made from it.
-//! FILES       `course/<name>/`: `exercise.toml`, `README.md`, `skeleton.rs`, `solution.rs`,
-//!             `second.rs`, `bugs/<bug>.patch`, `measured.toml`, `unnoticed.toml` (the changes that
-//!             `splitbrain dev mutate` can make to the solution without losing a medal),
+//!             7. The skeleton is made from marks in the solution.
+//! FILES       `course/<name>/`: `exercise.toml`, `README.md`, `solution.rs`, `second.rs` (another
+//!             design) or `second.patch`, `bugs/<bug>.patch`, `measured.toml`, `unnoticed.toml`
+//!             (what `splitbrain dev mutate` can change in the solution without losing a medal),
 //!             `wrong/` (programs of learners who misread a sentence: see `course/WRONG.md`)
 //!             `course/NODE.md`: the functions that a node can use, for all exercises
 //! READ NEXT   settings.rs → terms.rs → measured.rs → project.rs → ../tests/gate.rs
@@ -139,7 +139,7 @@ impl Folder {
             exercise: settings.exercise(name).map_err(SettingsError)?,
             settings,
             readme: text("README.md")?,
-            skeleton: text("skeleton.rs")?,
+            skeleton: both.skeleton.leak(),
             solution: both.solution.leak(),
             // A new exercise has no `measured.toml` until the gate has written one.
             measured: Reference::parse(text("measured.toml").unwrap_or_default())?,

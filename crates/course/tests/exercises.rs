@@ -1,14 +1,14 @@
 //! Checks that every exercise keeps its promises, before a learner meets it.
 //!
 //! `--nocapture` shows the seed that reveals each planted bug, and the costs of each solution.
-//! `SLOW=1`, or a choice of exercises, adds the second designs and all clusters of the last medal.
+//! `SLOW=1`, or a choice of exercises, adds the second solutions and all clusters of the last medal.
 //! `SALTS=5` grades with five further sets of seeds.
 
 use std::fs;
 use std::path::Path;
 
-use crate::built::{COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample, text};
-use splitbrain_builder::{BUG_LINES_MAX, Patch, Planted, Unmarked, plant, unmarked};
+use crate::built::{COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample, program, text};
+use splitbrain_builder::{BUG_LINES_MAX, Patch, Planted, plant};
 use splitbrain_course::{Folder, exercises, recorded};
 use splitbrain_lab::exercise::{Exercise, Grades, Medal, Proof, Stage, Standing, Worlds};
 
@@ -28,28 +28,29 @@ fn solutions() -> impl Iterator<Item = Tested> {
     exercises().iter().map(|folder| Tested::new(folder, "solution", folder.solution))
 }
 
-fn second_designs() -> impl Iterator<Item = Tested> {
-    let second = |folder| Some(Tested::new(folder, "second", &text(folder, "second.rs")?));
-    exercises().iter().filter_map(second)
+/// The other designs, and the patches that solve a part of an exercise in another way.
+fn second_solutions() -> impl Iterator<Item = Tested> {
+    exercises().iter().filter_map(|folder| {
+        let text = ["second.rs", "second.patch"].iter().find_map(|file| program(folder, file))?;
+        Some(Tested::new(folder, "second", &text))
+    })
 }
 
 #[test]
 fn skeletons_and_solutions_have_no_warnings() {
-    check_each(skeletons().chain(solutions()).chain(second_designs()), |tested| {
+    check_each(skeletons().chain(solutions()).chain(second_solutions()), |tested| {
         tested.program.lint(&LIBRARY).map(|()| String::new()).map_err(|why| format!("{why:#}"))
     });
 }
 
+/// A second design that mostly repeats the solution belongs into `second.patch`.
 #[test]
-fn every_marked_solution_has_its_skeleton() {
+fn no_program_is_a_copy_of_the_solution() {
     for folder in exercises() {
-        let marked = text(folder, "solution.rs").expect("each exercise has a solution");
-        let Unmarked { solution, skeleton } = unmarked(&marked).expect("it has been read before");
-        let file = Path::new(COURSE).join(folder.name).join("skeleton.rs");
-        if solution != skeleton && folder.skeleton != skeleton {
-            assert!(is_update(), "course/{}/skeleton.rs is stale: UPDATE=1 writes it", folder.name);
-            fs::write(file, skeleton).expect("the course can be written");
-        }
+        let Some(second) = text(folder, "second.rs") else { continue };
+        let code = || second.lines().filter(|line| line.contains(char::is_alphanumeric));
+        let repeated = code().filter(|line| folder.solution.lines().any(|ours| ours == *line));
+        assert!(repeated.count() * 5 <= code().count() * 3, "course/{}/second.rs", folder.name);
     }
 }
 
@@ -126,8 +127,8 @@ fn sampled(exercise: &Exercise) -> Exercise {
 #[test]
 fn every_solution_wins_all_medals_and_does_the_same_everywhere() {
     let is_whole = is_slow() || chosen().is_some();
-    let seconds = second_designs().filter(|_| is_whole);
-    note_sample(&format!("0 of {} second solutions", second_designs().count()));
+    let seconds = second_solutions().filter(|_| is_whole);
+    note_sample(&format!("0 of {} second solutions", second_solutions().count()));
     note_sample("a fifth of the clusters of a last medal, if they have no limits");
     check_each(solutions().chain(seconds), |solution| {
         let folder = solution.folder;
@@ -289,7 +290,7 @@ fn every_text_is_short_and_every_finding_has_its_hints() {
             wrong.push(format!("{name}: {} planted bugs; 5 to 10 are due", folder.bugs.len()));
         }
         if !folder.skeleton.contains("TODO") {
-            wrong.push(format!("{name}: skeleton.rs has no TODO"));
+            wrong.push(format!("{name}: the skeleton has no TODO"));
         }
         let code = |line: &&str| !line.trim().is_empty() && !line.trim().starts_with("//");
         let lines = folder.solution.lines().filter(code).count();

@@ -140,7 +140,8 @@ pub(super) fn columns(tree: &Tree) -> Result<Vec<Complaint>> {
         }
         let text = tree.text(file)?;
         let widths: Vec<usize> = if file.ends_with(".rs") {
-            Source::new(&text).widths()
+            // The marks of an exercise are not in the lines that a learner sees.
+            Source::new(&text.replace("//| ", "").replace(" //<\n", "\n")).widths()
         } else {
             text.lines().map(|line| line.chars().count()).collect()
         };

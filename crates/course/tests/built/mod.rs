@@ -14,7 +14,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex};
 
-use splitbrain_builder::{Library, Optimisation, Program, Sources, Speed, workspace};
+use splitbrain_builder::{Library, Optimisation, Patch, Program, Sources, Speed, workspace};
 use splitbrain_course::Folder;
 use splitbrain_course::project::{STORE, project};
 use splitbrain_lab::exercise::{Exercise, Grades, Terms};
@@ -107,6 +107,20 @@ fn shows_its_limit(graded: &Grades, terms: &Terms, folder: &Path) -> Result<(), 
 /// The text of a file of an exercise, if there is such a file.
 pub(crate) fn text(folder: &Folder, file: &str) -> Option<String> {
     fs::read_to_string(Path::new(COURSE).join(home(folder)).join(file)).ok()
+}
+
+/// The program in a file of an exercise, if there is such a file. It has no marks, and a patch is
+/// applied.
+pub(crate) fn program(folder: &Folder, file: &str) -> Option<String> {
+    if file == "solution.rs" {
+        return Some(folder.solution.into());
+    }
+    let text = text(folder, file)?;
+    if !file.ends_with(".patch") {
+        return Some(text);
+    }
+    let patched = Patch::parse(&text, usize::MAX).and_then(|it| it.apply(folder.solution));
+    Some(patched.unwrap_or_else(|why| panic!("{}/{file}: {why}", folder.name)))
 }
 
 /// The folder in `course/` that has the files of an exercise or a step.

@@ -21,10 +21,10 @@ use splitbrain_course::project::{STORE, project};
 use splitbrain_course::{Folder, exercises};
 use splitbrain_lab::exercise::Medal;
 
-use crate::built::{COURSE, Tested, text};
+use crate::built::{COURSE, Tested, program, text};
 
 /// The most lines that a patch may change. Whoever changes more writes a whole program.
-const LINES_MAX: usize = 40;
+const LINES_MAX: usize = 120;
 
 const KEYS: [&str; 4] = ["sentence", "reading", "misses", "gate"];
 
@@ -82,20 +82,16 @@ impl Wrong {
     }
 
     fn read(folder: &'static Folder, file: &str) -> Result<Self, String> {
-        let read = |file: &str| text(folder, file).ok_or(format!("{file} cannot be read"));
-        let text = read(&format!("wrong/{file}"))?;
+        let text = text(folder, &format!("wrong/{file}")).ok_or("it cannot be read")?;
         let (name, ending) = file.rsplit_once('.').ok_or("neither a program nor a patch")?;
-        let (headers, program) = if ending == "rs" {
+        let (headers, text) = if ending == "rs" {
             (comment(&text), text)
         } else {
             let patch = Patch::parse(&text, LINES_MAX)?;
-            let original = match &*patch.file {
-                "solution.rs" => folder.solution.into(),
-                other => read(other)?,
-            };
+            let original = program(folder, &patch.file).ok_or(format!("no {}", patch.file))?;
             (patch.headers.clone(), patch.apply(&original)?)
         };
-        Self::new(file, &headers, Tested::new(folder, name, &program))
+        Self::new(file, &headers, Tested::new(folder, name, &text))
     }
 
     fn new(file: &str, headers: &[(String, String)], program: Tested) -> Result<Self, String> {
