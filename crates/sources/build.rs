@@ -11,7 +11,7 @@ const ROOT: &str = "../..";
 /// The packages that are built elsewhere. Their tests and examples are left out.
 const LIBRARY: [&str; 7] = ["core", "explore", "judges", "lab", "runner", "sim", "splitbrain"];
 /// The packages with which some nodes are linked, too.
-const LINKED: [&str; 3] = ["interrupt", "maelstrom", "queue"];
+const LINKED: [&str; 4] = ["interrupt", "maelstrom", "process", "queue"];
 /// The packages of single topics, and the one whose Raft is given in an exercise.
 const TOPICS: [&str; 5] = ["algorithms", "computing", "network", "replicas", "systems"];
 const OTHERS: [&str; 13] = [

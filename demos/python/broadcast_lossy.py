@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Workload broadcast, with a bug: each value is sent to the neighbours once, and forgotten.
 
-It works on every network that loses nothing. Run it with `--nemesis partition`.
+It works on every network that loses nothing. Run it with `--faults partition`.
 """
 
 from splitbrain import run

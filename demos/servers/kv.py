@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A single server for the requests of lin-kv, as lines of JSON. It logs a write before it answers.
 
-splitbrain chaos -w lin-kv --cluster 1 --faults kill --bin demos/servers/kv.py -- {port} {data}
+splitbrain chaos -w lin-kv --nodes 1 --faults kill --bin demos/servers/kv.py -- {port} {data}
 """
 
 import json

@@ -1,7 +1,7 @@
 #!/bin/sh
 # A Redis that syncs every write. n1 is the primary, and the others are its replicas.
 #
-# splitbrain chaos -w lin-kv --protocol redis --cluster 1 --spare 2 \
+# splitbrain chaos -w lin-kv --protocol redis --nodes 1 --spare 2 \
 #     --bin demos/servers/redis.sh -- {id} {port} {data} {peer-port:n1}
 id=$1 port=$2 data=$3 primary=$4
 

@@ -3,7 +3,7 @@
 //!
 //! A benchmark prints a line of JSON for each configuration: `{"bench": ..., ...}`. The figures are
 //! printed, but never asserted, because they depend on the machine. With `--peers`, the benchmarks
-//! of other projects in `peers/` run on the same machine right after ours, and the ratios are
+//! of other projects in `tools/peers/` run on the same machine right after ours, and the ratios are
 //! compared. Porcupine is one of these peers if a checkout of it is named. `--awdit=PROGRAM`
 //! compares our judge of isolation with AWDIT on one history. AWDIT must be built elsewhere.
 //!
@@ -54,7 +54,7 @@ const OURS: [Bench; 11] = [
     Bench { title: "raft", run: &["--package", "splitbrain-benches", "--example", "raft"] },
 ];
 
-/// A peer: its folder in `peers/`, and the flags that its compiler needs.
+/// A peer: its folder in `tools/peers/`, and the flags that its compiler needs.
 struct Peer {
     name: &'static str,
     rustflags: &'static str,
@@ -117,15 +117,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 /// Builds a peer's harness, and returns it as a command.
 fn build(tree: &Tree, peer: &Peer) -> Result<Command> {
     let target = tree.root.join("target/peers").join(peer.name);
-    let manifest = format!("peers/{}/Cargo.toml", peer.name);
+    let manifest = format!("tools/peers/{}/Cargo.toml", peer.name);
     let mut cargo = tree.cargo(&["build", "--examples", "--quiet", "--release", "--locked"]);
     cargo.args(["--manifest-path", &manifest]).arg("--target-dir").arg(&target);
     if !peer.rustflags.is_empty() {
         cargo.env("RUSTFLAGS", peer.rustflags);
     }
-    println!("building peers/{}", peer.name);
+    println!("building tools/peers/{}", peer.name);
     let status = cargo.status().context("start cargo")?;
-    ensure!(status.success(), "peers/{} does not build", peer.name);
+    ensure!(status.success(), "tools/peers/{} does not build", peer.name);
     Ok(Command::new(target.join("release/examples").join(format!("peer-{}", peer.name))))
 }
 

@@ -1,9 +1,9 @@
 //! `cargo xtask fuzz`: runs every reader of untrusted input under libFuzzer, one after the other.
 //!
-//! The targets are in `fuzz/`. They are built in the same way as by cargo-fuzz, but with the stable
-//! compiler: libFuzzer only needs one pass of LLVM to see the coverage. They start with the
-//! examples of docs/reference/history-files.md, and continue with the inputs that earlier runs have
-//! left in `target/fuzz`.
+//! The targets are in `tools/fuzz/`. They are built in the same way as by cargo-fuzz, but with
+//! the stable compiler: libFuzzer only needs one pass of LLVM to see the coverage. They start with
+//! the examples of docs/reference/history-files.md, and continue with the inputs that earlier runs
+//! have left in `target/fuzz`.
 
 use std::fs;
 use std::process::Command;
@@ -26,7 +26,8 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     let seconds = of("--seconds=").unwrap_or(SECONDS);
     let wanted =
         |name: &&str| of("--only=").is_none_or(|only| only.split(',').any(|it| it == *name));
-    let target = |file| str::strip_suffix(str::strip_prefix(file, "fuzz/fuzz_targets/")?, ".rs");
+    let target =
+        |file| str::strip_suffix(str::strip_prefix(file, "tools/fuzz/fuzz_targets/")?, ".rs");
     let targets: Vec<&str> = tree.ending(".rs").filter_map(target).filter(wanted).collect();
     ensure!(!targets.is_empty(), "no target has such a name");
     println!("building fuzz: {}", targets.join(" "));
@@ -64,7 +65,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 
 fn cargo(tree: &Tree, what: &str) -> Command {
     let mut command = tree.cargo(&[what, "--release", "--locked"]);
-    command.args(["--manifest-path", "fuzz/Cargo.toml", "--target-dir", "target/fuzz"]);
+    command.args(["--manifest-path", "tools/fuzz/Cargo.toml", "--target-dir", "target/fuzz"]);
     // If a target is given, cargo builds build scripts without these flags.
     command.args(["--target", "host-tuple"]).env("RUSTFLAGS", RUSTFLAGS);
     command

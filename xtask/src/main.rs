@@ -27,7 +27,6 @@ mod manual;
 mod nodes;
 mod package;
 mod plan;
-mod ports;
 mod readme;
 mod running;
 mod semver;
@@ -146,7 +145,7 @@ const CHORES: [Chore; 19] = [
         options: &[
             ("live", "in place of these: real servers; with --peers, also those of etcd"),
             ("--program=FILE", "with live: this program, instead of one built now"),
-            ("--peers", "also measure the similar projects in `peers/`, and print ratios"),
+            ("--peers", "also measure the similar projects in `tools/peers/`, and print ratios"),
             (
                 "--porcupine=FOLDER",
                 "check the histories in this checkout of Porcupine; with `--peers`, Porcupine checks them, too",

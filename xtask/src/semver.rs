@@ -7,6 +7,7 @@
 //!             into other crates: if an item moves to another crate and is re-exported, it reports
 //!             a removal. It does not compare the types of arguments and results.
 
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 
@@ -36,6 +37,9 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         let lost = features.iter().filter(|feature| !kept.is_some_and(|it| it.contains(feature)));
         broken.extend(lost.map(|feature| format!("{name} has lost its feature {feature}")));
         let file = format!("{}.json", name.replace('-', "_"));
+        // A replaced name is hidden in the documentation, and must still be there.
+        let shown = fs::read_to_string(new.join(&file))?.replace("doc(hidden)", "doc(inline)");
+        fs::write(new.join(&file), shown)?;
         let mut check = tree.cargo(&["semver-checks", "--release-type", "minor"]);
         check.arg("--baseline-rustdoc").arg(old.join(&file));
         if !check.arg("--current-rustdoc").arg(new.join(&file)).status()?.success() {

@@ -1,6 +1,6 @@
 //! `cargo xtask site`: writes the guide as static files for any web host, with live figures.
 //!
-//! IDEA        mdBook makes the pages and their search. crates/site adds the stage, and writes the
+//! IDEA        mdBook makes the pages and their search. tools/site adds the stage, and writes the
 //!             sources of one WebAssembly module for each node. `--check` then plays every figure
 //!             in a browser.
 //! RULES       Nothing that is built is committed. The folder of the site is replaced as a whole,

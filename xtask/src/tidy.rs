@@ -37,12 +37,14 @@ impl Complaint {
 /// A check: its name, and what it finds.
 type Check = (&'static str, fn(&Tree) -> Result<Vec<Complaint>>);
 
-const CHECKS: [Check; 23] = [
+const CHECKS: [Check; 25] = [
     ("dependencies between crates", manifests::arrows),
     ("dependencies of learners' crates", manifests::light),
     ("dependencies have reasons", manifests::reasons),
     ("lock file", manifests::lock),
     ("no import circles", circles::circles),
+    ("old names are not used", circles::old_names),
+    ("facts decide, not names", sources::facts),
     ("one program to install", manifests::programs),
     ("every test is run", tests_run::all_are_run),
     ("authority to do I/O", sources::authority),

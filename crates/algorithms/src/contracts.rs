@@ -24,12 +24,11 @@
 //!             proves single accounts. A read shows the state of one node, which may be old.
 //! READ NEXT   contracts/programs.rs → machine.rs → state.rs → node.rs
 
-mod machine;
 mod node;
 mod programs;
 mod state;
 
-pub use machine::{Call, Halt, execute};
 pub use node::{Command, Durable, Message, Replica, Timer};
 pub use programs::{listing, program};
+pub use state::machine::{Call, Halt, execute};
 pub use state::{Account, Accounts, State};

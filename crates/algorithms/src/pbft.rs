@@ -50,11 +50,11 @@ mod view_change;
 
 pub use client::Clients;
 pub use message::{
-    Answer, Ask, Checkpoint, Client, Digest, Group, Message, NewView, Prepared, ViewChange, Vote,
-    digest_of, equal, is_from_client, is_stable,
+    Checkpoint, Digest, Group, Message, NewView, Prepared, ViewChange, Vote, digest_of, equal,
+    is_from_client, is_stable,
 };
 pub use replica::{Kept, Pbft, Slot, Timer};
-pub use service::Service;
+pub use service::{Answer, Ask, Client, Service};
 pub use view_change::plan;
 
 /// A vote for a place of the log, and the request that gets this place; `None` leaves it empty.

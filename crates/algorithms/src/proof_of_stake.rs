@@ -45,7 +45,7 @@ mod stake;
 mod lies;
 mod validator;
 
-pub use block::{Block, BlockId, Checkpoint, SPACING, Tree};
-pub use finality::{Finality, Link, Vote};
+pub use block::{Block, BlockId, Checkpoint, Link, SPACING, Tree, Vote};
+pub use finality::Finality;
 pub use stake::{Stakes, Validator};
 pub use validator::{Message, ProofOfStake, Record, Timer};

@@ -52,6 +52,7 @@
 mod types;
 
 mod configuration;
+mod leader;
 mod log;
 mod message;
 mod progress;
@@ -77,6 +78,7 @@ mod session;
 pub use churn::RaftChurn;
 pub use clerk::{Answers, Ask, Clerk, Told};
 pub use configuration::Configuration;
+pub use leader::Leader;
 pub use log::Log;
 pub use machine::{Answer, Applied, Execute, KvCommand, Machine};
 pub use message::{
@@ -85,9 +87,7 @@ pub use message::{
 };
 pub use node::{Disk, Durable, Message as NodeMessage, RaftKv, Timer};
 pub use progress::{Mode, Progress};
-pub use replication::Leader;
 pub use reshuffle::RaftReshuffle;
-pub use server::{NotLeader, Output, Patience, Raft, Recovered, Role};
+pub use server::{NotLeader, Output, Patience, Raft, Recovered, Role, Snapshot};
 pub use session::{Once, Owner, Session, Sessions};
-pub use snapshot::Snapshot;
 pub use types::{Command, Entry, Index, LogId, Options, Payload, Term};

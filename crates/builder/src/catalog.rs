@@ -15,6 +15,8 @@ pub struct Node {
     pub kind: Kind,
     /// The workload that it serves.
     pub workload: String,
+    /// Whether its judge searches for cycles among transactions, which takes long.
+    pub has_transactions: bool,
     /// One line: how the node works, or what the patch changes.
     pub summary: String,
     /// The paper or report from which the algorithm or the bug comes.
@@ -72,6 +74,8 @@ struct Description {
     #[serde(rename = "type")]
     path: String,
     workload: String,
+    #[serde(default)]
+    transactions: bool,
     summary: String,
     source: String,
     #[serde(default)]
@@ -237,6 +241,7 @@ impl Node {
             kind,
             path,
             workload,
+            transactions,
             summary,
             source,
             breaks,
@@ -254,6 +259,7 @@ impl Node {
             name: name.into(),
             kind,
             workload,
+            has_transactions: transactions,
             summary,
             source,
             breaks,

@@ -10,6 +10,9 @@ use crate::marks::unmarked;
 /// The name that the module gives to the type in the solution's main function.
 const TYPE: &str = "WholeCluster";
 
+/// The keys that an `exercise.toml` has in common with a `node.toml`.
+const SHARED: [&str; 5] = ["workload", "transactions", "promises", "clusters", "deployment"];
+
 /// The name of the module with the solution of an exercise.
 pub(crate) fn module(exercise: &str) -> String {
     exercise.replace('-', "_")
@@ -22,14 +25,7 @@ pub(crate) fn description(exercise: &str) -> Result<toml::Table> {
     let mut settings: toml::Table = text.parse().context(file)?;
     let mut taken = toml::Table::new();
     taken.insert("type".into(), format!("{}::{TYPE}", module(exercise)).into());
-    for (theirs, ours) in [
-        ("workload", "workload"),
-        ("worlds", "clusters"),
-        ("deployment", "deployment"),
-        ("consistency_models", "promises"),
-    ] {
-        taken.extend(settings.remove(theirs).map(|value| (ours.into(), value)));
-    }
+    taken.extend(SHARED.iter().filter_map(|key| settings.remove_entry(*key)));
     if let Some(clusters) = taken.get_mut("clusters").and_then(toml::Value::as_table_mut) {
         clusters.entry("variety").or_insert("temper".into());
     }

@@ -1,15 +1,13 @@
-//! A child process that can be ended at any moment, with all processes that it has started.
+//! Runs a child process within limits, and passes on its output line by line.
 
 use std::io::{BufRead, BufReader, Read};
-use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
+use splitbrain_process::Group;
 
 /// How a child process has ended.
 #[derive(Debug)]
@@ -43,7 +41,7 @@ pub struct Patience {
     pub whole: Option<Duration>,
 }
 
-/// The maximum memory of a child process: far more than any world needs, but not enough to make a
+/// The maximum memory of a child process: far more than any cluster needs, but not enough to make a
 /// laptop unusable.
 pub const MEMORY_MAX: u64 = 2 << 30;
 /// The number of bytes of standard error that are kept.
@@ -89,11 +87,11 @@ pub fn run(
     patience: Patience,
     lines: Lines<'_>,
 ) -> Result<Ended> {
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let program = command.get_program().display().to_string();
-    let mut child = command.spawn().with_context(|| format!("{program} cannot be started"))?;
-    let group = Pid::from_raw(i32::try_from(child.id()).context("a process has a small number")?);
-    let (output, errors) = (child.stdout.take(), child.stderr.take());
+    let mut group =
+        Group::spawn(command).with_context(|| format!("{program} cannot be started"))?;
+    let (output, errors) = (group.child.stdout.take(), group.child.stderr.take());
     let begun = Instant::now();
     let heard = Mutex::new(begun);
     let patient = AtomicBool::new(false);
@@ -116,21 +114,18 @@ pub fn run(
         let errors = scope.spawn(|| last_of(errors?, lines.errors));
         let mut excess = None;
         let status = loop {
-            if let Some(status) = child.try_wait()? {
+            if let Some(status) = group.ended() {
                 break Some(status);
             }
             let silent = heard.lock().map_or(Duration::ZERO, |heard| heard.elapsed());
             let silent = if patient.load(Ordering::Relaxed) { Duration::ZERO } else { silent };
-            excess = patience.excess(child.id(), begun.elapsed(), silent);
+            excess = patience.excess(group.child.id(), begun.elapsed(), silent);
             if excess.is_some() || stop.load(Ordering::Relaxed) {
-                let _ = killpg(group, Signal::SIGKILL);
-                child.wait()?;
+                group.kill();
                 break None;
             }
             std::thread::sleep(PACE);
         };
-        // Its background processes would keep its pipes open.
-        let _ = killpg(group, Signal::SIGKILL);
         let errors = errors.join().ok().flatten().unwrap_or_default();
         Ok(Ended { status, excess, errors })
     })

@@ -1,7 +1,7 @@
 //! Measures how fast transactions are judged, with histories of a serializable store and
 //! overlapping clients.
 //!
-//! PROBLEM     Nobody runs a checker that takes hours for a million transactions.
+//! PROBLEM     Nobody runs a judge that takes hours for a million transactions.
 //! IDEA        Let a store run each transaction at one instant between its invocation and its
 //!             completion. Its histories are strictly serializable by construction, and can have
 //!             any length. If the store answers some reads from an old state, its histories are

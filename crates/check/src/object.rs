@@ -75,6 +75,29 @@ pub struct Object {
     pub workload: &'static str,
     judge: fn(&Question<'_>) -> Result<Verdict, FileError>,
     models: Models,
+    facts: &'static [Fact],
+}
+
+/// Something that reading or judging the histories of some objects depends on.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Fact {
+    /// `--initial` sets the initial value of each of its parts.
+    Initial,
+    /// Its histories are those of a `cas-register`.
+    Register,
+    /// Its values are not pairs of an independent key and a value.
+    OwnKeys,
+    /// A request without a value may change it.
+    Valueless,
+    /// Nothing is ever removed from it.
+    OnlyGrows,
+    /// Its transactions append to lists, which are empty at first.
+    Lists,
+    /// Its transactions write registers.
+    Writes,
+    /// Its histories look like those of this object, which is less strict.
+    Like(&'static str),
 }
 
 /// The consistency models that can be selected for an object.
@@ -115,10 +138,10 @@ impl Object {
         }
     }
 
-    /// Whether `--initial` sets the initial value of each of its parts.
-    fn begins_with_values(&self) -> bool {
-        let is_register = self.name.contains("register") || self.name == "key-value";
-        is_register && self.models != Models::Transactions
+    /// Whether this holds of the object.
+    #[doc(hidden)]
+    pub fn is(&self, fact: Fact) -> bool {
+        self.facts.contains(&fact)
     }
 
     /// Judges a history of the object.
@@ -149,11 +172,11 @@ impl Object {
         {
             return verdict;
         }
-        if !matches!(self.name, "echo" | "kafka") {
+        if !self.is(Fact::OwnKeys) {
             misfits::check_keys(question.records)?;
         }
         let mut verdict = (self.judge)(question)?;
-        if self.begins_with_values() && !verdict.findings.is_empty() {
+        if self.is(Fact::Initial) && !verdict.findings.is_empty() {
             match misfits::other_form(question) {
                 Some(why) => doubt(&mut verdict, &why),
                 None => verdict.remarks.extend(initial::hint(question, self.judge)),
@@ -163,31 +186,44 @@ impl Object {
     }
 }
 
+/// What most objects have in common.
+const PLAIN: Object = Object {
+    name: "",
+    aliases: &[],
+    about: "",
+    workload: "",
+    judge: |_| unreachable!("each object has its judge"),
+    models: Models::Own,
+    facts: &[],
+};
+
 /// All objects.
 pub const OBJECTS: &[Object] = &[
     Object {
         name: "register",
-        aliases: &[],
         about: "registers, read and written; linearizable",
         workload: "register",
         judge: registers::memory,
         models: Models::Memory,
+        facts: &[Fact::Initial, Fact::Register],
+        ..PLAIN
     },
     Object {
         name: "cas-register",
-        aliases: &[],
         about: "registers with compare-and-set; linearizable",
         workload: "cas-register",
         judge: registers::memory,
         models: Models::Memory,
+        facts: &[Fact::Initial, Fact::Register],
+        ..PLAIN
     },
     Object {
         name: "multi-register",
-        aliases: &[],
         about: "registers that are read and written atomically; linearizable",
         workload: "multi-register",
         judge: linearizable::multi_register,
-        models: Models::Own,
+        facts: &[Fact::Initial],
+        ..PLAIN
     },
     Object {
         name: "key-value",
@@ -195,23 +231,23 @@ pub const OBJECTS: &[Object] = &[
         about: "strings with keys: get, put, append, cas, delete; linearizable",
         workload: "key-value",
         judge: linearizable::key_value,
-        models: Models::Own,
+        facts: &[Fact::Initial],
+        ..PLAIN
     },
     Object {
         name: "set",
-        aliases: &[],
         about: "a set: add, remove, contains, read; linearizable",
         workload: "set",
         judge: linearizable::set,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "counter",
-        aliases: &[],
         about: "a counter: add, read; linearizable",
         workload: "counter",
         judge: linearizable::counter,
-        models: Models::Own,
+        facts: &[Fact::Like("pn-counter")],
+        ..PLAIN
     },
     Object {
         name: "queue",
@@ -219,7 +255,8 @@ pub const OBJECTS: &[Object] = &[
         about: "a queue, first in first out; linearizable",
         workload: "queue",
         judge: queues::queue,
-        models: Models::Own,
+        facts: &[Fact::Like("unordered-queue")],
+        ..PLAIN
     },
     Object {
         name: "unordered-queue",
@@ -227,63 +264,58 @@ pub const OBJECTS: &[Object] = &[
         about: "a queue without an order; linearizable",
         workload: "queue",
         judge: queues::bag,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "total-queue",
-        aliases: &[],
         about: "a queue that delivers every element at least once, and is drained at the end",
         workload: "queue",
         judge: total_queue::judge,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "stack",
-        aliases: &[],
         about: "a stack, last in first out; linearizable",
         workload: "stack",
         judge: linearizable::stack,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "mutex",
-        aliases: &[],
         about: "a mutex: acquire, release; linearizable",
         workload: "mutex",
         judge: linearizable::mutex,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "lock",
-        aliases: &[],
         about: "a lock that its holder releases, with fencing tokens; linearizable",
         workload: "lock",
         judge: linearizable::lock,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "log",
-        aliases: &[],
         about: "a log that is only appended to; linearizable",
         workload: "log",
         judge: linearizable::log,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "lin-kv",
-        aliases: &[],
         about: "registers with keys; refusals are judged, too; linearizable",
         workload: "lin-kv",
         judge: registers::memory,
         models: Models::Memory,
+        facts: &[Fact::Register],
+        ..PLAIN
     },
     Object {
         name: "ladder",
-        aliases: &[],
         about: "registers: all consistency models of a shared memory, and the strongest that holds",
         workload: "lin-kv",
         judge: registers::rungs,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "set-full",
@@ -291,39 +323,37 @@ pub const OBJECTS: &[Object] = &[
         about: "a set that only grows: no element is lost at the end, and none is invented",
         workload: "g-set",
         judge: recorded::g_set,
-        models: Models::Own,
+        facts: &[Fact::OnlyGrows],
+        ..PLAIN
     },
     Object {
         name: "broadcast",
-        aliases: &[],
         about: "messages that every node must receive",
         workload: "broadcast",
         judge: recorded::broadcast,
-        models: Models::Own,
+        facts: &[Fact::OnlyGrows],
+        ..PLAIN
     },
     Object {
         name: "chat",
-        aliases: &[],
         about: "messages in one order for all clients, replies after the messages they answer",
         workload: "chat",
         judge: typed::chat,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "g-counter",
-        aliases: &[],
         about: "a counter that only grows and converges",
         workload: "g-counter",
         judge: recorded::count,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "pn-counter",
-        aliases: &[],
         about: "a counter that converges",
         workload: "pn-counter",
         judge: recorded::count,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "list-append",
@@ -332,6 +362,7 @@ pub const OBJECTS: &[Object] = &[
         workload: "txn-list-append",
         judge: transactions::appends,
         models: Models::Transactions,
+        facts: &[Fact::Lists],
     },
     Object {
         name: "rw-register",
@@ -340,46 +371,42 @@ pub const OBJECTS: &[Object] = &[
         workload: "txn-rw-register",
         judge: transactions::writes,
         models: Models::Transactions,
+        facts: &[Fact::Writes],
     },
     Object {
         name: "bank",
-        aliases: &[],
         about: "accounts: transfers never change the total",
         workload: "bank",
         judge: invariants::bank,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "ledger",
-        aliases: &[],
         about: "payments: each coin is spent once, and accepted payments stay",
         workload: "ledger",
         judge: typed::judge::<Ledger>,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "dht",
-        aliases: &[],
         about: "a distributed hash table: look-ups find what was stored, and nothing else",
         workload: "dht",
         judge: typed::judge::<Dht>,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "contracts",
-        aliases: &[],
         about: "a ledger with programs: one order of transactions, and no coin appears or disappears",
         workload: "contracts",
         judge: typed::judge::<Contracts>,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "long-fork",
-        aliases: &[],
         about: "keys that are written once: all readers agree on the order of writes",
         workload: "long-fork",
         judge: invariants::long_fork,
-        models: Models::Own,
+        ..PLAIN
     },
     Object {
         name: "comments",
@@ -387,39 +414,40 @@ pub const OBJECTS: &[Object] = &[
         about: "rows: a read with a later row has all earlier ones",
         workload: "comments",
         judge: invariants::comments,
-        models: Models::Own,
+        facts: &[Fact::OnlyGrows],
+        ..PLAIN
     },
     Object {
         name: "kafka",
-        aliases: &[],
         about: "logs with many writers, whose readers skip no message",
         workload: "kafka",
         judge: logs::kafka,
-        models: Models::Own,
+        facts: &[Fact::OwnKeys, Fact::Valueless],
+        ..PLAIN
     },
     Object {
         name: "etcd",
-        aliases: &[],
         about: "etcd's keys with revisions: ranges, transactions, leases; linearizable",
         workload: "etcd",
         judge: etcd::etcd,
-        models: Models::Own,
+        facts: &[Fact::Valueless],
+        ..PLAIN
     },
     Object {
         name: "unique-ids",
-        aliases: &[],
         about: "ids without duplicates",
         workload: "unique-ids",
         judge: recorded::unique_ids,
-        models: Models::Own,
+        facts: &[Fact::OnlyGrows],
+        ..PLAIN
     },
     Object {
         name: "echo",
-        aliases: &[],
         about: "answers that repeat the request",
         workload: "echo",
         judge: recorded::echoes,
-        models: Models::Own,
+        facts: &[Fact::OwnKeys],
+        ..PLAIN
     },
 ];
 

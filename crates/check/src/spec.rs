@@ -17,8 +17,6 @@ mod set;
 mod split;
 mod stack;
 mod sums;
-mod text_names;
-mod texts;
 
 pub use bag::Bag;
 pub use counter::{Counter, CounterCall};

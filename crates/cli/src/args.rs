@@ -2,11 +2,13 @@
 
 use std::path::PathBuf;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use splitbrain_course::commands;
+use splitbrain_judges::show::visible::wrapped;
 use splitbrain_runner::{campaign, compare, explore, replay, sim};
 
-use crate::options::{self, table::Words};
+use crate::options;
+use crate::options::table::Words;
 
 /// Tests distributed systems: write a node, run it in hundreds of simulated clusters with faults,
 /// and see the few events that make it fail.
@@ -21,6 +23,35 @@ use crate::options::{self, table::Words};
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
+}
+
+/// The commands by their purpose, as `--help` lists them.
+const GROUPS: [(&str, &str); 4] = [
+    ("Learn", "demo init list watch hint reset adopt progress report verify grade dev"),
+    ("Test", "sim test check explore compare campaign merge build node"),
+    ("Run servers", "serve chaos backup credentials"),
+    ("Look at results", "view replay explain convert"),
+];
+
+impl Cli {
+    /// The command line, with its commands in groups.
+    pub(crate) fn grouped() -> clap::Command {
+        let (program, mut text) = (Self::command(), String::new());
+        let heading = *program.get_styles().get_header();
+        for (group, names) in GROUPS {
+            text += &format!("{heading}{group}:{heading:#}\n");
+            for command in names.split(' ').filter_map(|name| program.find_subcommand(name)) {
+                let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+                let names = [command.get_name()].into_iter().chain(std::iter::repeat(""));
+                let lines = names.zip(wrapped(&about, 64, 2));
+                text.extend(lines.map(|(name, line)| format!("  {name:<13}{line}\n")));
+            }
+            text.push('\n');
+        }
+        program.help_template(format!(
+            "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{text}{heading}Options:{heading:#}\n{{options}}{{after-help}}"
+        ))
+    }
 }
 
 #[derive(Subcommand, Debug)]
@@ -168,7 +199,7 @@ pub(crate) enum Command {
     /// Kill, pause and cut off real servers, and check the answers that clients get
     #[command(after_help = "Examples:\n  splitbrain chaos\n  \
                       splitbrain chaos --time-limit 600 --seed 7\n  \
-                      splitbrain chaos --faults kill,disk\n  \
+                      splitbrain chaos --faults crash,disk\n  \
                       splitbrain chaos --operator\n  \
                       splitbrain chaos --rolling-restart 5\n  \
                       splitbrain chaos replication\n  \
@@ -196,7 +227,7 @@ pub(crate) enum Command {
                       The program has the commands sim, replay, explore, play, compare, campaign and merge."
     )]
     Build(crate::build::Build),
-    /// Make a film for the stage of 'splitbrain view'
+    /// Record a run for the stage of 'splitbrain view'
     #[command(hide = true)]
     Stage(crate::stage::Stage),
     /// Run a built-in node as a program that speaks Maelstrom's protocol on stdin and stdout
@@ -210,4 +241,42 @@ pub(crate) enum Command {
         #[arg(long, value_name = "FOLDER")]
         disk: Option<PathBuf>,
     },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_command_is_in_one_group() {
+        let program = Cli::command();
+        let shown = program.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut shown = Vec::from_iter(shown.map(clap::Command::get_name));
+        let mut grouped = Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
+        shown.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(shown, grouped);
+    }
+
+    #[test]
+    fn former_names_of_options_mean_the_same() {
+        let read = |line: &str| format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap());
+        for (command, old, new) in [
+            ("serve", "--cluster 5", "--nodes 5"),
+            ("chaos", "--cluster 5 --faults kill,cut", "--nodes 5 --faults crash,partition"),
+            (
+                "test --bin x",
+                "--nemesis kill --nemesis-targets all",
+                "--faults crash --fault-targets all",
+            ),
+            ("test --bin x", "--concurrency 2n --key-count 3", "--clients 2n --keys 3"),
+            (
+                "test --bin x --lockstep",
+                "--worlds 3 --nemesis-interval 1",
+                "--clusters 3 --fault-interval 1",
+            ),
+        ] {
+            assert_eq!(read(&format!("x {command} {old}")), read(&format!("x {command} {new}")));
+        }
+    }
 }

@@ -5,7 +5,8 @@ mod verdict;
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use splitbrain_core::workload::Workload as _;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{History, Injection, Time, Validity};
 use splitbrain_interrupt::Interrupt;
@@ -14,8 +15,7 @@ use splitbrain_judges::consistency::Model;
 use splitbrain_judges::show::visible::plural;
 use splitbrain_lab::{Session, runs, write_err};
 use splitbrain_serve::chaos::{
-    Action, HasError, News, Options, Ordeal, Program, Progress, counted, draw_faults,
-    draw_power_cuts, test,
+    Action, News, Options, Program, Progress, draw_faults, draw_power_cuts, test,
 };
 
 use crate::options::chaos::Chaos;
@@ -68,21 +68,17 @@ fn run(
         News::Action(at, action) => say(at.since(Time::ZERO), action),
         _ => {}
     };
-    if let Some((workload, program)) = &subject.foreign {
-        let models = &options.any.consistency_models;
-        return visit(workload, Foreign { settings, program, models, interrupt, tell: &mut tell })?;
-    }
-    let has_error: HasError = |history| LinKv::judge(history).validity() == Validity::Invalid;
-    let ordeal = match (options.actions(), options.rolling_restart) {
-        (Some(actions), _) => Ordeal::Operator(actions),
-        (_, Some(rounds)) => Ordeal::RollingRestart(rounds),
-        _ => Ordeal::Faults,
-    };
-    verdict::judge(counted(settings, ordeal, interrupt, &mut tell, has_error)?.into(), &[])
+    let mut built_in = Program::built_in();
+    (built_in.rolling_restart, built_in.operator) =
+        (options.rolling_restart, options.actions().map(Vec::from));
+    let foreign = subject.foreign.as_ref().map(|(workload, program)| (&**workload, program));
+    let (workload, program) = foreign.unwrap_or((LinKv::NAME, &built_in));
+    let models = &options.any.consistency_models;
+    visit(workload, Run { settings, program, models, interrupt, tell: &mut tell })?
 }
 
-/// A run of another program than the built-in server.
-struct Foreign<'a> {
+/// A run with any workload.
+struct Run<'a> {
     settings: &'a Options,
     program: &'a Program,
     models: &'a [Model],
@@ -90,10 +86,12 @@ struct Foreign<'a> {
     tell: &'a mut dyn FnMut(News<'_>),
 }
 
-impl Visit for Foreign<'_> {
+impl Visit for Run<'_> {
     type Output = Result<Judged>;
 
     fn visit<W: Judge>(self) -> Result<Judged> {
+        let why = "needs given nodes beside the servers, so it runs only in the simulator";
+        ensure!(!W::NEEDS_GIVEN, "{} {why}", W::NAME);
         let models = self.models.to_vec();
         let has_error = move |history: &History<W>| {
             verdict::of_history(history, &models).validity() == Validity::Invalid

@@ -12,14 +12,12 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::json;
 use splitbrain_check::format::{Caveats, Nemesis};
-use splitbrain_check::object::{OBJECTS, Object, Question, guess, judge_guessed};
+use splitbrain_check::object::{Fact, OBJECTS, Object, Question, guess, judge_guessed};
 use splitbrain_check::show::visible::{count, wrapped};
 use splitbrain_check::{Budget, FileError, Format, Value};
-use splitbrain_core::Verdict;
+use splitbrain_core::{Verdict, remark};
 use splitbrain_lab::{write_err, write_out};
-use splitbrain_runner::COULD_NOT_RUN;
-use splitbrain_runner::columns;
-use splitbrain_runner::nearest;
+use splitbrain_runner::{COULD_NOT_RUN, columns, nearest};
 
 use crate::options::check::{Check, Reading};
 use read::{Held, Keep, Stopped, Whole, history_in, read, read_for_judge};
@@ -186,7 +184,7 @@ fn judged_as_read(
         Some(Stopped::Error(error)) if model.is_none() => anyhow!("{}: {error}", file.display()),
         _ => why,
     })?;
-    if object.name == "list-append" && *initial != Value::Nil {
+    if object.is(Fact::Lists) && *initial != Value::Nil {
         bail!("lists are empty at first: --initial is for registers");
     }
     let question = Question {
@@ -203,7 +201,7 @@ fn judged_as_read(
         held => held.judge(object, &question),
     }
     .map_err(named)?;
-    verdict.remarks.extend(is_unnamed.then(|| ("assumed".into(), UNNAMED.into())));
+    verdict.remarks.extend(is_unnamed.then(|| (remark::ASSUMED.into(), UNNAMED.into())));
     caveats::qualify(&mut verdict, &caveats, object);
     let operations = held.len() as u64;
     let verdict = match stopped {

@@ -62,7 +62,7 @@ mod workload;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
-use clap::Parser;
+use clap::FromArgMatches;
 use splitbrain_course::commands as course;
 use splitbrain_lab::{write_err, write_out};
 use splitbrain_runner::{COULD_NOT_RUN, nearest};
@@ -76,7 +76,7 @@ pub use node_library::{Explorable, NodeLibrary};
 
 /// Runs the program with the arguments of the process and these built-in nodes.
 pub fn main(library: &dyn NodeLibrary) -> ExitCode {
-    let cli = match Cli::try_parse() {
+    let cli = match Cli::grouped().try_get_matches().and_then(|it| Cli::from_arg_matches(&it)) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();

@@ -29,9 +29,6 @@ const LONG_JOB: u64 = 10_000;
 /// The same for the seconds of `--for`.
 const LONG_JOB_S: u64 = 120;
 
-/// The workloads whose judges `cargo splitbrain` lacks.
-const TRANSACTIONS: [&str; 3] = ["kafka", "txn-list-append", "txn-rw-register"];
-
 /// What a command does with a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Job {
@@ -105,7 +102,7 @@ pub(crate) fn command(name: &str, job: Job) -> Result<std::process::Command> {
         _ => splitbrain_builder::Program::with_commands(&node)?,
     };
     let fastest = program.clone().for_long_jobs();
-    if job == Job::Search || TRANSACTIONS.contains(&&*node.workload) {
+    if job == Job::Search || node.has_transactions {
         program.speed = Speed::Full;
     }
     if matches!(job, Job::Long | Job::Queued) || fastest.cached().is_some() {

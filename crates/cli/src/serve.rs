@@ -84,7 +84,7 @@ pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
 fn learners_store(options: &Serve, interrupt: &Interrupt) -> Result<u8> {
     ensure!(
         options.id.is_none() && options.probes.is_none() && options.record.is_none(),
-        "'splitbrain serve store' takes only --cluster, --port and --data"
+        "'splitbrain serve store' takes only --nodes, --port and --data"
     );
     course::serve_store(options.cluster.unwrap_or(3), options.port, &options.data, interrupt.flag())
 }

@@ -31,7 +31,7 @@ use crate::{nodes, processes};
 pub(crate) fn test(options: &Test) -> Result<u8> {
     let has_victims = options.nemesis.iter().any(|kind| *kind != FaultKind::Partition);
     if !options.nemesis_targets.is_empty() && !has_victims {
-        bail!("--nemesis-targets chooses the nodes for kill and pause: add one to --nemesis");
+        bail!("--fault-targets chooses the nodes for kill and pause: add one to --faults");
     }
     // Otherwise each process of `splitbrain node NAME` would wait for the compiler.
     if let ([command, name, ..], Some("splitbrain")) =
@@ -243,7 +243,9 @@ fn refusals(refusals: &Refusals, operations: u64) -> Option<String> {
 impl Test {
     /// The names of the nodes, as in Maelstrom: counted from n0 if only their number is given.
     fn node_names(&self) -> Vec<String> {
-        match (self.node_count, &self.nodes[..]) {
+        let alone = if let [only] = &self.nodes[..] { only.trim().parse().ok() } else { None };
+        match (self.node_count.or(alone.filter(|count| (1..=200).contains(count))), &self.nodes[..])
+        {
             (Some(count), _) => (0..count).map(|number| format!("n{number}")).collect(),
             (None, []) => (1..=5).map(|number| format!("n{number}")).collect(),
             (None, names) => names.iter().map(|name| name.trim().into()).collect(),
@@ -295,9 +297,9 @@ impl Test {
     fn untried(&self, effects: &[Effect]) -> String {
         let is_mild = |it: &Effect| it.kind == "kill" && it.at_once < usize::from(self.nodes());
         let hint = if self.nemesis.is_empty() {
-            "this test had no faults: try --nemesis partition,kill"
+            "this test had no faults: try --faults partition,kill"
         } else if self.exercise.is_none() && effects.iter().any(is_mild) {
-            "some node survived each kill: try --nemesis-targets all"
+            "some node survived each kill: try --fault-targets all"
         } else {
             return String::new();
         };
@@ -486,7 +488,7 @@ mod tests {
     fn nodes_are_called_as_in_maelstrom() {
         let names = |line: &str| typed(&format!("--bin x {line}")).unwrap().node_names().join(" ");
         assert_eq!(names("--rate 1"), "n1 n2 n3 n4 n5");
-        assert_eq!(names("--node-count 3"), "n0 n1 n2");
+        assert_eq!(names("--nodes 3"), "n0 n1 n2");
         assert_eq!(names("--nodes n4,n2"), "n4 n2");
         assert_eq!(names("--node a -n b"), "a b");
         assert_eq!(names("--nodes a,b,c --node-count 1"), "n0", "the count wins");
@@ -498,7 +500,7 @@ mod tests {
         assert_eq!(args("--bin ruby raft.rb --rate 9 fast"), ["raft.rb", "fast"]);
         assert_eq!(args("--bin ruby -- raft.rb --rate"), ["raft.rb", "--rate"]);
         assert!(typed("--bin ruby --unknown").is_err());
-        let sizes = typed("--bin x --key-count 2 --max-txn-length 3 --max-writes-per-key 4");
+        let sizes = typed("--bin x --keys 2 --max-txn-length 3 --max-writes-per-key 4");
         let sizes = sizes.unwrap().host(Path::new("")).sizes;
         assert_eq!(sizes, Sizes { keys: Some(2), transaction: Some(3), writes: Some(4) });
     }

@@ -39,7 +39,7 @@ fn check(name: &str, recipe: &Recipe, run: &Run) -> Trace {
     read.trace
 }
 
-/// Finds the first world in which a node fails, and shrinks its run.
+/// Finds the first cluster in which a node fails, and shrinks its run.
 fn smallest(subject: &dyn Subject, config: Config) -> (Recipe, Run) {
     let plan = Plan { seeds: 0..1_000, config, ..Plan::standard(2) };
     let control = Control { progress: &|_| (), stop: &AtomicBool::new(false) };

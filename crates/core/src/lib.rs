@@ -12,6 +12,7 @@
 //! READ NEXT   node.rs → context.rs → disk.rs → fault.rs → lie.rs → history.rs → trace.rs →
 //!             verdict.rs
 
+mod api;
 mod both;
 mod caught;
 #[doc(hidden)]
@@ -34,6 +35,8 @@ pub mod opaque;
 #[doc(hidden)]
 pub mod place;
 mod random;
+#[doc(hidden)]
+pub mod remark;
 mod rpc;
 mod rule;
 mod shapes;
@@ -46,6 +49,7 @@ mod trace;
 mod verdict;
 pub mod workload;
 
+pub use api::{Api, Data};
 #[doc(hidden)]
 pub use both::Disks;
 pub use both::{Both, Given};
@@ -61,13 +65,15 @@ pub use fault::{
 };
 pub use history::{Described, End, History, Operation, Outcome, Stamp};
 pub use id::{NodeId, OperationId, ProcessId, RequestId};
+#[doc(hidden)]
+pub use lie::Remark;
 pub use lie::{LIES, Lie, Remarks, Said, deceive, deceive_with, forged, is_no_lie, withheld};
-pub use node::{Api, Data, Node, Request, Response};
+pub use node::{Node, Request, Response};
 #[doc(hidden)]
 pub use opaque::inner::Either;
 pub use random::{Key, Ratio, Rng};
 pub use rpc::{CallId, Rpc};
-pub use rule::{broken_rule, rule_name, short_hashes};
+pub use rule::{broken_rule, contradiction, rule_name, short_hashes};
 pub use shapes::{Shape, Shapes};
 pub use shared_sort::SharedSort;
 pub use side_by_side::side_by_side;
@@ -79,6 +85,4 @@ pub use trace::{
     DropReason, Event, EventId, EventKind, Lane, LaneKind, MessageId, MessageText, Trace,
     TraceError,
 };
-pub use verdict::{
-    Edge, Finding, Point, Proof, Refused, TurningPoint, Validity, Verdict, contradiction,
-};
+pub use verdict::{Edge, Finding, Point, Proof, Refused, TurningPoint, Validity, Verdict};

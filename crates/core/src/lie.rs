@@ -53,10 +53,41 @@ pub type Said<N> = Vec<(NodeId, <N as Node>::Message)>;
 pub const LIES: &str = "lies to ";
 /// The end of the remark about a made-up message that equals the true one.
 const TRUTH: &str = " the truth";
+/// What the remark about a message that stays with its sender begins with.
+const WITHHOLDS: &str = "withholds ";
+
+/// What an engine has noted about a lying node. A trace stores it as a text, which only this type
+/// reads.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Remark<'a> {
+    /// The next event sends a false or an old message to the node with this name.
+    Sent(&'a str),
+    /// A message is not sent.
+    Withheld,
+    /// A made-up message equals the true one.
+    Truth,
+}
+
+impl<'a> Remark<'a> {
+    /// The remark in a note, if it has one.
+    pub fn of(note: &'a str) -> Option<Self> {
+        let Some(rest) = note.strip_prefix(LIES) else {
+            return (note.starts_with("tells n") && note.ends_with(TRUTH)).then_some(Self::Truth);
+        };
+        let (to, what) = rest.split_once(": ")?;
+        Some(if what.starts_with(WITHHOLDS) { Self::Withheld } else { Self::Sent(to) })
+    }
+
+    /// Whether a note is about a lie.
+    pub fn is_lie(note: &'a str) -> bool {
+        matches!(Self::of(note), Some(Self::Sent(_) | Self::Withheld))
+    }
+}
 
 /// Whether a note is the remark of [`forged`] about a made-up message that equals the true one.
 pub fn is_no_lie(note: &str) -> bool {
-    note.starts_with("tells n") && note.ends_with(TRUTH)
+    Remark::of(note) == Some(Remark::Truth)
 }
 
 /// The content of the remarks on lies.
@@ -153,7 +184,7 @@ pub fn deceive_with<N: Node>(
 
 /// The remark about a message that a lying node keeps to itself.
 pub fn withheld<N: Node>(to: NodeId, message: &N::Message) -> Effect<N> {
-    Effect::Note(format!("{LIES}{to}: withholds {message:?}").into())
+    Effect::Note(format!("{LIES}{to}: {WITHHOLDS}{message:?}").into())
 }
 
 /// The remark about an earlier message that a lying node sends again.

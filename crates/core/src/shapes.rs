@@ -173,7 +173,14 @@ fn last<T>(items: impl IntoIterator<Item = T>) -> (usize, Vec<T>) {
 
 /// The beginning of a text, in one line.
 fn short(text: &dyn Display) -> String {
-    crate::state_change::one_line(&text.to_string(), TEXT_MAX)
+    crate::shapes::one_line(&text.to_string(), TEXT_MAX)
+}
+
+/// The beginning of a text, without tabs and line breaks.
+pub(crate) fn one_line(text: &str, most: usize) -> String {
+    let mut chars = text.chars().map(|char| if char.is_control() { ' ' } else { char });
+    let line: String = chars.by_ref().take(most).collect();
+    if chars.next().is_some() { line + "…" } else { line }
 }
 
 #[cfg(test)]

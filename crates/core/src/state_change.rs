@@ -16,9 +16,9 @@ mod parts;
 use std::fmt::Debug;
 
 use crate::opaque::OpaqueNode;
+use crate::shapes::one_line;
 use crate::story::Heard;
 use crate::{EventId, NodeId, Shapes, Trace, caught};
-
 use citation::CitationLog;
 pub use citation::{Citation, Cited};
 use difference::Change;
@@ -178,13 +178,6 @@ impl StateLog {
         trace.texts.extend(self.parts.texts);
         self.citations.write_to(trace);
     }
-}
-
-/// The beginning of a text, without tabs and line breaks.
-pub(crate) fn one_line(text: &str, most: usize) -> String {
-    let mut chars = text.chars().map(|char| if char.is_control() { ' ' } else { char });
-    let line: String = chars.by_ref().take(most).collect();
-    if chars.next().is_some() { line + "…" } else { line }
 }
 
 #[cfg(test)]

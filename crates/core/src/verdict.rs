@@ -5,30 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{EventId, NodeId, OperationId};
-
-/// Describes a failed assertion across the cluster: a node reports `value` for `subject`, but the
-/// node `by` had reported `other`. Very large numbers are left out: they are hashes, and tell
-/// people nothing.
-///
-/// ```
-/// # use splitbrain_core::{NodeId, contradiction};
-/// let votes = contradiction(3, 2, NodeId(0), 1);
-/// assert_eq!(votes, "it reports the value 2 for the subject 3, but n1 had reported the value 1");
-/// let hashes = contradiction(u64::MAX, u64::MAX, NodeId(0), u64::MAX - 1);
-/// assert_eq!(hashes, "it reports a value, but n1 had reported another one");
-/// ```
-pub fn contradiction(subject: u64, value: u64, by: NodeId, other: u64) -> String {
-    /// Nearly every 64-bit hash is larger. Terms, ids and counters are smaller.
-    const NUMBER_MAX: u64 = 1 << 53;
-    let about =
-        if subject > NUMBER_MAX { String::new() } else { format!(" for the subject {subject}") };
-    if value.max(other) > NUMBER_MAX {
-        format!("it reports a value{about}, but {by} had reported another one")
-    } else {
-        format!("it reports the value {value}{about}, but {by} had reported the value {other}")
-    }
-}
+use crate::{EventId, OperationId};
 
 /// One error in a run, with its evidence.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

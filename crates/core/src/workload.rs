@@ -14,6 +14,7 @@ pub mod broadcast;
 pub mod cache;
 pub mod chat;
 pub mod contracts;
+mod described;
 pub mod dht;
 pub mod echo;
 mod fact;
@@ -61,6 +62,27 @@ pub trait Workload: Api<Request: Wire, Response: Wire> {
     /// Whether all simulated clients share one [`Progress`], as the connections of one application
     /// do. A request to one node can then continue where the answer of another has ended.
     const SHARES_PROGRESS: bool = false;
+
+    /// Whether a read can be long, though it is not one that [shows all](Self::SHOWS_ALL).
+    #[doc(hidden)]
+    const HAS_LONG_READS: bool = false;
+
+    /// Whether it has plain registers. A missing key and a failed comparison are answers then, and
+    /// a write replaces the evidence of the one before it.
+    #[doc(hidden)]
+    const HAS_REGISTERS: bool = false;
+
+    /// Whether its requests are transactions, on keys that come and go. Each value is written once.
+    #[doc(hidden)]
+    const HAS_TRANSACTIONS: bool = false;
+
+    /// Whether its nodes exchange blocks of payments, which the simulator can forge.
+    #[doc(hidden)]
+    const HAS_BLOCKS: bool = false;
+
+    /// Whether its nodes need given ones beside them, such as a database.
+    #[doc(hidden)]
+    const NEEDS_GIVEN: bool = false;
 
     /// The requests that a scenario can contain in short form, such as `write x=1`. It can contain
     /// every request as JSON.

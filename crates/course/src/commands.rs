@@ -49,16 +49,16 @@ mod watch;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use anyhow::{Result, bail};
-use splitbrain_lab::exercise::{Measure, Medal, Standing};
+use splitbrain_lab::grade::Clusters;
 use splitbrain_lab::{Session, Style, write_err, write_out};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_sim::Recipe;
+use splitbrain_sim::measures::COSTS;
 
-use crate::project::{STORE, project};
-use crate::{Folder, exercises, lessons};
+use crate::folder::{Folder, exercises};
+use crate::project::{STORE, lessons, project};
 use lab::Lab;
 use outcome::{Outcome, Step};
 use rerun::Rerun;
@@ -145,12 +145,7 @@ pub fn progress() -> Result<u8> {
 /// The outcome as text, and its exit status.
 fn text_and_status(outcome: &Outcome) -> (String, u8) {
     match outcome {
-        Outcome::Graded(graded) => {
-            let is_short =
-                Medal::ALL.iter().any(|medal| graded.standing(*medal) == Standing::Missed);
-            let status = graded.verdict.exit_status().max(u8::from(is_short));
-            (graded.screen.clone(), status)
-        }
+        Outcome::Graded(graded) => (graded.screen.clone(), graded.exit_status()),
         Outcome::Refused(refused) => (pages::refused(refused), splitbrain_runner::COULD_NOT_RUN),
         Outcome::Failed(why) => (format!("error: {why}"), splitbrain_runner::COULD_NOT_RUN),
         Outcome::Stopped => ("stopped\n".into(), splitbrain_runner::COULD_NOT_RUN),
@@ -226,7 +221,7 @@ pub fn exercises_here() -> Vec<(&'static str, &'static str)> {
 
 /// Checks that a node for this exercise can run by itself: as a server, or in another language.
 pub fn runs_alone(folder: &Folder) -> Result<()> {
-    let (name, terms) = (folder.name, folder.terms());
+    let Folder { name, exercise, .. } = folder;
     if folder.is_step() {
         bail!(
             "{name} is a step of the package {STORE}, which has servers of its own: splitbrain check {name}"
@@ -235,13 +230,13 @@ pub fn runs_alone(folder: &Folder) -> Result<()> {
     if folder.is_function() {
         bail!("{name} is a function in Rust, not a node that runs: splitbrain check {name}");
     }
-    if let Some(given) = terms.given.first().and_then(|path| path.rsplit("::").next()) {
+    if let Some(given) = exercise.given.first().and_then(|path| path.rsplit("::").next()) {
         bail!(
             "{name} needs the given node {given} beside yours, so it runs only in Rust and in the \
              simulator: splitbrain check {name}"
         );
     }
-    if terms.stages.iter().any(|stage| !stage.deployments.is_empty()) {
+    if exercise.all_clusters().any(|it| !it.deployments.is_empty()) {
         bail!(
             "the nodes of {name} learn their jobs from the simulator, so they run only in Rust \
              and there: splitbrain check {name}"
@@ -257,21 +252,15 @@ pub fn runs_alone(folder: &Folder) -> Result<()> {
 
 /// The ids of the costs that exercises limit.
 pub fn limits() -> impl Iterator<Item = &'static str> {
-    static NAMED: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
-        let stages = lessons().flat_map(|folder| folder.terms().stages);
-        stages
-            .flat_map(|it| it.all_limits().map(|it| it.name.clone()).collect::<Vec<_>>())
-            .collect()
-    });
-    let measures = Measure::ALL.map(Measure::id);
-    let named = NAMED.iter().map(String::as_str).filter(move |name| !measures.contains(name));
-    measures.into_iter().chain(named)
+    let clusters = lessons().flat_map(|folder| folder.exercise.all_clusters());
+    let named = clusters.flat_map(Clusters::all_limits).filter(|limit| !limit.is_cost());
+    COSTS.iter().map(|cost| cost.id).chain(BTreeSet::from_iter(named.map(|limit| &*limit.name)))
 }
 
 /// The page on a limit; `None` if there is no limit with this name.
 pub fn explain(limit: &str) -> Option<String> {
-    let measure = Measure::ALL.into_iter().find(|measure| measure.id() == limit);
-    measure.map(pages::measure).or_else(|| texts::named_limit(limit))
+    let cost = COSTS.iter().find(|cost| cost.id == limit);
+    cost.map(pages::cost).or_else(|| texts::named_limit(limit))
 }
 
 /// Shows the next hint for the last finding.

@@ -12,7 +12,8 @@ use std::sync::OnceLock;
 use serde::Deserialize;
 use splitbrain_builder::at_stage;
 
-use crate::{Bug, Folder, Settings, header};
+use crate::folder::{Folder, exercises, header};
+use crate::{Bug, Settings};
 
 /// The name of the project, of its folder and of its program.
 pub const STORE: &str = "store";
@@ -184,4 +185,17 @@ fn below(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let folder = format!("course/{STORE}/{folder}/");
     splitbrain_sources::files()
         .filter_map(move |(path, text)| Some((path.strip_prefix(&folder)?, text)))
+}
+
+/// The exercises, and then the steps of the project.
+pub(crate) fn lessons() -> impl Iterator<Item = &'static Folder> + Clone {
+    exercises().iter().chain(project().steps())
+}
+
+impl Folder {
+    /// The stage of the project, if this is one of its steps.
+    pub fn stage(&self) -> Option<&'static Stage> {
+        let mut stages = project().stages.iter();
+        stages.find(|stage| stage.steps.iter().any(|step| step.name == self.name))
+    }
 }

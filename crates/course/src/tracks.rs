@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
+use crate::folder::{Folder, exercises};
 use crate::project::project;
-use crate::{Folder, exercises};
 
 /// Exercises that belong together, or the steps of the project.
 #[derive(Deserialize)]
@@ -59,7 +59,7 @@ mod tests {
     #[test]
     fn the_tracks_are_short_and_have_every_lesson_once() {
         let listed = tracks().iter().flat_map(|track| &track.lessons).map(|it| it.name);
-        assert!(listed.eq(crate::lessons().map(|it| it.name)));
+        assert!(listed.eq(crate::project::lessons().map(|it| it.name)));
         for (at, track) in tracks().iter().enumerate() {
             assert!(
                 track.is_project() || (2..=7).contains(&track.lessons.len()),

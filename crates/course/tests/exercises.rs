@@ -1,16 +1,21 @@
 //! Checks that every exercise keeps its promises, before a learner meets it.
 //!
 //! `--nocapture` shows the seed that reveals each planted bug, and the costs of each solution.
-//! `SLOW=1`, or a choice of exercises, adds the second solutions and all clusters of the last medal.
-//! `SALTS=5` grades with five further sets of seeds.
+//! `SLOW=1`, or a choice of exercises, adds the second solutions and all clusters of the last
+//! medal. `SALTS=5` grades with five further sets of seeds.
 
 use std::fs;
 use std::path::Path;
 
-use crate::built::{COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample, program, text};
 use splitbrain_builder::{BUG_LINES_MAX, Patch, Planted, plant};
-use splitbrain_course::{Folder, exercises, recorded};
-use splitbrain_lab::exercise::{Exercise, Grades, Medal, Proof, Stage, Standing, Worlds};
+use splitbrain_course::folder::{Folder, exercises};
+use splitbrain_course::recorded;
+use splitbrain_lab::grade::{Clusters, Exercise, Graded, Medal, Proof, Standing};
+use splitbrain_sim::measures::Limit;
+
+use crate::built::{
+    COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample, program, text,
+};
 
 /// The maximum number of words in a text: it can be read in ten minutes.
 const WORDS_MAX: usize = 1_500;
@@ -56,7 +61,7 @@ fn no_program_is_a_copy_of_the_solution() {
 
 #[test]
 fn a_program_with_a_given_node_of_its_own_is_refused() {
-    let beside_given = exercises().iter().find(|folder| !folder.terms().given.is_empty());
+    let beside_given = exercises().iter().find(|folder| !folder.exercise.given.is_empty());
     let folder = beside_given.expect("an exercise has given nodes");
     // The program of another exercise has no given node.
     let alone = Tested::new(&exercises()[0], "skeleton", exercises()[0].skeleton);
@@ -95,17 +100,8 @@ pub(crate) fn salts() -> u64 {
 
 /// The same exercise with other seeds, and without the proofs that do not depend on a seed.
 pub(crate) fn salted(exercise: &Exercise, salt: u64) -> Exercise {
-    let shift = |worlds: &mut Worlds| {
-        worlds.seeds = worlds.seeds.start + (salt << 32)..worlds.seeds.end + (salt << 32);
-    };
-    let mut salted = exercise.clone();
-    shift(&mut salted.worlds);
-    salted.proofs.retain(|proof| matches!(proof, Proof::Worlds(_)));
-    for proof in &mut salted.proofs {
-        if let Proof::Worlds(worlds) = proof {
-            shift(worlds);
-        }
-    }
+    let mut salted = exercise.clone().with_seeds_from(salt << 32);
+    salted.proofs.retain(|proof| matches!(proof, Proof::Clusters(_)));
     salted
 }
 
@@ -114,11 +110,11 @@ pub(crate) fn salted(exercise: &Exercise, salt: u64) -> Exercise {
 fn sampled(exercise: &Exercise) -> Exercise {
     let mut sampled = exercise.clone();
     for proof in &mut sampled.proofs {
-        if let Proof::Worlds(worlds) = proof
-            && worlds.limits.is_empty()
+        if let Proof::Clusters(clusters) = proof
+            && !clusters.limits.iter().any(Limit::is_cost)
         {
-            let count = worlds.seeds.end - worlds.seeds.start;
-            worlds.seeds.end = worlds.seeds.start + (count / 5).max(count.min(100));
+            let count = clusters.count();
+            clusters.seeds.end = clusters.seeds.start + (count / 5).max(count.min(100));
         }
     }
     sampled
@@ -137,7 +133,7 @@ fn every_solution_wins_all_medals_and_does_the_same_everywhere() {
         let wins = |exercise: &Exercise| {
             let graded = solution.graded(exercise, &["--prove", TWO_THREADS])?;
             let has_won = |medal: &Medal| graded.standing(*medal) == Standing::Won;
-            if Medal::ALL.iter().all(has_won) { Ok(graded) } else { Err(graded.graded.screen) }
+            if Medal::ALL.iter().all(has_won) { Ok(graded) } else { Err(graded.screen) }
         };
         let graded =
             if is_whole { wins(&folder.exercise) } else { wins(&sampled(&folder.exercise)) }?;
@@ -157,7 +153,7 @@ fn every_solution_wins_all_medals_and_does_the_same_everywhere() {
 fn is_as_measured(
     folder: &Folder,
     by_two_threads: &str,
-    by_one: impl FnOnce() -> Result<Grades, String>,
+    by_one: impl FnOnce() -> Result<Graded, String>,
 ) -> Result<(), String> {
     if text(folder, "measured.toml").is_some_and(|text| text == by_two_threads) {
         return Ok(());
@@ -223,23 +219,18 @@ fn every_bug_dies_by_what_it_declares() {
         let mut screen = String::new();
         for count in [COSTS_WITHIN, KILL_WITHIN].into_iter().skip(usize::from(is_slow())) {
             let mut exercise = tested.folder.exercise.clone();
-            let seeds = &mut exercise.worlds.seeds;
+            let seeds = &mut exercise.clusters.seeds;
             seeds.end = seeds.end.min(seeds.start + count);
             let graded = tested.graded(&exercise, &[ONE_THREAD, "--as-it-is"])?;
             if let Some(id) = graded.problem().filter(|_| graded.finding.is_some()) {
                 let told = format!("seed {:3}  {id}", graded.seed.unwrap_or_default());
                 return if breaks.contains(&&*id) { Ok(told) } else { Err(told) };
             }
-            let mut missed = graded.named.iter().filter(|named| !named.holds());
+            let mut missed = graded.readings.iter().filter(|named| !named.holds());
             if let Some(named) = missed.find(|it| breaks.contains(&&*it.limit.name)) {
                 return Ok(named.to_string());
             }
-            let mut exceeded = graded.limits.iter().filter(|measured| !measured.holds());
-            if let Some(cost) = exceeded.find(|it| breaks.contains(&it.limit.measure.id())) {
-                let (limit, measured) = (&cost.limit, cost.measured.unwrap_or_default());
-                return Ok(format!("{} {measured} of {}", limit.measure, limit.at_most));
-            }
-            screen = graded.graded.screen;
+            screen = graded.screen;
         }
         Err(format!("still alive: {breaks:?}\n{screen}"))
     });
@@ -250,12 +241,8 @@ fn every_bug_dies_by_what_it_declares() {
 #[test]
 fn every_limit_on_a_time_comes_with_a_limit_on_unanswered_operations() {
     for folder in exercises() {
-        let of_proofs = folder.exercise.proofs.iter().filter_map(|proof| match proof {
-            Proof::Worlds(worlds) => Some(&worlds.limits),
-            Proof::Runs(_) => None,
-        });
-        for limits in of_proofs.chain([&folder.exercise.limits]) {
-            let has = |start| limits.iter().any(|limit| limit.measure.id().starts_with(start));
+        for Clusters { limits, .. } in folder.exercise.all_clusters() {
+            let has = |start| limits.iter().any(|it| it.is_cost() && it.name.starts_with(start));
             assert!(!(has("latency") || has("spread")) || has("unanswered"), "{}", folder.name);
         }
     }
@@ -309,8 +296,8 @@ fn every_text_is_short_and_every_finding_has_its_hints() {
 pub(crate) fn lacks_in_text(folder: &Folder) -> Vec<String> {
     let glossary = include_str!("../../../docs/reference/glossary.md");
     let (Folder { name, settings, .. }, mut wrong) = (folder, Vec::new());
-    let terms = folder.terms();
-    let named = terms.stages.iter().flat_map(Stage::all_limits);
+    let limits = folder.exercise.all_clusters().flat_map(Clusters::all_limits);
+    let named = limits.filter(|limit| !limit.is_cost());
     for on in folder.declared().into_iter().chain(named.map(|limit| &*limit.name)) {
         let is_limit = on.starts_with(|c: char| c.is_ascii_lowercase());
         if !is_limit && splitbrain_judges::explain(on).is_none() {

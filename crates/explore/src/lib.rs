@@ -2,7 +2,7 @@
 //! shortest counterexample.
 //!
 //! PROBLEM     The simulator samples runs. A bug that needs six steps in one particular order can
-//!             stay hidden in a million worlds, and no number of worlds proves that there is no
+//!             stay hidden in a million clusters, and no number of clusters proves that there is no
 //!             bug.
 //! IDEA        A node is a value and a handler is a function. So every node state, every message
 //!             and every history gets a number. The results of a handler are cached under two

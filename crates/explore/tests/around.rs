@@ -56,7 +56,7 @@ where
     around(model, trace, Limits { states, ..Limits::STANDARD }, control).unwrap()
 }
 
-/// Worlds in which two nodes believe that they are the primary, each with its finding.
+/// Clusters in which two nodes believe that they are the primary, each with its finding.
 fn split_brains() -> impl Iterator<Item = (Recipe, String)> {
     let subject = Hosted::<PrimaryBackup>::new("primary-backup", judging());
     (0..200).filter_map(move |seed| {

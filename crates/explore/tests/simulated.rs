@@ -98,7 +98,7 @@ impl Setting {
         }
     }
 
-    /// One world of the simulator. The times of the requests, the delays of messages, and an
+    /// One cluster of the simulator. The times of the requests, the delays of messages, and an
     /// optional crash are random.
     fn recipe(&self, world: u64) -> Recipe {
         let config = Config {
@@ -156,7 +156,7 @@ fn simulated(recipe: &Recipe) -> (States, bool) {
     (trace.events.iter().filter_map(noted).collect(), !run.verdict.findings.is_empty())
 }
 
-/// Runs worlds until they have reached every state that the explorer found. Returns the number of
+/// Runs clusters until they have reached every state that the explorer found. Returns the number of
 /// states that they never reached.
 fn compare(number: u64, setting: &Setting, explored: &Explored) -> usize {
     const WORLDS: u64 = 20_000;
@@ -181,8 +181,8 @@ fn compare(number: u64, setting: &Setting, explored: &Explored) -> usize {
         }
     }
     assert!(!left.is_empty(), "node {number}: no world shows what is wrong");
-    // Some states need a crash between two particular effects, in one of many orders. Random worlds
-    // reach them too rarely.
+    // Some states need a crash between two particular effects, in one of many orders. Random
+    // clusters reach them too rarely.
     assert!(setting.crashes, "node {number}: no world comes to {left:#?}");
     left.len()
 }

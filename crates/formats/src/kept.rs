@@ -198,7 +198,7 @@ pub fn about_from_verdict(folder: &Path) -> Result<About> {
     Ok(About::new(&evidence, &verdict, None))
 }
 
-/// The findings of the run in this folder. The simulator writes a list for one of its worlds, a
+/// The findings of the run in this folder. The simulator writes a list for one of its clusters, a
 /// test of real processes writes a list, and the explorer writes a single finding.
 fn findings(folder: &Path) -> Result<Vec<Finding>> {
     let verdict = verdict(folder)?;

@@ -14,7 +14,7 @@
 use std::collections::BTreeMap;
 
 use splitbrain_core::workload::dht::{self, Dht, Request, Response};
-use splitbrain_core::{End, History, Operation, Stamp, Time, Verdict};
+use splitbrain_core::{End, History, Operation, Stamp, Time, Verdict, remark};
 
 use crate::Judge;
 use crate::cases::Cases;
@@ -90,8 +90,8 @@ impl<'a> Table<'a> {
                        detected";
             verdict.undecided.push(why.into());
         }
-        verdict.remarks.push(("values found".into(), found.to_string()));
-        verdict.remarks.push(("values missed".into(), not_found.to_string()));
+        verdict.remarks.push((remark::FOUND.into(), found.to_string()));
+        verdict.remarks.push((remark::MISSED.into(), not_found.to_string()));
         verdict
     }
 

@@ -43,6 +43,8 @@ pub(crate) use reason::{Explain, Why, key_text};
 pub(crate) use retries::without_failed_attempts;
 pub(crate) use within::{Repeats, Update, lost_updates};
 
+use splitbrain_core::remark;
+
 use order::time_edges;
 use promises::{Broken, broken};
 
@@ -268,12 +270,9 @@ pub(crate) fn foreign(
     Some(format!("{count} micro-ops are {what}, and are left out; the first is in T{first}"))
 }
 
-/// The remark of a verdict for which all models were decided.
-const STRONGEST: &str = "strongest model not violated";
-
 /// Whether all models were decided for this verdict.
 pub(crate) fn is_exact(verdict: &Verdict) -> bool {
-    verdict.remarks.iter().any(|(what, _)| what == STRONGEST)
+    verdict.remarks.iter().any(|(what, _)| what == remark::STRONGEST_KEPT)
 }
 
 /// The remark for a history without any dependency.
@@ -304,7 +303,7 @@ fn given_up(models: &[(Model, String)], options: &Options, verdict: &mut Verdict
         options.models.iter().any(expected)
     };
     if let Some((model, why)) = models.iter().find(|(model, _)| concerns(*model)) {
-        verdict.remarks.push(("this check is weak because".into(), format!("{model}: {why}")));
+        verdict.remarks.push((remark::WEAK_BECAUSE.into(), format!("{model}: {why}")));
     }
 }
 
@@ -332,7 +331,7 @@ fn models(
     say("violates", names(&boundary.not));
     say("so also violates", names(&boundary.also_not));
     if is_known {
-        say(STRONGEST, names(&boundary.strongest));
+        say(remark::STRONGEST_KEPT, names(&boundary.strongest));
     }
     let forbidden = options.forbidden();
     let allowed = all.iter().filter(|anomaly| !forbidden.has(*anomaly));

@@ -16,7 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::workload::ledger::{Ledger, Payment, Request, Response};
-use splitbrain_core::{End, History, Stamp, Time, Verdict};
+use splitbrain_core::{End, History, Stamp, Time, Verdict, remark};
 
 use crate::Judge;
 use crate::cases::Cases;
@@ -247,8 +247,8 @@ impl<'a> Book<'a> {
         let shown = self.reads.iter().flat_map(|read| read.shown);
         let confirmed: BTreeSet<Payment> = shown.copied().collect();
         let lost = confirmed.iter().filter(|it| winners.get(&it.coin) != Some(&it.to)).count();
-        verdict.remarks.push(("payments confirmed".into(), confirmed.len().to_string()));
-        verdict.remarks.push(("payments reversed".into(), lost.to_string()));
+        verdict.remarks.push((remark::CONFIRMED.into(), confirmed.len().to_string()));
+        verdict.remarks.push((remark::REVERSED.into(), lost.to_string()));
         for (coin, to) in winners {
             let payment = Payment { coin: *coin, to: *to };
             let Some(accepted) = self.asked.get(&payment).and_then(|it| it.acknowledged) else {

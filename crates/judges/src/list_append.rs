@@ -30,13 +30,12 @@ mod index;
 mod reads;
 mod within;
 
-use splitbrain_core::{End, OperationId, Verdict};
+use splitbrain_core::{End, OperationId, Verdict, remark};
 
 use crate::anomaly::{Anomalies, Anomaly};
 use crate::graph::{Builder, Dependency};
 use crate::isolation::{self, AnomalyCases, Inferred, Options, key_text};
 use crate::transaction::{Key, Packed, Transactions, Value};
-
 use index::{Index, NONE, NOTHING_READ};
 
 /// Returns everything that is wrong with a history of list-append transactions.
@@ -204,5 +203,5 @@ fn unread(index: &Index, happened: &[bool]) -> Vec<(String, String)> {
     }
     let text =
         format!("{unread} of {all} appends were never shown by a read: their order is unknown");
-    vec![("this check is weak because".into(), text)]
+    vec![(remark::WEAK_BECAUSE.into(), text)]
 }

@@ -4,7 +4,6 @@
 
 mod keyed;
 mod register;
-mod register_names;
 
 pub use keyed::{Keyed, KeyedCall};
 pub use register::{Register, RegisterCall};

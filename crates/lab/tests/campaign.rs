@@ -1,4 +1,4 @@
-//! Campaigns: the verdict is the same on any number of threads, and a stopped campaign keeps its
+//! Searchs: the verdict is the same on any number of threads, and a stopped search keeps its
 //! results.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
@@ -111,7 +111,7 @@ fn a_node_that_syncs_first_survives() {
     assert_eq!(report, run(&subject::<true>(), &Plan { threads: 1, ..plan }));
 }
 
-/// A campaign of mixed worlds that goes on after these seeds.
+/// A search of mixed clusters that goes on after these seeds.
 fn within(subject: &dyn Subject, seeds: u64, budget: Budget, threads: usize) -> Report {
     let plan = Plan { seeds: 0..seeds, variety: Variety::Mixed, ..Plan::standard(threads) };
     let progress = |it: Progress| assert!(it.done <= it.worlds);
@@ -227,7 +227,7 @@ fn a_program_that_keeps_something_from_earlier_runs_is_told_so() {
         let subject = Remembers { inner: subject::<false>(), runs: AtomicU64::new(0), forgets };
         run(&subject, &Plan { seeds: first..200, ..Plan::standard(1) }).failure.unwrap()
     };
-    // It fails before the campaign begins, or its only failure does not appear in a new process.
+    // It fails before the search begins, or its only failure does not appear in a new process.
     for failure in [told(0), told(3)] {
         let finding = &failure.finding;
         assert_eq!(finding.id, "PROTO-RESET");

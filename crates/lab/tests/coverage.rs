@@ -1,4 +1,4 @@
-//! Coverage: what the worlds of a campaign have reached, as JSON and as tables.
+//! Coverage: what the clusters of a search have reached, as JSON and as tables.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
 use std::sync::atomic::AtomicBool;

@@ -1,7 +1,7 @@
 //! One of our nodes as a program. It generates unique ids from the number of the node, the number
 //! of its starts (on disk), and a counter. Its argument is the folder of the disk: `guest FOLDER`.
 //!
-//! `splitbrain test -w unique-ids --nemesis kill --bin target/debug/examples/guest /tmp` kills it
+//! `splitbrain test -w unique-ids --faults kill --bin target/debug/examples/guest /tmp` kills it
 //! again and again.
 
 use std::io::{self, BufReader, BufWriter};

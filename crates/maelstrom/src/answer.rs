@@ -3,7 +3,6 @@
 use serde::Deserialize;
 use splitbrain_core::ErrorCode;
 use splitbrain_core::workload::Workload;
-use splitbrain_core::workload::lin_kv::LinKv;
 
 use crate::protocol::{Head, shown};
 
@@ -36,7 +35,7 @@ pub fn read<W: Workload>(
     if head.kind != expected {
         return Err(wrong(format!("expected the type `{expected}`, or `error`")));
     }
-    if W::NAME == LinKv::NAME && reads_nothing(body) {
+    if W::HAS_REGISTERS && reads_nothing(body) {
         return Ok(Err((ErrorCode::KEY_DOES_NOT_EXIST, String::new())));
     }
     serde_json::from_str(body).map(Ok).map_err(|error| wrong(error.to_string()))
@@ -54,6 +53,8 @@ fn reads_nothing(body: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_core::workload::lin_kv::LinKv;
+
     use super::*;
     use splitbrain_core::workload::lin_kv::{Request, Response};
 

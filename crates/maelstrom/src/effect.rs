@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use splitbrain_core::workload::Workload;
-use splitbrain_core::{ErrorCode, History, NodeId, Operation, Outcome, Time};
+use splitbrain_core::{ErrorCode, History, NodeId, Operation, Outcome, Time, remark};
 use splitbrain_judges::Judge;
 use splitbrain_judges::show::visible::{count, plural};
 
@@ -154,7 +154,7 @@ pub fn weakness_of(operations: (u64, u64), writes: (u64, u64)) -> Option<(String
     } else {
         format!("only {} of {} succeeded", count(ok), plural(all, what))
     };
-    Some(("weak evidence".into(), text))
+    Some((remark::WEAK_EVIDENCE.into(), text))
 }
 
 impl Tally {

@@ -86,7 +86,7 @@ impl<W: Workload> Lockstep<W> {
     /// When the program cannot be started, or does not agree.
     pub fn new(program: &Path, args: &[OsString], judging: Judging<W>) -> Result<Self, HostError> {
         let found = Program::find(program, args)?.with("PYTHONHASHSEED", "0");
-        let pool = Arc::new(Pool::new(found)?);
+        let pool = Arc::new(Pool::new(found));
         let interrupt = Interrupt::default();
         let patience = Patience { line: YIELD_MAX, interrupt: interrupt.clone(), until: None };
         let mut talker = pool.start()?;

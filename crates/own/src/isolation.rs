@@ -10,6 +10,7 @@ use splitbrain_sim::Isolation;
 
 #[cfg(feature = "seeded")]
 use splitbrain_seeded as system;
+use splitbrain_sim::is_about_order;
 
 /// Without the feature, the system stays as it is.
 #[cfg(not(feature = "seeded"))]
@@ -49,10 +50,10 @@ pub(crate) fn likely_source(difference: &str) -> &'static str {
         "a thread that the node has started, as spawn_blocking and tokio::fs do"
     } else if has_address(difference) {
         ADDRESS
-    } else if difference.contains(OTHER_ORDER) && cfg!(feature = "tokio") {
+    } else if is_about_order(difference) && cfg!(feature = "tokio") {
         "several tasks that wait on a tokio::sync::watch, tokio::select! without `biased;`, or a \
          hasher with a seed of its own, such as ahash or foldhash (hashbrown)"
-    } else if difference.contains(OTHER_ORDER) {
+    } else if is_about_order(difference) {
         "a map whose hasher has a seed of its own, such as ahash or foldhash (hashbrown)"
     } else if cfg!(feature = "tokio") {
         "a static that outlives a run, fastrand, or tokio::select! without `biased;`"
@@ -65,7 +66,7 @@ pub(crate) fn likely_source(difference: &str) -> &'static str {
 pub(crate) fn likely_source_of_process(difference: &str) -> &'static str {
     if has_address(difference) {
         ADDRESS
-    } else if difference.contains(OTHER_ORDER) {
+    } else if is_about_order(difference) {
         "a hasher that is seeded once in each process, such as ahash or foldhash (hashbrown)"
     } else {
         "something that each process has once: a hasher's seed, an address, or the process id"
@@ -73,8 +74,6 @@ pub(crate) fn likely_source_of_process(difference: &str) -> &'static str {
 }
 
 const ADDRESS: &str = "an address in memory, printed or used as a key";
-/// These words are in a difference if the same things happen in another order.
-const OTHER_ORDER: &str = "another order";
 
 fn has_address(text: &str) -> bool {
     let digits = |rest: &str| rest.bytes().take_while(u8::is_ascii_hexdigit).count();

@@ -1,5 +1,5 @@
-//! What differs from the standard clusters: the table `[worlds]` of an `exercise.toml`, and the
-//! table `[clusters]` of a `node.toml`.
+//! What differs from the standard clusters: the table `[clusters]` of a `node.toml` or of an
+//! `exercise.toml`.
 
 use std::collections::BTreeSet;
 

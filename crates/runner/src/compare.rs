@@ -15,10 +15,8 @@ use crate::error::{Context, Result, bail};
 use crate::options::{Given, JSON, Opt, Usage};
 use crate::program::Program;
 use crate::saved::read_baseline;
+use crate::settings::SEEDS_UNDER_LOAD;
 use crate::setup;
-
-/// The number of clusters under a load, unless the user or the node has chosen seeds.
-const SEEDS_UNDER_LOAD: u64 = 20;
 
 /// The options that choose no clusters, so a baseline does not remember them.
 const OWN: &[Opt] = &[

@@ -3,24 +3,27 @@
 use std::sync::OnceLock;
 
 use serde::Deserialize;
+use serde_json::Value;
 use splitbrain_core::workload::{Draw, Topology, Workload, read_request};
 use splitbrain_core::{Described, History, Key, Node, NodeId, Request, Start, Verdict, ms};
 use splitbrain_explore::{
     Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers, case_started_by,
 };
 use splitbrain_judges::Judge;
+use splitbrain_lab::grade::{Ask, Runs};
 use splitbrain_lab::judging;
 
 use crate::error::Result;
 
-/// The cluster in which a node is explored: the table `[explore]` of a `node.toml`.
-#[derive(Clone, Debug, Deserialize)]
+/// The cluster in which a node is explored: the table `[explore]` of a `node.toml`, or of a proof
+/// in an `exercise.toml`.
+#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SmallCluster {
     /// The number of nodes.
     pub nodes: u16,
     /// The requests of each client; by default, two clients get one each from the workload.
-    clients: Option<Vec<Vec<Ask>>>,
+    clients: Option<Vec<Vec<Written>>>,
     /// Whether the cluster is large enough to show every planted bug of the node.
     pub complete: bool,
     /// Whether histories are judged. If not, only the node's own assertions count.
@@ -31,18 +34,24 @@ pub struct SmallCluster {
     losses: Budget,
     duplicates: Budget,
     crashes: Budget,
+    partitions: Budget,
     alike: Budget,
     liars: Vec<NodeId>,
     lies: Budget,
     /// The maximum number of ticks of each clock, for a node that reads its clock.
     ticks: Option<u16>,
     skew: u16,
+    /// The clocks in full, in place of `ticks` and `skew`.
+    clocks: Option<Clocks>,
+    /// For a proof: see [`Runs`].
+    states: u64,
+    last: bool,
 }
 
-/// A request as scenarios spell it, after the node that gets it: `n1: write x=1`.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(try_from = "String")]
-struct Ask(NodeId, String);
+/// A request after the node that gets it, `n1: write x=1`, or a table with `node` and `request`.
+#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
+#[serde(try_from = "Value")]
+struct Written(Ask);
 
 /// The settings of the explorer that are functions.
 #[expect(missing_debug_implementations, reason = "functions have nothing to show")]
@@ -112,6 +121,7 @@ impl SmallCluster {
     /// The events that may happen.
     pub fn bounds(&self) -> Bounds {
         let Self { order, timers, expiries, losses, duplicates, crashes, alike, lies, .. } = *self;
+        let clocks = self.ticks.map(|ticks| Clocks { tick: ms(10), ticks, skew: self.skew });
         Bounds {
             order,
             timers,
@@ -122,9 +132,18 @@ impl SmallCluster {
             alike,
             lies,
             liars: self.liars.clone(),
-            clocks: self.ticks.map(|ticks| Clocks { tick: ms(10), ticks, skew: self.skew }),
+            partitions: self.partitions,
+            clocks: self.clocks.or(clocks),
             ..Bounds::calm()
         }
+    }
+
+    /// Every run of this cluster, as a proof of an exercise.
+    pub fn runs(&self) -> Runs {
+        let script = |asks: &Vec<Written>| asks.iter().map(|it| it.0.clone()).collect();
+        let clients = self.clients.iter().flatten().map(script).collect();
+        let Self { nodes, last, states, .. } = *self;
+        Runs { nodes, clients, last, bounds: self.bounds(), states }
     }
 
     /// The number of nodes, of clients, and of the operations of all clients.
@@ -143,13 +162,7 @@ impl SmallCluster {
             };
             return Ok((0..DRAWN_CLIENTS).map(drawn).collect());
         };
-        let mut scripts = vec![Vec::new(); clients.len()];
-        for (script, asks) in scripts.iter_mut().zip(clients) {
-            for Ask(node, text) in asks {
-                script.push((*node, read_request::<W>(text)?));
-            }
-        }
-        Ok(scripts)
+        clients.iter().map(|asks| asks.iter().map(|it| it.0.read::<W>()).collect()).collect()
     }
 }
 
@@ -176,16 +189,23 @@ impl Default for SmallCluster {
             lies,
             ticks: None,
             skew: 1,
+            clocks: None,
+            partitions: Bounds::calm().partitions,
+            states: 0,
+            last: false,
         }
     }
 }
 
-impl TryFrom<String> for Ask {
+impl TryFrom<Value> for Written {
     type Error = String;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(value: Value) -> Result<Self, String> {
+        let Value::String(text) = value else {
+            return serde_json::from_value(value).map(Self).map_err(|why| why.to_string());
+        };
         let bad = || format!("{text:?} is not a node and a request, such as \"n1: write x=1\"");
         let (node, request) = text.split_once(": ").ok_or_else(bad)?;
-        Ok(Self(node.parse().map_err(|_| bad())?, request.into()))
+        Ok(Self(Ask { node: node.parse().map_err(|_| bad())?, request: request.into() }))
     }
 }

@@ -1,6 +1,6 @@
 //! The progress of a test in simulated clusters: how far it is, and how long it will take.
 //!
-//! The line on the screen changes even while no world ends. Otherwise, a slow program or one that
+//! The line on the screen changes even while no cluster ends. Otherwise, a slow program or one that
 //! hangs would look like a test that does nothing.
 
 #![expect(clippy::disallowed_methods, reason = "a progress line reads the clock")]
@@ -44,7 +44,7 @@ pub fn watched<T>(on: bool, worlds: u64, work: impl FnOnce(&(dyn Fn(Progress) + 
     result
 }
 
-/// How fast worlds are done.
+/// How fast clusters are done.
 struct Pace {
     /// The first report. The time before it does not count, because the processes had to start.
     first: Progress,
@@ -55,7 +55,7 @@ struct Pace {
 
 impl Pace {
     fn go_on(&mut self, progress: Progress) {
-        // The medal *proven* has worlds of its own.
+        // The medal *proven* has clusters of its own.
         if self.first.done == 0 || progress.worlds != self.first.worlds {
             self.first = progress;
         }
@@ -70,7 +70,7 @@ impl Pace {
 /// The progress in one line. The latest report came some time `ago`.
 fn line(first: Progress, latest: Progress, ago: Duration) -> String {
     let Progress { done, worlds, elapsed, shrinking, .. } = latest;
-    // Worlds take about the same time, so the next ones will take what the last ones took.
+    // Clusters take about the same time, so the next ones will take what the last ones took.
     let left = |worlds: u64| {
         let took = elapsed.saturating_sub(first.elapsed).as_millis();
         let done = u128::from(done.saturating_sub(first.done));

@@ -57,7 +57,7 @@ pub struct Settings {
 }
 
 /// The number of clusters under a load, each of which has thousands of requests.
-const SEEDS_UNDER_LOAD: u64 = 20;
+pub(crate) const SEEDS_UNDER_LOAD: u64 = 20;
 
 /// The settings as a `node.toml` has them.
 #[derive(Default, Deserialize)]

@@ -10,9 +10,9 @@ use crate::error::{Result, bail};
 use crate::options::Given;
 use crate::program::Program;
 
-/// The number of clusters under a load, unless the node has its own; and the number of users from
-/// which one cluster is enough.
-const SEEDS_UNDER_LOAD: u64 = 4;
+/// The number of clusters for each load that the user asks for, and the number of users from which
+/// one cluster is enough.
+const SEEDS_PER_LOAD: u64 = 4;
 const MANY_USERS: u64 = 100_000;
 
 /// The options that do not work with a deployment, or with a load.
@@ -52,7 +52,7 @@ pub(crate) fn plan(
         usual = Config { fault_plan, ..usual.calm() };
         clusters.seeds.clone_from(&asked.seeds);
     }
-    let few = if all.iter().any(|it| users(it) >= MANY_USERS) { 1 } else { SEEDS_UNDER_LOAD };
+    let few = if all.iter().any(|it| users(it) >= MANY_USERS) { 1 } else { SEEDS_PER_LOAD };
     clusters.seeds.get_or_insert(0..(few * all.len() as u64).max(least_seeds));
     clusters.variety.get_or_insert(Variety::None);
     Ok(clusters.plan(usual))

@@ -7,7 +7,7 @@
 //! RULES       At the reader's first move, a script or a scenario ends. A film is four bytes with
 //!             the length of its header, the header as JSON, and a trace file.
 //! READ NEXT   stage/script.rs → deployed.rs → measured.rs
-//!             ../../sim/src/world/stage.rs, ../../explore/src/play/stage.rs
+//!             ../../sim/src/run/world/stage.rs, ../../explore/src/play/stage.rs
 
 mod deployed;
 pub mod erased;

@@ -15,9 +15,11 @@
 //!             dialect.rs → requests.rs → record.rs → recovery.rs → rolling.rs → operator.rs →
 //!             watch.rs → evidence.rs → foreign.rs
 
+mod action;
 mod cables;
 mod callers;
 mod clients;
+mod compat;
 mod dialect;
 mod evidence;
 mod folders;
@@ -39,14 +41,12 @@ mod traffic;
 mod watch;
 
 use std::io;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use mio::{Events, Poll};
-use nix::sys::signal::Signal;
 use splitbrain_core::workload::Workload;
-use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{
     ClockFault, Cut, DiskLoss, EventKind, Fault, Finding, History, Injection, Key, NodeId, Rng,
     Target, Time, Trace,
@@ -54,14 +54,17 @@ use splitbrain_core::{
 use splitbrain_interrupt::Interrupt;
 use splitbrain_maelstrom::effect::{Effect, Tally};
 
-pub use foreign::{Observed, Tested, test};
-pub use operator::{Action, operate};
+pub use action::Action;
+#[doc(hidden)]
+pub use compat::{
+    Counted, HasError, Ordeal, Run, chaos, chaos_until_error, counted, operate, rolling_restart,
+};
 pub use orders::Ordered;
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use program::Program;
-pub use rolling::rolling_restart;
 pub use script::{Order, read_fault};
-pub use watch::HasError;
+
+use splitbrain_process::{Ports, Signal};
 
 use crate::disk::{has_data, has_notes};
 use cables::Cables;
@@ -71,6 +74,7 @@ use orders::Orders;
 use record::Record;
 use servers::Server;
 use traffic::{Traffic, Typed};
+use watch::Watch;
 
 /// The settings of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -92,46 +96,36 @@ pub struct Options {
     pub folder: PathBuf,
 }
 
-/// The result of a run.
+/// The result of a run with any workload.
 #[derive(Debug)]
-pub struct Run {
+#[non_exhaustive]
+pub struct Tested<W: Workload> {
     /// What the clients have asked, and what they were answered.
-    pub history: History<LinKv>,
+    pub history: History<W>,
+    /// All the rest.
+    pub observed: Observed,
+}
+
+/// What has happened in a run, beside its history.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Observed {
     /// The events, for diagrams.
     pub trace: Trace,
     /// The faults that have begun.
     pub faults: Vec<Injection>,
-    /// Errors that the history does not show: servers that ended or stayed silent.
+    /// The effect of each kind of fault.
+    pub effects: Vec<Effect>,
+    /// What has become of each order.
+    pub orders: Vec<Ordered>,
+    /// Errors that the history does not show.
     pub findings: Vec<Finding>,
+    /// The reasons why the run proves nothing even if it has no error.
+    pub undecided: Vec<String>,
     /// Whether the user has ended it early.
     pub interrupted: bool,
     /// How long it took.
     pub took: Duration,
-}
-
-/// A run, and the effects of its faults.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Counted {
-    /// The run.
-    pub run: Run,
-    /// The effect of each kind of fault, or of each action.
-    pub effects: Vec<Effect>,
-    /// The reasons why the run proves nothing even if it has no error: faults that never took
-    /// effect.
-    pub undecided: Vec<String>,
-}
-
-/// What is done to the servers.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum Ordeal<'a> {
-    /// The faults of the options, as in [`chaos_until_error`].
-    Faults,
-    /// This number of rounds of [`rolling_restart`].
-    RollingRestart(u32),
-    /// These actions, as in [`operate`].
-    Operator(&'a [Action]),
 }
 
 /// A report about a run that is under way.
@@ -167,67 +161,47 @@ const LATE_MAX: Duration = Duration::from_millis(500);
 /// The longest wait for events.
 const TURN: Duration = Duration::from_millis(5);
 
-/// Runs servers with faults for some time. `tell` hears of the progress many times a second.
+/// Runs servers with faults. For another program than the [built-in](Program::built_in) one, the
+/// arguments of the options have placeholders, and their number of servers includes the spare ones.
+/// The faults end early if `has_error` says so of the history so far.
 ///
 /// # Errors
-/// When the servers cannot be started.
-pub fn chaos(
+/// When the settings do not fit together, or the servers cannot be started.
+pub fn test<W: Workload>(
     options: &Options,
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Progress),
-) -> io::Result<Run> {
-    run(options, interrupt, tell, None).map(|counted| counted.run)
-}
-
-/// Does the same as [`chaos`], but ends the faults early if the history so far has an error.
-///
-/// # Errors
-/// When the servers cannot be started.
-pub fn chaos_until_error(
-    options: &Options,
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Progress),
-    has_error: HasError,
-) -> io::Result<Run> {
-    run(options, interrupt, tell, Some(has_error)).map(|counted| counted.run)
-}
-
-/// Runs servers through an ordeal, and counts the faults that take effect.
-///
-/// # Errors
-/// When the servers cannot be started, or are too few for an operator.
-pub fn counted(
-    options: &Options,
-    ordeal: Ordeal<'_>,
+    program: &Program,
     interrupt: &Interrupt,
     tell: &mut dyn FnMut(News<'_>),
-    has_error: HasError,
-) -> io::Result<Counted> {
-    let mut progress = |progress| tell(News::Progress(progress));
-    match ordeal {
-        Ordeal::Faults => run(options, interrupt, &mut progress, Some(has_error)),
-        Ordeal::RollingRestart(rounds) => rolling::run(options, rounds, interrupt, &mut progress),
-        Ordeal::Operator(actions) => {
-            let mut action = |at, sentence: &str| tell(News::Action(at, sentence));
-            operator::run(options, actions, interrupt, &mut action, has_error)
-        }
-    }
+    has_error: impl Fn(&History<W>) -> bool + Send + Sync + 'static,
+) -> io::Result<Tested<W>> {
+    let traffic = Typed::new(program, options.seed, Watch::new(has_error));
+    let traffic = Box::new(traffic.map_err(io::Error::other)?);
+    Ok(run(options, program, traffic, interrupt, tell)?.finish())
 }
 
-fn run(
-    options: &Options,
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Progress),
-    has_error: Option<HasError>,
-) -> io::Result<Counted> {
-    let mut chaos = Chaos::started(options, Wiring::Cables, has_error, interrupt)?;
-    chaos.suffer(&mut |news| {
-        if let News::Progress(progress) = news {
-            tell(progress);
-        }
-    })?;
+fn run<'a>(
+    options: &'a Options,
+    program: &'a Program,
+    traffic: Box<dyn Traffic>,
+    interrupt: &'a Interrupt,
+    tell: &mut dyn FnMut(News<'_>),
+) -> io::Result<Chaos<'a>> {
+    let mut chaos = match (&program.operator, program.is_built_in) {
+        (Some(actions), true) => Chaos::with_operator(options, actions, traffic, interrupt)?,
+        (Some(_), false) => return Err(io::Error::other("an operator needs the built-in server")),
+        (None, true) => Chaos::started(options, Wiring::Cables, traffic, interrupt)?,
+        (None, false) => Chaos::of_program(options, program, traffic, interrupt)?,
+    };
+    if let Some(actions) = &program.operator {
+        chaos.operate(actions, tell)?;
+    } else if let Some(rounds) = program.rolling_restart {
+        chaos.roll(rounds, &mut |progress| tell(News::Progress(progress)))?;
+    } else {
+        chaos.suffer(tell)?;
+        chaos.finish_orders(tell)?;
+    }
     chaos.read_all()?;
-    Ok(chaos.finish().counted())
+    Ok(chaos)
 }
 
 struct Chaos<'a> {
@@ -261,8 +235,7 @@ struct Chaos<'a> {
     confirmations: Vec<(usize, NodeId, String)>,
     /// An address for one more server.
     spare: SocketAddr,
-    /// Sockets that reserve the ports of servers that are down.
-    _claims: Vec<UdpSocket>,
+    _ports: Ports,
 }
 
 impl<'a> Chaos<'a> {
@@ -274,7 +247,7 @@ impl<'a> Chaos<'a> {
         traffic: Box<dyn Traffic>,
         interrupt: &'a Interrupt,
     ) -> Self {
-        let Layout { servers, cables, unused, claims } = layout;
+        let Layout { servers, cables, unused, ports } = layout;
         let addresses = Vec::from_iter(servers.iter().map(|server| server.listen));
         let mut rng = Key::new(options.seed).derive(100).rng();
         Self {
@@ -300,7 +273,7 @@ impl<'a> Chaos<'a> {
             tally: Tally::default(),
             confirmations: Vec::new(),
             spare: unused,
-            _claims: claims,
+            _ports: ports,
         }
     }
 
@@ -308,12 +281,11 @@ impl<'a> Chaos<'a> {
     fn started(
         options: &'a Options,
         wiring: Wiring,
-        has_error: Option<HasError>,
+        traffic: Box<dyn Traffic>,
         interrupt: &'a Interrupt,
     ) -> io::Result<Self> {
         let poll = Poll::new()?;
         let layout = Layout::built_in(options, wiring, poll.registry())?;
-        let traffic = Box::new(Typed::built_in(options.seed, has_error));
         Self::new(options, None, poll, layout, traffic, interrupt).ready()
     }
 
@@ -387,7 +359,7 @@ impl<'a> Chaos<'a> {
                 let text = self.record.text(plan::LEADER);
                 self.record.event(node, EventKind::Role { text });
             }
-            if let Some(ended) = server.ended()? {
+            if let Some(ended) = server.ended() {
                 let why = self.record.text(ended.how.clone());
                 self.record.event(node, EventKind::Crash { why, lost: 0 });
                 let sentence = format!("{name} ended by itself: {}", ended.how);
@@ -554,7 +526,7 @@ impl<'a> Chaos<'a> {
     fn crash(&mut self, node: NodeId, loss: DiskLoss) -> io::Result<Option<&'static str>> {
         let server = &mut self.servers[node.index()];
         server.held += 1;
-        let was_running = server.kill()?;
+        let was_running = server.kill();
         server.await_death();
         if server.outlives {
             return Ok(Some(evidence::OUTLIVES));

@@ -1,6 +1,6 @@
 //! A built-in node as a real server: sockets, a disk that survives a power cut, and Redis clients.
 //!
-//! PROBLEM     A node that passes in thousands of simulated worlds has never met a network or a
+//! PROBLEM     A node that passes in thousands of simulated clusters has never met a network or a
 //!             disk.
 //! IDEA        A fourth engine. It performs the same effects as the simulator, in the same order:
 //!             a message goes to a socket, a write to a file, an answer to a program that knows

@@ -20,7 +20,8 @@ mod values;
 mod wire;
 
 pub(crate) use bytes::Bytes;
-pub(crate) use membership::{Addresses, Change, Invitation};
+pub(crate) use membership::{Addresses, Invitation};
 pub(crate) use node::{Disk, Durable, Gap, Hindrance, Message, Record, State, Store, Timer};
+pub(crate) use request::Change;
 pub(crate) use request::{Answer, Condition, Read, Request, VALUE_BYTES_MAX, Write};
 pub(crate) use values::{Pair, Values};

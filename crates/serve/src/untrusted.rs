@@ -1,4 +1,4 @@
-//! All readers of bytes that others have sent or stored, for the fuzzer in `fuzz/`.
+//! All readers of bytes that others have sent or stored, for the fuzzer in `tools/fuzz/`.
 
 use splitbrain_core::{ErrorCode, NodeId};
 

@@ -1,4 +1,4 @@
-//! The deterministic simulator: runs the same node in thousands of worlds with faults, and can
+//! The deterministic simulator: runs the same node in thousands of clusters with faults, and can
 //! replay each of these runs.
 //!
 //! PROBLEM     Distributed bugs need a rare order of messages, crashes and timeouts. A test on a
@@ -8,56 +8,50 @@
 //!             digests: see [`Run::digest`].
 //! CAVEATS     The simulator samples runs; it proves nothing. To find a bug that needs many steps
 //!             in one exact order, use the explorer.
-//! READ NEXT   recipe.rs → nemesis.rs → traits.rs → world.rs → network.rs → hosted.rs → shrink.rs
-//!             deployment.rs → measures.rs: clusters under load
+//! READ NEXT   Each folder imports only those before it:
+//!             measures/   what a run counts, and the limits on it
+//!             recipe/     the description of a run, as data
+//!             run/        runs a recipe
+//!             draw/       draws the recipe of a seed
+//!             shrink/     makes a failing recipe smaller
 
-mod assumptions;
-mod choice;
-mod clients;
-mod cluster;
-mod deployed;
-pub mod deployment;
-mod duty;
-mod encoding;
-mod hosted;
-mod latency;
 pub mod measures;
-mod metrics;
-pub mod nemesis;
-mod network;
-mod nondeterminism;
-mod recipe;
-mod recorder;
-mod runaway;
-mod shrink;
-mod slab;
-mod traits;
-mod world;
-mod worlds;
 
-pub use assumptions::{Asking, Assumptions, Delivery};
-pub use choice::Choice;
-pub use clients::{Answer, Clients, JudgeFaults, Judging};
-pub use cluster::{
+mod recipe;
+
+mod run;
+
+mod draw;
+
+mod shrink;
+
+pub use draw::choice::Choice;
+pub use draw::deployed::{Deployed, draw_deployed};
+#[doc(hidden)]
+pub use draw::traits::{needed_traits, trait_names, traits_of};
+pub use draw::{draw_world, nemesis};
+pub use measures::metrics::{Histogram, Metrics};
+pub use recipe::assumptions::{Asking, Assumptions, Delivery};
+pub use recipe::config::{Config, Variety};
+pub use recipe::faults::FaultPlan;
+pub use recipe::latency::Latency;
+pub use recipe::links::{Burst, Links, Sent, Timed};
+pub use recipe::promises::{Duty, Tolerance};
+pub use recipe::{Planned, Recipe, RecipeError, deployment};
+pub use run::clients::{Answer, Clients, JudgeFaults, Judging};
+pub use run::cluster::{
     Act, AnswerKind, Ask, Clocks, Cluster, Failure, Input, Operations, SIGNAL, Signal, Slot,
 };
-pub use deployed::{Deployed, draw_deployed};
-pub use duty::Duty;
 #[doc(hidden)] // for real servers of the store
-pub use encoding::bytes;
-pub use hosted::{Hosted, Isolation, Rule, View};
-pub use latency::Latency;
-pub use metrics::{Histogram, Metrics};
-pub use nemesis::FaultPlan;
-pub use network::{Burst, Links, Network, Sent, Timed, Transit, cut_links};
-pub use nondeterminism::advice_on_order;
-pub use recipe::{Config, Planned, Recipe, RecipeError, Variety};
-pub use shrink::{Effort, Shrunk, alike, shrink, shrink_until, without_node};
-#[doc(hidden)]
-pub use traits::{needed_traits, trait_names, traits_of};
-pub use world::{
-    CUT_OFF, ClockError, Detail, GOAL_MISSED, GONE, LEADS, OPEN_WORK, RUNAWAY, Recorded, Run,
-    Staged, Staging, Subject, Timeline, add_state_changes, provoked, run, run_afresh, run_measured,
+pub use run::encoding::bytes;
+pub use run::hosted::{Hosted, Isolation, Rule, View};
+pub use run::network::{Network, Transit, cut_links};
+pub use run::nondeterminism::{advice_on_order, is_about_order};
+pub use run::recorder::Detail;
+pub use run::subject::Subject;
+pub use run::world::{
+    CUT_OFF, ClockError, GOAL_MISSED, GONE, LEADS, OPEN_WORK, RUNAWAY, Recorded, Run, Staged,
+    Staging, Timeline, add_state_changes, alike, provoked, run, run_afresh, run_measured,
     run_unjudged, run_with_states, run_with_timeline, staged,
 };
-pub use worlds::{Tolerance, draw_world};
+pub use shrink::{Effort, Shrunk, shrink, shrink_until, without_node};

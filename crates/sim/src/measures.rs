@@ -3,21 +3,30 @@
 //!
 //! PROBLEM     An average over a whole run hides when the trouble began, and whether it ended.
 //! IDEA        A run is a list of rows, each for about 100 ms. Rows can be added, so a phase, a
-//!             column of a chart and a whole campaign are all a [`Tally`].
+//!             column of a chart and a whole search are all a [`Tally`].
 //! RULES       A user, and everything that happens to their tries, counts in the row of their
 //!             arrival. Only `offered` and `goodput` count at the moment of the event.
-//! READ NEXT   measures/limit.rs → pool.rs; world/meter.rs
+//! READ NEXT   measures/measure.rs → limit.rs → reading.rs → pool.rs; metrics.rs for whole runs
 
+mod amount;
 mod durations;
 mod limit;
+mod measure;
+pub(crate) mod metrics;
 mod pool;
+mod reading;
 mod tally;
 
 use splitbrain_core::{Injection, NodeId, Time};
 
+pub use amount::Amount;
 pub use durations::Durations;
-pub use limit::{Amount, Limit, Measure};
-pub use pool::{Pool, Reading};
+pub use limit::Limit;
+pub use measure::Measure;
+#[doc(hidden)]
+pub use measure::{COSTS, Cost};
+pub use pool::Pool;
+pub use reading::Reading;
 pub use tally::{Meter, Tally};
 
 /// The id of the finding for a required limit that a run misses.

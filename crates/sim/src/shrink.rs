@@ -37,7 +37,7 @@ use splitbrain_core::{
 
 use crate::measures::LIMIT_MISSED;
 use crate::recipe::stream;
-use crate::world::{Found, RUNAWAY, TargetFinding, lost_and_duplicated, seek, without_load};
+use crate::run::world::{Found, RUNAWAY, TargetFinding, lost_and_duplicated, seek, without_load};
 use crate::{Detail, GOAL_MISSED, OPEN_WORK, Planned, Recipe, Run, Subject, run};
 
 mod orders;
@@ -45,6 +45,7 @@ mod resample;
 mod without_node;
 mod without_outage;
 
+use crate::alike;
 use resample::resampled;
 pub use without_node::without_node;
 use without_outage::races;
@@ -80,13 +81,6 @@ pub struct Shrunk {
     pub runs: u32,
     /// Whether the recipe is minimal. False if shrinking reached its limit on runs first.
     pub minimal: bool,
-}
-
-/// Whether two ids of findings stand for the same problem. All `LIN-*` findings mean that no order
-/// of the operations explains the answers. The id says only how the answers show this problem, and
-/// this may change when operations are removed.
-pub fn alike(one: &str, other: &str) -> bool {
-    one == other || (one.starts_with("LIN-") && other.starts_with("LIN-"))
 }
 
 /// Shrinks `recipe`, whose run has the finding `id`. The smaller recipe has the same finding, or

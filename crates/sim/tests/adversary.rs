@@ -62,7 +62,7 @@ fn ran(recipe: &Recipe) -> Run {
     run(&subject::<true>(), recipe, Detail::Events).unwrap()
 }
 
-/// Whether a minority is always cut off in this world.
+/// Whether a minority is always cut off in this cluster.
 fn is_always_cut(recipe: &Recipe) -> bool {
     recipe.faults.first().is_some_and(|fault| fault.at == Time::ZERO)
 }

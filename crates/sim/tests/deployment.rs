@@ -1,4 +1,4 @@
-//! Tests of worlds with a deployment. Each test has a small node that would notice a broken rule.
+//! Tests of clusters with a deployment. Each test has a small node that would notice a broken rule.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
 use std::collections::BTreeSet;

@@ -46,7 +46,7 @@ fn any_size() -> Config {
     Config { nodes: Config::ANY_SIZE, ..Config::standard() }
 }
 
-/// Ten worlds in which only this trait has faults, and in which all times are the usual ones.
+/// Ten clusters in which only this trait has faults, and in which all times are the usual ones.
 fn only<const LEADS: bool>(name: &str, config: &Config) -> Vec<Recipe> {
     let others = trait_names().into_iter().skip_while(|it| *it != "late messages");
     let mut others: Vec<_> = others.filter(|it| *it != name).collect();

@@ -1,4 +1,4 @@
-//! Tests of the world's rules. Each test has a small node that would notice a broken rule.
+//! Tests of the simulator's rules. Each test has a small node that would notice a broken rule.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Tests of the worlds that `splitbrain sim` draws: which traits they have, and which claims of a
+//! Tests of the clusters that `splitbrain sim` draws: which traits they have, and which claims of a
 //! program they test.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
@@ -149,7 +149,7 @@ fn traits(config: &Config, seed: u64) -> Vec<&'static str> {
     traits_of(&store::<ALONE>(ALL), config, seed)
 }
 
-/// The worlds that have all these traits.
+/// The clusters that have all these traits.
 fn with(wanted: &[&str]) -> Vec<Recipe> {
     let has = |seed: &u64| wanted.iter().all(|it| traits(&any_size(), *seed).contains(it));
     let draw = |seed| draw_world(&store::<ALONE>(ALL), Variety::Mixed, &any_size(), seed).unwrap();

@@ -1,60 +1,71 @@
 //! Write a node, test it in a thousand simulated clusters with faults, and read the smallest run
 //! in which it fails.
 //!
-//! ```no_run
-//! use splitbrain::workload::echo::{Echo, Request, Response};
-//! use splitbrain::{Context, Node, NodeId, RequestId};
+//! This counter keeps its sum in memory, and tells no other node of it. [`Test`] finds that:
+//!
+//! ```should_panic
+//! use splitbrain::workload::g_counter::{GCounter, Request, Response};
+//! use splitbrain::{Context, Node, NodeId, RequestId, Test};
 //!
 //! #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-//! struct Parrot;
+//! struct Counter(u64);
 //!
-//! impl Node for Parrot {
-//!     type Api = Echo;
+//! impl Node for Counter {
+//!     type Api = GCounter;
 //!     type Message = ();
 //!     type Timer = ();
 //!     type Disk = ();
 //!
 //!     fn start(_: &mut Context<Self>) -> Self {
-//!         Parrot
+//!         Counter(0)
 //!     }
 //!     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
-//!         let Request::Echo { echo } = request;
-//!         cx.reply(id, Response::EchoOk { echo });
+//!         match request {
+//!             Request::Add { delta } => {
+//!                 self.0 += delta;
+//!                 cx.reply(id, Response::AddOk);
+//!             }
+//!             Request::Read => cx.reply(id, Response::ReadOk { value: self.0 }),
+//!         }
 //!     }
 //!     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
 //! }
 //!
-//! fn main() -> std::process::ExitCode {
-//!     splitbrain::Test::<Parrot>::new().main()
-//! }
+//! // In a #[test]. It fails with COUNTER-WRONG, and prints the few events that show why.
+//! Test::<Counter>::new().run().assert_valid();
 //! ```
 //!
-//! The program runs the node in the same clusters as `splitbrain sim`, and takes the same options,
-//! such as `--seeds 0..10000` and `--coverage`. It also has the commands `replay`, `explore` and
-//! `campaign`; `--help` lists them. Its exit status is 0 if the node passed in every cluster, 1 if
-//! it failed in one, 2 if nothing could be judged, and 3 if the program could not run.
+//! | you have | use |
+//! |---|---|
+//! | a [`Node`], and a `#[test]` | [`Test::run`] |
+//! | a node, and a program with the options of `splitbrain sim` | [`Test::main`] |
+//! | a node that promises more, or assumes more | the methods of [`Test`], and [`settings`] |
+//! | a node under load | [`Test::load`], and [`load`] |
+//! | the recipe of a run that has failed | [`Test::replay`] |
+//! | two versions of a node | [`Test::compare_with`] |
+//! | a library, or async code | [`Test`], with the module `own` |
+//! | a function that is no node | [`task`] |
 //!
-//! In a `#[test]`, [`Test::run`] does the same without arguments and files. Code that is no node
-//! has tests of its own: see [`task`].
+//! [`exercise()`], [`encoded`] and `store` are for the course.
 
-mod collections;
-mod compared;
-pub mod encoded;
-mod exercise;
-mod explored;
+mod test;
+
+mod course;
+
 pub mod load;
 #[cfg(feature = "own")]
 pub mod own;
 pub mod settings;
-mod simulated;
-#[cfg(feature = "transactions")]
-pub mod store;
 pub mod task;
-mod test;
 
-pub use exercise::exercise;
-pub use explored::explore;
-pub use simulated::{replay, simulate};
+mod compat;
+
+#[doc(hidden)]
+pub use compat::{replay, simulate, test};
+pub use course::encoded;
+pub use course::exercise::exercise;
+#[cfg(feature = "transactions")]
+pub use course::store;
 pub use splitbrain_core::{
     Api, CallId, Context, Damage, Data, Disk, ErrorCode, History, Node, NodeId, Ratio, Request,
     RequestId, Response, Rpc, Shapes, Time, Verdict, Wal, ms, story, us, workload,
@@ -63,4 +74,5 @@ pub use splitbrain_core::{
 pub use splitbrain_explore as explore;
 pub use splitbrain_judges::Judge;
 pub use splitbrain_sim::Config;
-pub use test::{Test, judging, subject, test};
+pub use test::explored::explore;
+pub use test::{Test, judging, subject};

@@ -1,8 +1,7 @@
 //! Clusters under load, and clusters whose nodes have different jobs: their description, and what
 //! is measured in them.
 
-pub mod sessions;
-
+pub use crate::course::sessions;
 pub use splitbrain_core::{Both, Given};
 pub use splitbrain_sim::deployment::{
     Deployment, Incident, Load, Machines, Order, Part, Phase, Region, Trouble,

@@ -1,5 +1,9 @@
 //! The whole test of a node: what `splitbrain sim` does for a built-in node.
 
+pub(crate) mod compared;
+pub(crate) mod explored;
+pub(crate) mod simulated;
+
 use std::any::{Any, type_name};
 use std::fmt;
 use std::marker::PhantomData;
@@ -22,8 +26,8 @@ use splitbrain_sim::{
     Asking, Assumptions, Config, Delivery, Hosted, Judging, Rule, Subject, Variety, View,
 };
 
-use crate::compared::{Compared, Contender};
-use crate::simulated::Simulated;
+use crate::test::compared::{Compared, Contender};
+use crate::test::simulated::Simulated;
 
 /// The test of the node `N`, with its settings. It runs the same clusters as `splitbrain sim`, and
 /// ends each with a health check: after the last fault, the nodes must answer again.
@@ -359,14 +363,6 @@ impl<N> fmt::Debug for Test<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Test").field("name", &self.name).finish_non_exhaustive()
     }
-}
-
-/// The same as [`Test::main`] with the standard settings, for a node that threads cannot share. It
-/// lacks the commands `explore` and `play`.
-pub fn test<N: Node<Api: Judge>>() -> ExitCode {
-    let Test { name, settings, .. } = Test::<N>::new();
-    let subject: Box<dyn Subject> = Box::new(settings.subject::<N>(&name));
-    splitbrain_runner::main(Ok(Program { subject: Some(subject), ..Program::new(typed()) }), None)
 }
 
 /// The node `N` as a program for the simulator, with the judge of its workload.

@@ -132,7 +132,7 @@ pub(crate) fn programs(site: &Site) -> Result<Value> {
         json!({ "name": name, "workload": workload, "summary": summary })
     }
     let exercises = (site.lab.exercises)().into_iter();
-    let exercises = exercises.filter(|(_, workload)| *workload != splitbrain_lab::task::FUNCTION);
+    let exercises = exercises.filter(|(_, workload)| *workload != splitbrain_lab::grade::FUNCTION);
     let exercises = exercises.map(|(name, workload)| told([name, workload, "yours"]));
     let nodes = splitbrain_builder::all()?.into_iter().filter(Node::is_simulated);
     let nodes = nodes.map(|node| told([&node.name, &node.workload, &node.summary]));

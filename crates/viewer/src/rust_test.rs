@@ -37,7 +37,9 @@ pub(crate) fn text(run: &Kept, lab: Lab) -> Result<String> {
     let is_name =
         |node: &String| node.chars().all(|c| c.is_ascii_alphanumeric() || "_<>, ".contains(c));
     text += &match node.filter(is_name) {
-        Some(node) => format!("    splitbrain::replay::<{node}>(recipe).assert_valid();\n}}\n"),
+        Some(node) => {
+            format!("    splitbrain::Test::<{node}>::new().replay(recipe).assert_valid();\n}}\n")
+        }
         None => BY_PROGRAM.replace("NAME", &name),
     };
     Ok(text)

@@ -49,7 +49,7 @@ const HTML: &str = "text/html; charset=utf-8";
 /// Serves the pages until Ctrl-C.
 pub fn view(options: &View, lab: Lab) -> Result<u8> {
     if let Some(name) = &options.run
-        && (lab.exercises)().contains(&(name, splitbrain_lab::task::FUNCTION))
+        && (lab.exercises)().contains(&(name, splitbrain_lab::grade::FUNCTION))
     {
         anyhow::bail!("{name} is a function, so it has no run to view: splitbrain check {name}");
     }

@@ -1,9 +1,9 @@
 /** Draws the lanes: roles, crashes and pauses of nodes, and the operations of clients. */
 import { spansOf } from './axis.js';
+import { addNote, clipped, isLabelled } from './labels.js';
 import { bisect, lowerBound } from './links.js';
 import { LOOKS } from './looks.js';
 import { Places } from './places.js';
-import { addNote, clipped, isLabelled } from './scene.js';
 import { fitted, textWidth } from './text.js';
 import { CLIENT, NOTE, SYNCED, TIMER_FIRE } from './trace.js';
 import { exchange, laneName, plural, visible } from './words.js';

@@ -85,13 +85,19 @@ function flights({ events, messages }) {
 }
 
 /**
+ * The name of the node to which the next event sends a lie, if a note says so; or else null. This
+ * is `Remark::Sent` in Rust.
+ * @type {(note: string) => string | null}
+ */
+export const deceived = note => /^lies to ([^:]*): (?!withholds )/.exec(note)?.[1] ?? null;
+
+/**
  * Whether the message of this `send` event is a lie: a note directly before it says so.
  * @type {(trace: Trace, send: number) => boolean}
  */
 export function isLie({ events: { kind, lane, peer, ref }, texts, lanes }, send) {
   if (kind[send - 1] !== NOTE || lane[send - 1] !== lane[send]) return false;
-  const note = texts.get(ref[send - 1]), begin = `lies to ${lanes[peer[send]]?.name}: `;
-  return note.startsWith(begin) && !note.startsWith('withholds ', begin.length);
+  return deceived(texts.get(ref[send - 1])) === lanes[peer[send]]?.name;
 }
 
 /** Whether the trace was made from a history: it has no nodes. @type {(trace: Trace) => boolean} */

@@ -4,9 +4,9 @@
  * receiver.
  */
 import { waysOf } from './axis.js';
+import { addNote, isLabelled } from './labels.js';
 import { ARRIVED, eachFlight, isLie, LOST, lowerBound } from './links.js';
 import { LOOKS } from './looks.js';
-import { addNote, isLabelled } from './scene.js';
 import { CLIENT } from './trace.js';
 import { label, reason } from './words.js';
 

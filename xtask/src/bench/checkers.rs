@@ -42,12 +42,13 @@ impl<'a> Folders<'a> {
     pub(super) fn porcupine(&self, tree: &Tree) -> Result<Option<Command>> {
         let Some(folder) = self.porcupine else { return Ok(None) };
         let checkout = fs::canonicalize(folder).with_context(|| format!("find {folder}"))?;
-        let (source, target) = (tree.root.join("peers/porcupine"), tree.root.join("target/peers"));
+        let (source, target) =
+            (tree.root.join("tools/peers/porcupine"), tree.root.join("target/peers"));
         fs::create_dir_all(&target)?;
         let (module, program) = (target.join("porcupine.mod"), target.join("peer-porcupine"));
         let text = fs::read_to_string(source.join("go.mod"))?;
         fs::write(&module, format!("{text}\n{}", replace(&checkout)))?;
-        println!("building peers/porcupine");
+        println!("building tools/peers/porcupine");
         let status = Command::new("go")
             .current_dir(&source)
             .env("GOFLAGS", "-mod=mod")
@@ -59,7 +60,7 @@ impl<'a> Folders<'a> {
             .arg(".")
             .status()
             .context("start go")?;
-        ensure!(status.success(), "peers/porcupine does not build");
+        ensure!(status.success(), "tools/peers/porcupine does not build");
         let mut command = Command::new(program);
         command.arg(checkout);
         Ok(Some(command))

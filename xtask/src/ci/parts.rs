@@ -35,7 +35,7 @@ pub(super) enum Extent {
 
 const EVERY_FILE: &[&str] = &[""];
 /// The learner's programs are linked with the packages that `trials` uses.
-const COURSE: &[&str] = &["crates/course/", "crates/trials/", "course/"];
+const COURSE: &[&str] = &["crates/course/", "tools/trials/", "course/"];
 
 const USUAL: Part = Part {
     name: "",
@@ -97,7 +97,7 @@ pub(super) static PARTS: [Part; 15] = [
         name: "nodes",
         about: "each built-in node passes, and each planted bug is found",
         tools: &[CLIPPY],
-        inputs: &["crates/trials/", "nodes/", "scenarios/", "course/"],
+        inputs: &["tools/trials/", "nodes/", "scenarios/", "course/"],
         only_computes: true,
         samples: &[
             "one shrunk bug of each node; a bug's known seed before the others",
@@ -139,14 +139,7 @@ pub(super) static PARTS: [Part; 15] = [
         name: "commands",
         about: "the commands that compile nodes and exercises, or confine them",
         tools: &[NEXTEST],
-        inputs: &[
-            "crates/cli/",
-            "crates/confine/",
-            "crates/trials/",
-            "course/",
-            "guide/",
-            "nodes/",
-        ],
+        inputs: &["crates/cli/", "crates/confine/", "tools/trials/", "course/", "guide/", "nodes/"],
         steps: |tree, _| vec![tests(tree, "commands", "all()")],
         ..USUAL
     },
@@ -162,8 +155,8 @@ pub(super) static PARTS: [Part; 15] = [
         ],
         inputs: &[
             "crates/cli/",
-            "crates/site/",
-            "crates/trials/",
+            "tools/site/",
+            "tools/trials/",
             "crates/viewer/",
             "course/",
             "docs/",
@@ -181,7 +174,7 @@ pub(super) static PARTS: [Part; 15] = [
         inputs: &[
             "README.md",
             "crates/cli/",
-            "crates/trials/",
+            "tools/trials/",
             "course/",
             "demos/",
             "docs/",
@@ -201,7 +194,7 @@ pub(super) static PARTS: [Part; 15] = [
             Tool::Debian("ping", "iputils-ping"),
             Tool::Debian("ip", "iproute2"),
         ],
-        inputs: &["crates/course/", "crates/trials/", "course/", "docs/reference/", "guide/"],
+        inputs: &["crates/course/", "tools/trials/", "course/", "docs/reference/", "guide/"],
         steps: |tree, _| vec![tests(tree, "course", &format!("not ({BUGS}) and not {STORE}"))],
         ..USUAL
     },

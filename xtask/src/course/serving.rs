@@ -10,10 +10,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_process::Ports;
 
 use super::in_lab;
 use crate::plan::seconds;
-use crate::ports::free_ports;
 use crate::running::Running;
 use crate::tree::Tree;
 
@@ -28,7 +28,8 @@ const SERVERS: u16 = 3;
 pub(super) fn check(tree: &Tree, lab: &Path) -> Result<()> {
     let program = tree.splitbrain()?;
     let begun = Instant::now();
-    let port = free_ports(SERVERS)?;
+    let ports = Ports::reserve(usize::from(SERVERS))?;
+    let port = ports.addresses[0].port();
     let mut serve = in_lab(&program, lab);
     serve.args(["serve", "--port", &port.to_string()]);
     let mut servers = Running::start(&mut serve)?;

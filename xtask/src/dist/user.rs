@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_process::Ports;
 
 use super::{Archive, VERSION};
 use crate::plan::seconds;
-use crate::ports::free_ports;
 use crate::running::Running;
 use crate::tree::Tree;
 
@@ -97,8 +97,9 @@ impl<'a> User<'a> {
 
     /// Writes to the first server, and reads from the last.
     fn serves(&self) -> Result<()> {
-        let port = free_ports(SERVERS)?;
-        let line = format!("serve raft --cluster {SERVERS} --port {port}");
+        let ports = Ports::reserve(usize::from(SERVERS))?;
+        let port = ports.addresses[0].port();
+        let line = format!("serve raft --nodes {SERVERS} --port {port}");
         let mut servers = Running::start(&mut self.without_rust(&line))?;
         servers.line_with("Ready", PATIENCE)?;
         let requests = [(port, "SET a 7", "+OK\r\n"), (port + SERVERS - 1, "GET a", "$1\r\n7\r\n")];

@@ -1,14 +1,16 @@
 //! No two modules with the same parent import each other, not even through others. So each of them
 //! can be read, tested and moved after the modules that it imports.
 //!
-//! A module counts with all modules inside it. A module may use what its parent defines.
+//! A module counts with all modules inside it. A module may use what its parent defines. A name
+//! that is re-exported counts for the module that defines it. The same rule holds for the scripts
+//! of the viewer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
-use super::Complaint;
 use super::rust::Source;
+use super::{Complaint, ratchet};
 use crate::tree::Tree;
 
 /// The modules that each module imports.
@@ -18,8 +20,77 @@ type Path = Vec<String>;
 /// The code of each module of a crate, without comments and tests.
 type Modules = BTreeMap<Path, String>;
 
-/// Finds modules that import each other in a circle.
+const WEB: &str = "crates/viewer/web/";
+/// The crates whose `lib.rs` declares each module after those that it imports.
+const ORDERED: [&str; 3] = ["crates/lab", "crates/sim", "crates/splitbrain"];
+/// The module of a crate, or of one of its modules, with the released names that only forward.
+const COMPAT: &str = "compat";
+
+/// Finds modules that import each other in a circle, or against their order.
 pub(super) fn circles(tree: &Tree) -> Result<Vec<Complaint>> {
+    let (mut complaints, mut unused) = (Vec::new(), ratchet::CIRCLES.to_vec());
+    let mut complain = |place: &str, what| complaints.push(Complaint::new(place, 0, what));
+    for (folder, modules) in crates(tree)? {
+        let families = families(&modules);
+        for (parent, names) in circles_in(&families) {
+            let place = format!("{folder}/src/{parent}");
+            match unused.iter().position(|it| (it.0, it.1) == (&*place, &*names)) {
+                Some(known) => _ = unused.remove(known),
+                None => complain(&place, format!("these modules import each other: {names}")),
+            }
+        }
+        let top = families.get(&[][..]).filter(|_| ORDERED.contains(&folder));
+        for (from, imported) in top.into_iter().flatten() {
+            let place = |name: &str| modules[&Path::new()].find(&format!("mod {name};"));
+            for to in
+                imported.iter().filter(|to| place(from).is_some_and(|at| Some(at) < place(to)))
+            {
+                complain(folder, format!("{from} imports {to}, which lib.rs declares after it"));
+            }
+        }
+    }
+    let names = Vec::from_iter(in_circles(scripts(tree)?));
+    if !names.is_empty() {
+        complain(WEB, format!("these scripts import each other: {}", names.join(", ")));
+    }
+    for (place, ..) in unused {
+        complain(place, "its exception in ratchet.rs is not needed any more".into());
+    }
+    Ok(complaints)
+}
+
+/// Finds product code that uses a name of a `compat.rs`.
+pub(super) fn old_names(tree: &Tree) -> Result<Vec<Complaint>> {
+    let crates = crates(tree)?;
+    let name = |folder: &str| {
+        folder.replace("crates/splitbrain", "splitbrain").replace("crates/", "splitbrain_")
+    };
+    let mut complaints = Vec::new();
+    for (folder, modules) in &crates {
+        for (from, code) in modules.iter().filter(|(from, _)| from.iter().all(|it| it != COMPAT)) {
+            let others = crates.iter().flat_map(|(other, theirs)| {
+                let found = paths(code, &format!("{}::", name(other))).into_iter();
+                found.map(|path| resolved(theirs, &[], &path[1..]))
+            });
+            // The root of a crate exports these names.
+            let own = ["crate::", "super::"].into_iter().filter(|_| !from.is_empty());
+            let own = own.flat_map(|begin| paths(code, begin));
+            let mut used = own.map(|path| resolved(modules, from, &path)).chain(others);
+            if let Some(path) = used.find(|path| path.iter().any(|name| name == COMPAT)) {
+                let what = format!("{} is only kept for users", path.join("::"));
+                complaints.push(Complaint::new(
+                    &format!("{folder}/src/{}", from.join("/")),
+                    0,
+                    what,
+                ));
+            }
+        }
+    }
+    Ok(complaints)
+}
+
+/// The modules of each crate, by its folder.
+fn crates(tree: &Tree) -> Result<BTreeMap<&str, Modules>> {
     let mut crates: BTreeMap<&str, Modules> = BTreeMap::new();
     for file in tree.ending(".rs") {
         let Some((folder, path)) = file.split_once("/src/") else { continue };
@@ -31,18 +102,30 @@ pub(super) fn circles(tree: &Tree) -> Result<Vec<Complaint>> {
             crates.entry(folder).or_default().insert(path, code.into());
         }
     }
-    let mut complaints = Vec::new();
-    for (folder, modules) in crates {
-        for (parent, names) in circles_in(&modules) {
-            let what = format!("these modules import each other: {names}");
-            complaints.push(Complaint::new(&format!("{folder}/src/{parent}"), 0, what));
-        }
-    }
-    Ok(complaints)
+    Ok(crates)
 }
 
-/// Each module whose children are in a circle, with these children.
-fn circles_in(modules: &Modules) -> Vec<(String, String)> {
+/// The scripts that each script of the viewer imports.
+fn scripts(tree: &Tree) -> Result<Imports> {
+    let mut imports = Imports::new();
+    for file in tree.ending(".js") {
+        let Some(name) = file.strip_prefix(WEB) else { continue };
+        for line in tree.text(file)?.lines().filter(|line| !line.trim_start().starts_with('*')) {
+            let Some((_, target)) = line.split_once(" from '.") else { continue };
+            let mut path = Vec::from_iter(name.split('/'));
+            path.pop();
+            let target = format!(".{}", target.trim_end_matches("';"));
+            for part in target.split('/').filter(|part| *part != ".") {
+                if part == ".." { _ = path.pop() } else { path.push(part) }
+            }
+            imports.entry(name.into()).or_default().insert(path.join("/"));
+        }
+    }
+    Ok(imports)
+}
+
+/// For each module, the imports among its children.
+fn families(modules: &Modules) -> BTreeMap<&[String], Imports> {
     let mut families: BTreeMap<&[String], Imports> = BTreeMap::new();
     for (from, code) in modules {
         for path in ["crate::", "super::"].into_iter().flat_map(|begin| paths(code, begin)) {
@@ -54,14 +137,19 @@ fn circles_in(modules: &Modules) -> Vec<(String, String)> {
             }
         }
     }
-    let told = |(parent, imports): (&[String], Imports)| {
-        let names: Vec<String> = in_circles(imports).into_iter().collect();
-        (!names.is_empty()).then(|| (parent.join("/"), names.join(", ")))
-    };
-    families.into_iter().filter_map(told).collect()
+    families
 }
 
-/// The path from the root for a path that stands in the module `from`.
+/// Each module whose children are in a circle, with these children.
+fn circles_in(families: &BTreeMap<&[String], Imports>) -> Vec<(String, String)> {
+    let told = |(parent, imports): (&&[String], &Imports)| {
+        let names: Vec<String> = in_circles(imports.clone()).into_iter().collect();
+        (!names.is_empty()).then(|| (parent.join("/"), names.join(", ")))
+    };
+    families.iter().filter_map(told).collect()
+}
+
+/// The path from the root to the definition of what a path in the module `from` names.
 fn resolved(modules: &Modules, from: &[String], path: &[String]) -> Path {
     let mut whole = from.to_vec();
     for name in path {
@@ -73,8 +161,30 @@ fn resolved(modules: &Modules, from: &[String], path: &[String]) -> Path {
         }
     }
     let known = (0..=whole.len()).rev().find(|end| modules.contains_key(&whole[..*end]));
-    whole.truncate(known.unwrap_or(0) + 1);
-    whole
+    let (module, rest) = whole.split_at(known.unwrap_or(0));
+    let imported = rest.first().and_then(|name| imported(modules, module, name));
+    match imported {
+        Some(path) => resolved(modules, module, &[&path, &rest[1..]].concat()),
+        None => whole.iter().take(module.len() + 1).cloned().collect(),
+    }
+}
+
+/// The path by which a module has this name from another one of its crate, if it does.
+fn imported(modules: &Modules, module: &[String], name: &str) -> Option<Path> {
+    let code = modules.get(module)?;
+    if code.contains(&format!("pub mod {name} {{\n    pub use crate::{COMPAT}::*;")) {
+        return Some(vec!["crate".into(), COMPAT.into()]);
+    }
+    let is_ours = |first: &String| {
+        ["crate", "super"].contains(&&**first)
+            || modules.contains_key(&[module, std::slice::from_ref(first)].concat())
+    };
+    let starts = code.match_indices("use ").filter(|(at, _)| {
+        let line = &code[code[..*at].rfind('\n').map_or(0, |end| end + 1)..*at];
+        line.is_empty() || line.starts_with("pub")
+    });
+    let mut paths = starts.flat_map(|(at, word)| expanded(&code[at + word.len()..]));
+    paths.find(|path| path.len() > 1 && path[path.len() - 1] == name && is_ours(&path[0]))
 }
 
 /// All paths in some code that begin with this word, each entry of a list as a path of its own.
@@ -114,6 +224,7 @@ fn entries(list: &str) -> Vec<&str> {
             _ => {}
         }
     }
+    found.retain(|entry| !entry.trim().is_empty());
     found
 }
 
@@ -137,9 +248,9 @@ mod tests {
     fn circles_are_found_at_any_depth() {
         let check = |files: &[(&str, &str)]| {
             let module = |(path, code): &(&str, &str)| {
-                (path.split('/').map(String::from).collect(), (*code).into())
+                (path.split_terminator('/').map(String::from).collect(), (*code).into())
             };
-            circles_in(&files.iter().map(module).collect())
+            circles_in(&families(&files.iter().map(module).collect()))
         };
         let one = ("a/one", "use super::{Parent, two::{X, Y}};");
         assert_eq!(check(&[("a", ""), one, ("a/two", "use super::Parent;")]), []);
@@ -150,6 +261,9 @@ mod tests {
         );
         let top = [("a", "use crate::b::B;"), ("b", ""), ("b/c", "use super::super::a;")];
         assert_eq!(check(&top), [(String::new(), "a, b".into())]);
+        let root = ("", "mod a;\npub use a::{A, Other};\npub use b::B;");
+        let hidden = [root, ("a", "use crate::B;"), ("b", "use crate::A;")];
+        assert_eq!(check(&hidden), [(String::new(), "a, b".into())]);
     }
 
     #[test]

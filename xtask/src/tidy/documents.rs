@@ -73,9 +73,16 @@ pub(super) fn links(tree: &Tree) -> Result<Vec<Complaint>> {
     let text = tree.text(glossary)?;
     let terms = terms(&text);
     let mut complaints = Vec::new();
-    // Each of the two parts of the glossary has its own alphabetical order.
-    let second = text.lines().position(|line| line.starts_with("## ")).unwrap_or(0);
-    for pair in terms.windows(2).filter(|pair| !(pair[0].0..pair[1].0).contains(&second)) {
+    // Each part of the glossary has its own alphabetical order.
+    let parts = text.lines().enumerate().filter(|(_, line)| line.starts_with("## "));
+    let parts = Vec::from_iter(parts.map(|(at, _)| at));
+    let ours = terms.iter().filter(|(line, _)| Some(line) > parts.last()).count();
+    if ours > ratchet::WORDS_MAX {
+        let what = format!("{ours} words of splitbrain, {} allowed", ratchet::WORDS_MAX);
+        complaints.push(Complaint::new(glossary, 0, what));
+    }
+    let is_in_one_part = |one, other| !parts.iter().any(|at| (one..other).contains(at));
+    for pair in terms.windows(2).filter(|pair| is_in_one_part(pair[0].0, pair[1].0)) {
         if pair[0].1.to_lowercase() >= pair[1].1.to_lowercase() {
             let what = format!("`{}` must not stand after `{}`", pair[1].1, pair[0].1);
             complaints.push(Complaint::new(glossary, pair[1].0, what));

@@ -10,7 +10,7 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/internals/architecture.md): each crate, and our crates that it
 /// may depend on.
-const ARROWS: [(&str, &[&str]); 35] = [
+const ARROWS: [(&str, &[&str]); 36] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("judges", &["core"]),
@@ -28,7 +28,8 @@ const ARROWS: [(&str, &[&str]); 35] = [
     ("systems", &["algorithms", "core", "judges", "lab", "sim", "splitbrain"]),
     ("seeded", &["core"]),
     ("sources", &[]),
-    ("builder", &["sources"]),
+    ("process", &[]),
+    ("builder", &["process", "sources"]),
     ("formats", &["core", "judges", "lab", "runner", "sim"]),
     (
         "course",
@@ -40,6 +41,7 @@ const ARROWS: [(&str, &[&str]); 35] = [
             "interrupt",
             "judges",
             "lab",
+            "process",
             "runner",
             "sim",
             "sources",
@@ -65,10 +67,10 @@ const ARROWS: [(&str, &[&str]); 35] = [
             "systems",
         ],
     ),
-    ("maelstrom", &["core", "sim", "judges", "interrupt"]),
+    ("maelstrom", &["core", "sim", "judges", "interrupt", "process"]),
     ("queue", &["runner"]),
-    ("serve", &["algorithms", "core", "interrupt", "maelstrom"]),
-    ("serve/units", &["algorithms", "core", "interrupt", "judges", "maelstrom", "sim"]),
+    ("serve", &["algorithms", "core", "interrupt", "maelstrom", "process"]),
+    ("serve/units", &["algorithms", "core", "interrupt", "judges", "maelstrom", "process", "sim"]),
     (
         "cli",
         &[
@@ -95,7 +97,7 @@ const ARROWS: [(&str, &[&str]); 35] = [
     ("subjects", &["algorithms", "builder", "core", "judges", "runner", "sim"]),
     ("trials", &["core", "explore", "lab", "runner", "sim"]),
     ("site", &["builder", "viewer"]),
-    ("xtask", &[]),
+    ("xtask", &["process"]),
     ("benches", &["core", "algorithms", "judges", "explore", "sim", "lab", "maelstrom"]),
 ];
 
@@ -153,8 +155,8 @@ fn manifests(tree: &Tree) -> Result<Vec<(&str, &str, String)>> {
     let mut found = Vec::new();
     for file in tree.ending("/Cargo.toml") {
         let folder = file.trim_end_matches("/Cargo.toml");
-        if !folder.starts_with("peers/") && !folder.starts_with("libraries") && folder != "fuzz" {
-            let name = folder.strip_prefix("crates/").unwrap_or(folder);
+        if !["libraries", "tools/fuzz", "tools/peers/"].iter().any(|it| folder.starts_with(it)) {
+            let name = folder.trim_start_matches("crates/").trim_start_matches("tools/");
             found.push((name, file, tree.text(file)?));
         }
     }

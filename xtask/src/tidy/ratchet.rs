@@ -21,17 +21,28 @@ pub(super) const FILE_BYTES_MAX: u64 = 1_000_000;
 /// node.
 pub(super) const FACADE_NAMES_MAX: usize = 38;
 
+/// The maximum number of our own words in the glossary. A user must learn each of them.
+pub(super) const WORDS_MAX: usize = 50;
+
 /// Files below the I/O crates that may do some I/O: the file, the names, the reason. None of this
 /// can affect a verdict.
 pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     (
-        "crates/lab/src/campaign.rs",
+        "crates/lab/src/search/campaign.rs",
         &["Instant"],
         "the measured time is printed, and ends a test with `--for`; it changes no run",
     ),
-    ("crates/lab/src/campaign/chunks.rs", &["std::thread"], "each thread runs some of the seeds"),
-    ("crates/lab/src/campaign/each_seed.rs", &["std::thread"], "the same"),
-    ("crates/splitbrain/src/store/host.rs", &["Instant", "SystemTime"], "a real server's clocks"),
+    (
+        "crates/lab/src/search/campaign/chunks.rs",
+        &["std::thread"],
+        "each thread runs some of the seeds",
+    ),
+    ("crates/lab/src/search/campaign/each_seed.rs", &["std::thread"], "the same"),
+    (
+        "crates/splitbrain/src/course/store/host.rs",
+        &["Instant", "SystemTime"],
+        "a real server's clocks",
+    ),
     ("crates/network/src/framing.rs", &["std::process"], "the exit status of a `main` function"),
     ("crates/network/src/tap.rs", &["std::process"], "the same"),
     (
@@ -39,9 +50,9 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
         &["std::fs", "fs::", "std::process", "env::args", "std::thread"],
         "the kernel pings a learner's host; no medal depends on it",
     ),
-    ("crates/splitbrain/src/compared.rs", &["fs::"], "a test writes its first baseline"),
+    ("crates/splitbrain/src/test/compared.rs", &["fs::"], "a test writes its first baseline"),
     (
-        "crates/lab/src/coverage.rs",
+        "crates/lab/src/search/coverage.rs",
         &["std::thread", "Instant"],
         "each thread runs some of the seeds; the measured time is only shown with the progress",
     ),
@@ -55,25 +66,45 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
         &["std::thread"],
         "threads carry out several tasks at once; the result is the same on any number of them",
     ),
-    ("crates/lab/src/runs.rs", &["std::fs", "fs::"], "runs are kept in .splitbrain/runs"),
-    ("crates/lab/src/session.rs", &["Instant", "env::var"], "progress and colour of a terminal"),
+    ("crates/lab/src/terminal/runs.rs", &["std::fs", "fs::"], "runs are kept in .splitbrain/runs"),
     (
-        "crates/splitbrain/src/exercise.rs",
+        "crates/lab/src/terminal/session.rs",
+        &["Instant", "env::var"],
+        "progress and colour of a terminal",
+    ),
+    (
+        "crates/splitbrain/src/course/exercise.rs",
         &["std::process", "std::fs", "env::args"],
         "the main function of a learner's exercise",
     ),
-    ("crates/splitbrain/src/encoded.rs", &["std::process"], "the same, with encoded messages"),
     (
-        "crates/splitbrain/src/task/program.rs",
+        "crates/splitbrain/src/course/encoded.rs",
+        &["std::process"],
+        "the same, with encoded messages",
+    ),
+    (
+        "crates/splitbrain/src/course/function.rs",
         &["std::process", "env::args"],
         "the main function of an exercise that is a function",
     ),
-    ("crates/splitbrain/src/task/error_budget.rs", &["std::process"], "the same"),
-    ("crates/splitbrain/src/task/placement.rs", &["std::process"], "the same"),
+    ("crates/splitbrain/src/course/error_budget.rs", &["std::process"], "the same"),
+    ("crates/splitbrain/src/course/placement.rs", &["std::process"], "the same"),
     ("crates/systems/src/supervisor.rs", &["std::process"], "the same"),
-    ("crates/splitbrain/src/store/program.rs", &["std::process", "env::args"], "that of the store"),
+    (
+        "crates/splitbrain/src/course/store/program.rs",
+        &["std::process", "env::args"],
+        "that of the store",
+    ),
     ("crates/splitbrain/src/test.rs", &["std::process"], "the main function of a user's program"),
+    ("crates/splitbrain/src/compat.rs", &["std::process"], "the same"),
 ];
+
+/// Modules that import each other: their folder, their names, the reason.
+pub(super) const CIRCLES: &[(&str, &str, &str)] = &[(
+    "crates/core/src/",
+    "context, node, opaque",
+    "the handlers of both kinds of nodes take a `Context`, which has the types of its node",
+)];
 
 /// Packages of which the lock file may have two versions: the name, the reason.
 pub(super) const TWICE: &[(&str, &str)] = &[

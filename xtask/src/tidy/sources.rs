@@ -29,7 +29,7 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 21] = [
+const IO_CRATES: [&str; 18] = [
     "crates/maelstrom/",
     "crates/cli/",
     "crates/confine/",
@@ -38,19 +38,16 @@ const IO_CRATES: [&str; 21] = [
     "crates/course/src/commands",
     "crates/formats/",
     "crates/own/",
+    "crates/process/",
     "crates/runner/",
     "crates/seeded/",
-    "crates/site/",
-    "crates/trials/",
     "crates/viewer/",
     "crates/queue/",
     "crates/serve/",
     "crates/sources/",
+    "tools/",
     "xtask/",
-    "benches/",
     "libraries/",
-    "peers/",
-    "fuzz/",
 ];
 
 /// Files with a maximum width of lines. Prose and lock files are wrapped by other tools.
@@ -235,6 +232,35 @@ fn exported(code: &str) -> Vec<String> {
         names.extend(letters.iter().filter(|c| **c == '*').map(char::to_string));
     }
     names
+}
+
+/// Finds product code that chooses by the name of a workload or of an object.
+pub(super) fn facts(tree: &Tree) -> Result<Vec<Complaint>> {
+    const CHOICES: [&str; 9] = [
+        "::NAME == ",
+        "::NAME.as_bytes",
+        "::NAME.starts_with",
+        "match W::NAME",
+        "workload == \"",
+        "workload.starts_with",
+        "object.name == \"",
+        "match object.name",
+        "matches!(object.name",
+    ];
+    let is_product = |file: &str| {
+        file.starts_with("crates/") && file.contains("/src/") && !file.contains("tests")
+    };
+    let mut complaints = Vec::new();
+    for file in tree.ending(".rs").filter(|file| is_product(file)) {
+        let text = tree.text(file)?;
+        for (number, line) in (1..).zip(text.lines().take_while(|line| *line != "mod tests {")) {
+            if CHOICES.iter().any(|choice| line.contains(choice)) {
+                let what = "declare a fact, such as a constant of the workload, and ask for that";
+                complaints.push(Complaint::new(file, number, what));
+            }
+        }
+    }
+    Ok(complaints)
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! One word for one thing: the prose of the Markdown files avoids the words that have another name
-//! on the screens. Code, listings and the targets of links may contain them.
+//! One word for one thing: the Markdown files and the comments of the crates avoid the words that
+//! have another name on the screens. Code, listings and the targets of links may contain them.
 
 use anyhow::Result;
 
@@ -13,8 +13,11 @@ const RETIRED: [(&str, &str); 3] =
 pub(super) fn retired_words(tree: &Tree) -> Result<Vec<Complaint>> {
     let mut complaints = Vec::new();
     let mut unused = ratchet::PHRASES.to_vec();
-    for file in tree.ending(".md") {
-        for (line, mut text) in prose(&tree.text(file)?) {
+    let sources = tree.ending(".rs").filter(|file| file.starts_with("crates/"));
+    for file in tree.ending(".md").chain(sources) {
+        let text = tree.text(file)?;
+        let text = if file.ends_with(".rs") { comments(&text) } else { text };
+        for (line, mut text) in prose(&text) {
             for phrase in ratchet::PHRASES {
                 if text.contains(phrase) {
                     unused.retain(|other| other != phrase);
@@ -32,6 +35,12 @@ pub(super) fn retired_words(tree: &Tree) -> Result<Vec<Complaint>> {
         complaints.push(Complaint::new("xtask/src/tidy/ratchet.rs", 0, what));
     }
     Ok(complaints)
+}
+
+/// A source with nothing but the texts of its comments, each in its line.
+fn comments(source: &str) -> String {
+    let texts = source.lines().map(|line| line.trim_start().strip_prefix("//").unwrap_or_default());
+    texts.flat_map(|text| [text.trim_start_matches(['/', '!']), "\n"]).collect()
 }
 
 /// The lines outside listings with their numbers: in lowercase, without code and link targets.

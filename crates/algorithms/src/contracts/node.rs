@@ -111,6 +111,10 @@ impl Node for Replica {
         let everyone = Configuration::of(nodes.map(NodeId));
         let snapshot = snapshot.unwrap_or_else(|| Snapshot::initial(everyone));
         let state = State::from_bytes(&snapshot.data);
+        let base = snapshot.last_included;
+        if cx.disk.log().iter().any(|(index, it)| *index == base.index && it.term != base.term) {
+            cx.disk.truncate(0); // rule 5 of raft/node.rs
+        }
         let log = cx.disk.log().to_vec();
         let found = Recovered { current_term, voted_for, snapshot, log };
         let mut out = Output::default();
@@ -311,7 +315,7 @@ impl Replica {
         }
     }
 
-    /// Writes the register first, and then the log.
+    /// Writes the register first, and then the log, as raft/node.rs does.
     fn write(
         &self,
         cx: &mut Context<Self>,
@@ -329,15 +333,18 @@ impl Replica {
         }
         let log = self.raft.log();
         let base = log.base().index;
+        let covered = cx.disk.log().partition_point(|(index, _)| *index <= base);
         if snapshot {
-            let covered = cx.disk.log().partition_point(|(index, _)| *index <= base);
-            cx.disk.discard(covered);
-            cx.disk.truncate(log.len());
+            cx.disk.truncate(covered + log.len());
         }
-        if let Some(from) = log_from {
-            let from = from.max(base.next());
-            let keep = cx.disk.log().partition_point(|(index, _)| *index < from);
-            cx.disk.truncate(keep);
+        let from = log_from.map(|from| from.max(base.next()));
+        if let Some(from) = from {
+            cx.disk.truncate(cx.disk.log().partition_point(|(index, _)| *index < from));
+        }
+        if snapshot {
+            cx.disk.discard(covered);
+        }
+        if let Some(from) = from {
             log.tail(from).for_each(|(index, entry)| cx.disk.append((index, entry.clone())));
         }
     }

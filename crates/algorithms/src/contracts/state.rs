@@ -1,5 +1,7 @@
 //! The state of the ledger: all accounts, and the receipts of all transactions.
 
+pub(super) mod machine;
+
 use std::collections::BTreeMap;
 
 use splitbrain_core::Fingerprint;

@@ -6,7 +6,6 @@ use splitbrain_algorithms::signature::{Key, Signed};
 use splitbrain_core::workload::lin_kv::Request;
 use splitbrain_core::{NodeId, RequestId};
 
-use super::replica::is_due;
 use super::{Answer, Ask, Client, Group};
 
 /// The clients of a node that wait for an answer.
@@ -78,4 +77,9 @@ impl Clients {
         let due = self.waiting.values().filter(|waiting| is_due(waiting.rounds));
         due.map(|waiting| waiting.ask.clone()).collect()
     }
+}
+
+/// Whether to repeat a message after this many rounds without success: after 2, 4, 8, 16, 24 ...
+pub(super) const fn is_due(rounds: u32) -> bool {
+    matches!(rounds, 2 | 4) || (rounds > 0 && rounds.is_multiple_of(8))
 }

@@ -9,13 +9,9 @@ use std::hash::Hash;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::signature::Signed;
-use splitbrain_core::workload::lin_kv::{Request, Response};
-use splitbrain_core::{ErrorCode, Fingerprint, NodeId};
+use splitbrain_core::{Fingerprint, NodeId};
 
-use super::Service;
-
-/// The answer to a client's request.
-pub type Answer = Result<Response, ErrorCode>;
+use super::{Answer, Ask, Client, Service};
 
 /// The nodes, and how many of them may lie.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -64,34 +60,6 @@ impl fmt::Debug for Digest {
             Self(hash) => write!(f, "#{:04x}", hash & 0xFFFF),
         }
     }
-}
-
-/// A client as the replicas know it. It has one request at a time.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Client {
-    /// The node that passes its requests on.
-    pub node: NodeId,
-    /// The number of this node's boot.
-    pub boot: u64,
-    /// The number of the client on this node.
-    pub number: u32,
-}
-
-impl fmt::Debug for Client {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}.{}", self.node, self.boot, self.number)
-    }
-}
-
-/// A request of a client.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Ask {
-    /// The client.
-    pub client: Client,
-    /// A number that grows with each request of the client.
-    pub time: u64,
-    /// The request.
-    pub request: Request,
 }
 
 /// The digest of what a place of the log contains.

@@ -9,6 +9,7 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms, us};
 
+use super::client::is_due;
 use super::{
     Answer, Ask, Checkpoint, Client, Clients, Digest, Group, Message, NewView, Prepared, Service,
     ViewChange, Vote, digest_of, is_from_client,
@@ -555,9 +556,4 @@ impl Pbft {
             _ => self.repeat(cx, from, executed),
         }
     }
-}
-
-/// Whether to repeat a message after this many rounds without success: after 2, 4, 8, 16, 24 ...
-pub(super) const fn is_due(rounds: u32) -> bool {
-    matches!(rounds, 2 | 4) || (rounds > 0 && rounds.is_multiple_of(8))
 }

@@ -1,12 +1,42 @@
 //! The service that PBFT replicates: a key-value store that executes each request once.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::ErrorCode;
 use splitbrain_core::workload::lin_kv::{Request, Response};
+use splitbrain_core::{ErrorCode, NodeId};
 
-use super::{Answer, Ask, Client};
+/// The answer to a client's request.
+pub type Answer = Result<Response, ErrorCode>;
+
+/// A client as the replicas know it. It has one request at a time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Client {
+    /// The node that passes its requests on.
+    pub node: NodeId,
+    /// The number of this node's boot.
+    pub boot: u64,
+    /// The number of the client on this node.
+    pub number: u32,
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}.{}", self.node, self.boot, self.number)
+    }
+}
+
+/// A request of a client.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Ask {
+    /// The client.
+    pub client: Client,
+    /// A number that grows with each request of the client.
+    pub time: u64,
+    /// The request.
+    pub request: Request,
+}
 
 /// The state of the store. It depends only on the log, so it is equal on all honest replicas.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

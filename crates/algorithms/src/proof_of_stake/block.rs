@@ -1,4 +1,4 @@
-//! Blocks, and the tree that they form. Every few blocks there is a checkpoint.
+//! Blocks, the tree that they form, and the votes in them. Every few blocks there is a checkpoint.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::signature::Signed;
 use splitbrain_core::workload::ledger::{self, Payment};
 
-use super::Vote;
+use super::Validator;
 
 /// The number of blocks from one checkpoint to the next. In the paper, it is 100 [casper §2].
 pub const SPACING: u64 = 3;
@@ -166,5 +166,43 @@ impl Tree {
     pub fn longest(&self, after: Checkpoint) -> BlockId {
         let ends = self.blocks.iter().filter(|(id, _)| self.leads_to(after, **id));
         ends.max_by_key(|(_, (height, _))| *height).map_or(after.block, |(id, _)| *id)
+    }
+}
+
+/// Two checkpoints of one chain. Links are sorted by their targets.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Link {
+    /// The later checkpoint.
+    pub target: Checkpoint,
+    /// The earlier checkpoint, which must be justified.
+    pub source: Checkpoint,
+}
+
+/// The vote of a validator for a link.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Vote {
+    /// The validator.
+    pub validator: Validator,
+    /// The link.
+    pub link: Link,
+}
+
+/// `v4:1#9618→2#4711`
+impl fmt::Debug for Vote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}:{:?}→{:?}", self.validator, self.link.source, self.link.target)
+    }
+}
+
+impl Vote {
+    /// Whether the two votes are evidence against their validator: a double or a surround vote.
+    pub fn contradicts(&self, other: &Self) -> bool {
+        let (one, two) = (self.link, other.link);
+        let surrounds = |outer: Link, inner: Link| {
+            outer.source.height < inner.source.height && inner.target.height < outer.target.height
+        };
+        let is_double = one != two && one.target.height == two.target.height;
+        self.validator == other.validator
+            && (is_double || surrounds(one, two) || surrounds(two, one))
     }
 }

@@ -1,50 +1,10 @@
 //! Votes, and which checkpoints they make justified and final [casper §2].
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
-use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::signature::Signed;
 
-use super::{BlockId, Checkpoint, Stakes, Tree, Validator};
-
-/// Two checkpoints of one chain. Links are sorted by their targets.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Link {
-    /// The later checkpoint.
-    pub target: Checkpoint,
-    /// The earlier checkpoint, which must be justified.
-    pub source: Checkpoint,
-}
-
-/// The vote of a validator for a link.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Vote {
-    /// The validator.
-    pub validator: Validator,
-    /// The link.
-    pub link: Link,
-}
-
-/// `v4:1#9618→2#4711`
-impl fmt::Debug for Vote {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}:{:?}→{:?}", self.validator, self.link.source, self.link.target)
-    }
-}
-
-impl Vote {
-    /// Whether the two votes are evidence against their validator: a double or a surround vote.
-    pub fn contradicts(&self, other: &Self) -> bool {
-        let (one, two) = (self.link, other.link);
-        let surrounds = |outer: Link, inner: Link| {
-            outer.source.height < inner.source.height && inner.target.height < outer.target.height
-        };
-        let is_double = one != two && one.target.height == two.target.height;
-        self.validator == other.validator
-            && (is_double || surrounds(one, two) || surrounds(two, one))
-    }
-}
+use super::{BlockId, Checkpoint, Link, Stakes, Tree, Validator, Vote};
 
 /// All votes that a node knows, and what follows from them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

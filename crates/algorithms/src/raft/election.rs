@@ -150,17 +150,16 @@ impl<C: Command> Raft<C> {
         if reply.term != self.current_term || !reply.vote_granted {
             return;
         }
-        if let Role::Candidate { votes } = &mut self.role {
-            votes.insert(from);
-            self.count_votes(out);
-        }
+        // The election may be over.
+        let Role::Candidate { votes } = &mut self.role else { return };
+        votes.insert(from);
+        self.count_votes(out);
     }
 
     /// [raft §5.2] If votes are received from a majority of servers: become leader.
     fn count_votes(&mut self, out: &mut Output<C>) {
-        if let Role::Candidate { votes } = &self.role
-            && self.configuration().is_quorum(|voter| votes.contains(&voter))
-        {
+        let Role::Candidate { votes } = &self.role else { panic!("only a candidate counts") };
+        if self.configuration().is_quorum(|voter| votes.contains(&voter)) {
             self.become_leader(out);
         }
     }
@@ -185,16 +184,17 @@ impl<C: Command> Raft<C> {
         if reply.term != self.current_term.next() || !reply.vote_granted {
             return;
         }
-        if let Role::PreCandidate { votes } = &mut self.role {
-            votes.insert(from);
-            self.count_pre_votes(out);
-        }
+        // The election may be over.
+        let Role::PreCandidate { votes } = &mut self.role else { return };
+        votes.insert(from);
+        self.count_pre_votes(out);
     }
 
     fn count_pre_votes(&mut self, out: &mut Output<C>) {
-        if let Role::PreCandidate { votes } = &self.role
-            && self.configuration().is_quorum(|voter| votes.contains(&voter))
-        {
+        let Role::PreCandidate { votes } = &self.role else {
+            panic!("only a pre-candidate counts")
+        };
+        if self.configuration().is_quorum(|voter| votes.contains(&voter)) {
             self.become_candidate(Reason::Silence, out);
         }
     }

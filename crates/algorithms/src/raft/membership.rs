@@ -50,7 +50,8 @@ impl<C: Command> Raft<C> {
 
     /// Continues a change after a commit: a committed configuration allows the next step.
     pub(super) fn continue_change(&mut self, out: &mut Output<C>) {
-        if self.configuration_index() > self.commit_index || !self.is_leader() {
+        assert!(self.is_leader(), "only a leader changes the members");
+        if self.configuration_index() > self.commit_index {
             return;
         }
         let current = self.configuration();
@@ -74,7 +75,7 @@ impl<C: Command> Raft<C> {
         let mut members = self.configuration().members();
         members.remove(&self.id);
         let last = self.log.last_index();
-        let Role::Leader(leader) = &mut self.role else { return };
+        let leader = self.role.as_leader_mut();
         leader.peers.retain(|peer, _| members.contains(peer));
         for member in members {
             leader.peers.entry(member).or_insert_with(|| Progress::new(last));
@@ -85,7 +86,7 @@ impl<C: Command> Raft<C> {
     pub(super) fn check_quorum(&mut self, out: &mut Output<C>) {
         out.election = Some(Patience::Whole);
         self.age_transfer();
-        let Role::Leader(leader) = &self.role else { return };
+        let leader = self.role.as_leader();
         let active = |voter: NodeId| match leader.peers.get(&voter) {
             Some(progress) => progress.recently_active,
             None => voter == self.id,
@@ -93,8 +94,7 @@ impl<C: Command> Raft<C> {
         if self.options.check_quorum && !self.configuration().is_quorum(active) {
             return self.become_follower(self.current_term, None, out); // rule 4
         }
-        let Role::Leader(leader) = &mut self.role else { return };
-        for (_, progress) in &mut leader.peers {
+        for (_, progress) in &mut self.role.as_leader_mut().peers {
             progress.recently_active = false;
         }
     }

@@ -9,6 +9,9 @@
 //!             3. The register is written before the log, so the disk never has an entry whose term
 //!                is newer than the term in the register.
 //!             4. A command that a clerk repeats is added to the log only once.
+//!             5. After a crash, only the entry at the end of a new snapshot shows whether the
+//!                entries after it contradict the snapshot. So it is deleted after them, and they
+//!                are deleted before the log grows again.
 //! MESSAGES    Servers: message.rs. Clerk (clerk.rs) to leader: Ask. Leader to clerk: Told.
 //! READ NEXT   churn.rs: the same node, with constant changes of leaders and members
 
@@ -152,6 +155,10 @@ impl RaftKv {
         let mut durable = cx.disk.get().clone();
         durable.boot += 1;
         cx.disk.set(durable.clone());
+        let base = durable.snapshot.as_ref().map(|it| it.last_included).unwrap_or_default();
+        if cx.disk.log().iter().any(|(index, it)| *index == base.index && it.term != base.term) {
+            cx.disk.truncate(0); // rule 5
+        }
         cx.sync();
         let Durable { boot, current_term, voted_for, snapshot } = durable;
         let nodes = (0..cx.node_count()).filter_map(|node| u16::try_from(node).ok());
@@ -281,15 +288,19 @@ impl RaftKv {
         }
         let log = self.raft.log();
         let base = log.base().index;
+        let covered = cx.disk.log().partition_point(|(index, _)| *index <= base);
         if snapshot {
-            let covered = cx.disk.log().partition_point(|(index, _)| *index <= base);
-            cx.disk.discard(covered);
-            cx.disk.truncate(log.len());
+            cx.disk.truncate(covered + log.len());
         }
-        if let Some(from) = log_from {
-            let from = from.max(base.next());
+        let from = log_from.map(|from| from.max(base.next()));
+        if let Some(from) = from {
             let keep = cx.disk.log().partition_point(|(index, _)| *index < from);
             cx.disk.truncate(keep);
+        }
+        if snapshot {
+            cx.disk.discard(covered); // rule 5
+        }
+        if let Some(from) = from {
             for (index, entry) in log.tail(from) {
                 cx.disk.append((index, entry.clone()));
             }

@@ -16,18 +16,8 @@
 
 use splitbrain_core::Time;
 
-use super::{Command, Index, NotLeader, Progress, Raft, Role};
-
-/// A waiting read.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Read {
-    /// The caller's name for the read.
-    token: u64,
-    /// The index that the state machine must have applied.
-    index: Index,
-    /// The round of heartbeats that must be confirmed.
-    round: u64,
-}
+use super::leader::Read;
+use super::{Command, NotLeader, Progress, Raft, Role};
 
 impl<C: Command> Raft<C> {
     /// Requests a linearizable read, which may be done when [`take_reads`](Self::take_reads)
@@ -49,8 +39,11 @@ impl<C: Command> Raft<C> {
 
     /// The reads that may be done now.
     pub fn take_reads(&mut self) -> Vec<u64> {
+        if !self.is_leader() {
+            return Vec::new();
+        }
         let (confirmed, applied) = (self.confirmed_round(), self.last_applied);
-        let Role::Leader(leader) = &mut self.role else { return Vec::new() };
+        let leader = self.role.as_leader_mut();
         let mut ready = Vec::new();
         // [thesis §6.4] Step 3: wait until the state machine has applied up to the index.
         leader.reads.retain(|read| {
@@ -66,7 +59,7 @@ impl<C: Command> Raft<C> {
     /// [thesis §6.4] Step 2: begins a round of heartbeats, if a read waits for a new one.
     pub(super) fn begin_round(&mut self, now: Time) -> bool {
         let lease = self.options.lease;
-        let Role::Leader(leader) = &mut self.role else { return false };
+        let leader = self.role.as_leader_mut();
         let wanted = leader.reads.back().is_some_and(|read| read.round > leader.round);
         if wanted {
             leader.round += 1;
@@ -80,7 +73,7 @@ impl<C: Command> Raft<C> {
     /// Updates the lease after the answer of a follower.
     pub(super) fn confirm_rounds(&mut self) {
         let confirmed = self.confirmed_round();
-        let Role::Leader(leader) = &mut self.role else { return };
+        let leader = self.role.as_leader_mut();
         while let Some((round, sent)) = leader.rounds.front().copied() {
             if round > confirmed {
                 break;
@@ -92,7 +85,7 @@ impl<C: Command> Raft<C> {
 
     /// The last round that a majority has answered.
     fn confirmed_round(&self) -> u64 {
-        let Role::Leader(leader) = &self.role else { return 0 };
+        let leader = self.role.as_leader();
         self.configuration().quorum_reached(|voter| {
             let own = if voter == self.id { leader.round } else { 0 };
             leader.peers.get(&voter).map_or(own, |Progress { round, .. }| *round)

@@ -21,39 +21,10 @@ use std::sync::Arc;
 use litemap::LiteMap;
 use splitbrain_core::{NodeId, Time, story};
 
-use super::read::Read;
-use super::transfer::Transfer;
 use super::{
-    AppendEntries, AppendEntriesReply, Appended, Command, Configuration, Entry, Index, LogId,
-    Message, Mode, NotLeader, Output, Patience, Payload, Progress, Raft, Role,
+    AppendEntries, AppendEntriesReply, Appended, Command, Configuration, Entry, Index, Leader,
+    LogId, Message, Mode, NotLeader, Output, Patience, Payload, Progress, Raft, Role,
 };
-
-/// Figure 2's volatile state on leaders, with additions from the thesis.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Leader {
-    /// `nextIndex[]` and `matchIndex[]`.
-    pub(super) peers: LiteMap<NodeId, Progress>,
-    /// The first entry of this term. Reads wait until it is committed [thesis §6.4].
-    pub(super) first_index: Index,
-    /// The last round of heartbeats, and the start of each round that is not confirmed yet.
-    pub(super) round: u64,
-    pub(super) rounds: VecDeque<(u64, Time)>,
-    /// Reads that wait for their round or for the state machine, the oldest first.
-    pub(super) reads: VecDeque<Read>,
-    /// The start of the last round that a quorum has answered: the lease counts from then on.
-    pub(super) lease_from: Option<Time>,
-    /// The current transfer of leadership.
-    pub(super) transfer: Option<Transfer>,
-    /// Whether it has begun a transfer in this term: then its followers may elect another leader.
-    pub(super) has_handed_over: bool,
-}
-
-impl Leader {
-    /// The leader's knowledge of its followers.
-    pub const fn peers(&self) -> &LiteMap<NodeId, Progress> {
-        &self.peers
-    }
-}
 
 /// The leader.
 impl<C: Command> Raft<C> {
@@ -104,7 +75,8 @@ impl<C: Command> Raft<C> {
 
     /// Handles the end of the heartbeat timer.
     pub fn on_heartbeat_timeout(&mut self, out: &mut Output<C>) {
-        let Role::Leader(leader) = &mut self.role else { return };
+        // The timer may be from a term in which this server has led.
+        let Role::Leader(leader) = &self.role else { return };
         out.heartbeat = true;
         // [raft §5.2] Repeat during idle periods, to prevent election timeouts.
         let peers: Vec<NodeId> = leader.peers.keys().copied().collect();
@@ -116,10 +88,13 @@ impl<C: Command> Raft<C> {
     /// Sends all collected entries, and the heartbeats that reads wait for. `now` comes from a
     /// clock that never goes back; only leases use it.
     pub fn flush(&mut self, now: Time, out: &mut Output<C>) {
+        if !self.is_leader() {
+            return;
+        }
         if self.begin_round(now) {
             self.on_heartbeat_timeout(out);
         }
-        let Role::Leader(leader) = &self.role else { return };
+        let leader = self.role.as_leader();
         let last = self.log.last_index();
         let behind =
             |(peer, progress): (&NodeId, &Progress)| (progress.next_index <= last).then_some(*peer);
@@ -134,7 +109,7 @@ impl<C: Command> Raft<C> {
     fn send_entries(&mut self, peer: NodeId, out: &mut Output<C>) {
         let (window, bytes) = (self.options.window_entries, self.options.window_bytes);
         loop {
-            let Some(progress) = self.progress(peer) else { return };
+            let progress = self.role.as_leader_mut().follower(peer);
             let (next, stored, mode) = (progress.next_index, progress.match_index, progress.mode);
             let in_flight = next.previous().0 - stored.0;
             let bytes_in_flight = self.log.bytes_between(stored, next.previous());
@@ -154,8 +129,7 @@ impl<C: Command> Raft<C> {
 
     /// Sends a heartbeat. To a follower that is being probed, it also contains entries.
     fn send_heartbeat(&mut self, peer: NodeId, out: &mut Output<C>) {
-        let Some(progress) = self.progress(peer) else { return };
-        match progress.mode {
+        match self.role.as_leader_mut().follower(peer).mode {
             Mode::Snapshot { .. } => self.send_chunk(peer, out),
             Mode::Probe { .. } => self.send_append(peer, self.options.window_entries, out),
             Mode::Replicate => self.send_append(peer, 0, out),
@@ -167,8 +141,8 @@ impl<C: Command> Raft<C> {
     #[track_caller]
     fn send_append(&mut self, peer: NodeId, entries_max: u64, out: &mut Output<C>) {
         let message_bytes = self.options.message_bytes;
-        let Role::Leader(leader) = &mut self.role else { return };
-        let Some(progress) = leader.peers.get_mut(&peer) else { return };
+        let leader = self.role.as_leader_mut();
+        let (round, progress) = (leader.round, leader.follower(peer));
         let prev_index = progress.next_index.previous();
         let Some(prev_term) = self.log.term_at(prev_index) else {
             progress.mode =
@@ -191,7 +165,7 @@ impl<C: Command> Raft<C> {
             prev_log: LogId { term: prev_term, index: prev_index },
             entries,
             leader_commit: self.commit_index,
-            round: leader.round,
+            round,
         };
         out.post(peer, Message::AppendEntries(message));
     }
@@ -203,9 +177,10 @@ impl<C: Command> Raft<C> {
         out: &mut Output<C>,
     ) {
         let last = self.log.last_index();
-        if reply.term != self.current_term {
+        if self.is_stale(reply.term) {
             return;
         }
+        // This server may have stepped down, or the follower may have left.
         let Some(progress) = self.progress(from) else { return };
         progress.recently_active = true;
         // [thesis §6.4] The refusal of a request from an earlier term has that term's round.
@@ -218,6 +193,9 @@ impl<C: Command> Raft<C> {
                 assert!(index <= last, "a follower confirms only entries of its leader");
                 if progress.stored(index) {
                     self.advance_commit_index(out);
+                    if !self.is_leader() {
+                        return; // it has committed its own removal
+                    }
                     self.continue_transfer(from, out);
                 }
             }
@@ -228,9 +206,7 @@ impl<C: Command> Raft<C> {
                     .and_then(|term| self.log.last_of_term(term))
                     .map_or(first, Index::next)
                     .min(refused);
-                if let Some(progress) = self.progress(from) {
-                    progress.refused(refused, next);
-                }
+                self.role.as_leader_mut().follower(from).refused(refused, next);
             }
             Appended::Stale => {}
         }
@@ -240,7 +216,7 @@ impl<C: Command> Raft<C> {
     /// [raft §5.3, §5.4] If there is an N > commitIndex that a majority of matchIndex has reached,
     /// and log[N].term is currentTerm: set commitIndex to N.
     pub(super) fn advance_commit_index(&mut self, out: &mut Output<C>) {
-        let Role::Leader(leader) = &self.role else { return };
+        let leader = self.role.as_leader();
         let reached = |voter: NodeId| match leader.peers.get(&voter) {
             Some(progress) => progress.match_index.0,
             None if voter == self.id => self.durable.0, // rule 4
@@ -269,10 +245,8 @@ impl<C: Command> Raft<C> {
         let (index, term) = (self.commit_index, self.current_term.0);
         let of = self.log.term_at(index).unwrap_or_default().0;
         let mut copies = BTreeSet::from_iter((self.durable >= index).then_some(self.id));
-        if let Role::Leader(leader) = &self.role {
-            copies
-                .extend(leader.peers.iter().filter(|it| it.1.match_index >= index).map(|it| it.0));
-        }
+        let followers = self.role.as_leader().peers.iter();
+        copies.extend(followers.filter(|it| it.1.match_index >= index).map(|it| it.0));
         let voters = self.electorate();
         format!(
             "commits entry {} of term {of} in term {term}, with copies at {copies:?} of {voters}",
@@ -289,7 +263,7 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// The leader's knowledge of a follower.
+    /// The knowledge of a follower, if this server leads and the follower is a member.
     pub(super) fn progress(&mut self, peer: NodeId) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader(leader) => leader.peers.get_mut(&peer),
@@ -308,7 +282,7 @@ impl<C: Command> Raft<C> {
     ) {
         let round = request.round;
         // [raft §5.1] 1. Reply false if term < currentTerm.
-        let result = if request.term < self.current_term {
+        let result = if self.is_stale(request.term) {
             Appended::Stale
         } else {
             self.hear_leader(request.leader_id, out);
@@ -319,6 +293,7 @@ impl<C: Command> Raft<C> {
     }
 
     fn append_entries(&mut self, request: AppendEntries<C>, out: &mut Output<C>) -> Appended {
+        assert!(matches!(self.role, Role::Follower { .. }), "only a follower takes entries");
         let AppendEntries { prev_log, entries, leader_commit, .. } = request;
         let last_new = Index(prev_log.index.0 + entries.len() as u64);
         // The entries that the snapshot covers are committed, and therefore equal on all servers.

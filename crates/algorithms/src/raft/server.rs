@@ -12,16 +12,18 @@
 //!             3. Then send the other messages, and call [`Raft::persisted`].
 //!             4. Apply the entries from [`Raft::next_to_apply`], and answer the reads from
 //!                [`Raft::take_reads`].
+//!             A handler first drops what it may ignore, such as a late message or timer. All that
+//!             it calls asserts what must hold, and never returns in silence.
 //! READ NEXT   election.rs → replication.rs → read.rs → snapshot.rs → membership.rs → transfer.rs
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_core::{NodeId, story};
 
 use super::{
-    Command, Configuration, Entry, Index, Leader, Log, LogId, Message, Options, Payload, Snapshot,
-    Term,
+    Command, Configuration, Entry, Index, Leader, Log, LogId, Message, Options, Payload, Term,
 };
 
 /// One server [raft fig. 2].
@@ -112,6 +114,24 @@ pub struct NotLeader {
     pub leader: Option<NodeId>,
 }
 
+/// The state of the machine after an entry. It replaces all entries up to that one.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+pub struct Snapshot {
+    /// The last entry that it covers.
+    pub last_included: LogId,
+    /// The configuration as of that entry.
+    pub configuration: Configuration,
+    /// The state of the machine.
+    pub data: Vec<u8>,
+}
+
+impl Snapshot {
+    /// The first snapshot on every server of a new cluster: it contains only the configuration.
+    pub fn initial(configuration: Configuration) -> Self {
+        Self { configuration, ..Self::default() }
+    }
+}
+
 /// The data on a server's disk when it starts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Recovered<L> {
@@ -123,6 +143,22 @@ pub struct Recovered<L> {
     pub snapshot: Snapshot,
     /// The entries.
     pub log: L,
+}
+
+impl Role {
+    /// The state of a leader, for code that only a leader runs.
+    #[track_caller]
+    pub(super) fn as_leader(&self) -> &Leader {
+        let Self::Leader(leader) = self else { panic!("only a leader does this") };
+        leader
+    }
+
+    /// The same, to change it.
+    #[track_caller]
+    pub(super) fn as_leader_mut(&mut self) -> &mut Leader {
+        let Self::Leader(leader) = self else { panic!("only a leader does this") };
+        leader
+    }
 }
 
 impl<C> Default for Output<C> {
@@ -228,8 +264,18 @@ impl<C: Command> Raft<C> {
         // An entry that was removed in the meantime does not count, even if it was written.
         if self.log.matches(last) {
             self.durable = self.durable.max(last.index);
-            self.advance_commit_index(out);
+            if self.is_leader() {
+                self.advance_commit_index(out);
+            }
         }
+    }
+
+    /// Whether a message is of an earlier term. That of a later one cannot be, because
+    /// [`on_message`](Self::on_message) has adopted it.
+    #[track_caller]
+    pub(super) fn is_stale(&self, term: Term) -> bool {
+        assert!(term <= self.current_term, "a later term is adopted first");
+        term < self.current_term
     }
 
     /// Becomes a follower in `term`.

@@ -14,31 +14,12 @@
 //!             new one.
 //! READ NEXT   configuration.rs → membership.rs
 
-use serde::{Deserialize, Serialize};
 use splitbrain_core::{NodeId, story};
 
 use super::{
     AppendEntriesReply, Appended, Command, Configuration, Index, InstallSnapshot,
-    InstallSnapshotReply, Log, LogId, Message, Mode, Output, Raft, Role,
+    InstallSnapshotReply, Log, LogId, Message, Mode, Output, Raft, Snapshot,
 };
-
-/// The state of the machine after an entry. It replaces all entries up to that one.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub struct Snapshot {
-    /// The last entry that it covers.
-    pub last_included: LogId,
-    /// The configuration as of that entry.
-    pub configuration: Configuration,
-    /// The state of the machine.
-    pub data: Vec<u8>,
-}
-
-impl Snapshot {
-    /// The first snapshot on every server of a new cluster: it contains only the configuration.
-    pub fn initial(configuration: Configuration) -> Self {
-        Self { configuration, ..Self::default() }
-    }
-}
 
 impl<C: Command> Raft<C> {
     /// Replaces all applied entries by the current state of the machine.
@@ -89,9 +70,10 @@ impl<C: Command> Raft<C> {
     /// Sends the next piece of the snapshot.
     pub(super) fn send_chunk(&mut self, peer: NodeId, out: &mut Output<C>) {
         let last_included = self.snapshot.last_included;
-        let Role::Leader(leader) = &mut self.role else { return };
-        let Some(progress) = leader.peers.get_mut(&peer) else { return };
-        let Mode::Snapshot { last_included: sending, offset } = &mut progress.mode else { return };
+        let mode = &mut self.role.as_leader_mut().follower(peer).mode;
+        let Mode::Snapshot { last_included: sending, offset } = mode else {
+            panic!("only a follower that lacks compacted entries gets a snapshot")
+        };
         if *sending != last_included {
             (*sending, *offset) = (last_included, 0); // there is a newer snapshot now
         }
@@ -115,10 +97,11 @@ impl<C: Command> Raft<C> {
         reply: InstallSnapshotReply,
         out: &mut Output<C>,
     ) {
-        if reply.term != self.current_term {
+        if self.is_stale(reply.term) {
             return;
         }
         let length = self.snapshot.data.len();
+        // This server may have stepped down, or the follower may have left.
         let Some(progress) = self.progress(from) else { return };
         progress.recently_active = true;
         if let Mode::Snapshot { last_included, offset } = &mut progress.mode
@@ -139,25 +122,22 @@ impl<C: Command> Raft<C> {
         request: InstallSnapshot,
         out: &mut Output<C>,
     ) {
-        // [raft §7] 1. Reply immediately if term < currentTerm.
-        if request.term >= self.current_term {
-            self.hear_leader(request.leader_id, out);
-        }
         let (term, last_included) = (self.current_term, request.last_included);
-        let reply = if request.term < term {
-            Message::InstallSnapshotReply(InstallSnapshotReply { term, last_included, offset: 0 })
-        } else {
-            match self.take_chunk(request, out) {
-                Some(offset) => {
-                    let reply = InstallSnapshotReply { term, last_included, offset };
-                    Message::InstallSnapshotReply(reply)
-                }
-                None => Message::AppendEntriesReply(AppendEntriesReply {
-                    term,
-                    result: Appended::Match(last_included.index),
-                    round: 0,
-                }),
-            }
+        let continue_at = |offset| {
+            Message::InstallSnapshotReply(InstallSnapshotReply { term, last_included, offset })
+        };
+        // [raft §7] 1. Reply immediately if term < currentTerm.
+        if self.is_stale(request.term) {
+            return out.post(from, continue_at(0));
+        }
+        self.hear_leader(request.leader_id, out);
+        let reply = match self.take_chunk(request, out) {
+            Some(offset) => continue_at(offset),
+            None => Message::AppendEntriesReply(AppendEntriesReply {
+                term,
+                result: Appended::Match(last_included.index),
+                round: 0,
+            }),
         };
         out.post(from, reply);
     }
@@ -182,7 +162,7 @@ impl<C: Command> Raft<C> {
         if !request.done {
             return Some(arrived.len()); // [raft §7] 4. Reply and wait for more.
         }
-        let (_, data) = self.incoming.take()?;
+        let (_, data) = self.incoming.take().expect("the pieces are there");
         let configuration = request.configuration;
         // [raft §7] 6. If there is an entry with the index and term of the snapshot's last one,
         // keep the entries after it. 7. Else discard the entire log.

@@ -13,15 +13,8 @@
 use splitbrain_core::NodeId;
 
 use super::election::Reason;
+use super::leader::Transfer;
 use super::{Command, Message, NotLeader, Output, Raft, Role, TimeoutNow};
-
-/// A transfer in progress.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Transfer {
-    target: NodeId,
-    /// Whether an election timeout has passed since the beginning. The next one ends the transfer.
-    overdue: bool,
-}
 
 impl<C: Command> Raft<C> {
     /// Begins the transfer to `target`, a voter.
@@ -41,7 +34,7 @@ impl<C: Command> Raft<C> {
 
     /// Continues after a follower has stored more: an up-to-date target is asked to take over.
     pub(super) fn continue_transfer(&self, peer: NodeId, out: &mut Output<C>) {
-        let Role::Leader(leader) = &self.role else { return };
+        let leader = self.role.as_leader();
         let target = leader.transfer.as_ref().map(|transfer| transfer.target);
         let stored = leader.peers.get(&peer).map(|progress| progress.match_index);
         if target == Some(peer) && stored == Some(self.log.last_index()) {
@@ -52,7 +45,7 @@ impl<C: Command> Raft<C> {
 
     /// Counts an election timeout of the leader: the second one ends the transfer.
     pub(super) fn age_transfer(&mut self) {
-        let Role::Leader(leader) = &mut self.role else { return };
+        let leader = self.role.as_leader_mut();
         let overdue = leader.transfer.as_ref().is_some_and(|transfer| transfer.overdue);
         if overdue {
             leader.transfer = None; // rule 2
@@ -62,9 +55,9 @@ impl<C: Command> Raft<C> {
     }
 
     pub(super) fn on_timeout_now(&mut self, request: TimeoutNow, out: &mut Output<C>) {
-        let follows = matches!(self.role, Role::Follower { .. });
-        if request.term == self.current_term && follows {
-            self.become_candidate(Reason::Transfer, out); // rule 3
+        if self.is_stale(request.term) || !matches!(self.role, Role::Follower { .. }) {
+            return;
         }
+        self.become_candidate(Reason::Transfer, out); // rule 3
     }
 }

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::{End, Verdict};
+use splitbrain_core::{End, Verdict, remark};
 
 use super::Question;
 use super::linearizable::{Meant, judge};
@@ -35,7 +35,7 @@ pub(super) fn etcd(question: &Question<'_>) -> Result<Verdict, FileError> {
     let past = records.iter().filter(|it| it.end == End::Ok && number(&it.asked, "revision") > 0);
     if let count @ 1.. = past.count() {
         let what = format!("the values in {count} reads of past revisions are not judged");
-        verdict.remarks.push(("weak".into(), what));
+        verdict.remarks.push((remark::WEAK.into(), what));
     }
     Ok(verdict)
 }

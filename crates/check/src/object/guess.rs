@@ -13,16 +13,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_core::{End, Validity, Verdict};
 
 use super::either::either;
-use super::{Object, Question, transactions};
+use super::{Fact, Object, Question, transactions};
 use crate::record::{Record, independent};
 use crate::{FileError, Value};
 
-/// Pairs of objects whose histories look the same, the stricter one first.
-const ALIKE: [(&str, &str); 2] = [("queue", "unordered-queue"), ("counter", "pn-counter")];
+/// The less strict object whose histories look the same, if there is one.
+fn alike(object: &Object) -> Option<&'static str> {
+    object
+        .facts
+        .iter()
+        .find_map(|fact| if let Fact::Like(other) = fact { Some(*other) } else { None })
+}
 
 /// Whether the histories of another object look the same.
 pub(super) fn is_ambiguous(object: &Object) -> bool {
-    object.name == "rw-register" || ALIKE.iter().any(|(name, _)| *name == object.name)
+    object.is(Fact::Writes) || alike(object).is_some()
 }
 
 /// Judges a history whose object was guessed.
@@ -30,12 +35,11 @@ pub(super) fn is_ambiguous(object: &Object) -> bool {
 /// # Errors
 /// If the object does not understand an operation. The error names its line.
 pub fn judge_guessed(object: &Object, question: &Question<'_>) -> Result<Verdict, FileError> {
-    if object.name == "rw-register" {
+    if object.is(Fact::Writes) {
         return transactions::writes_or_long_fork(question);
     }
     let verdict = object.judge(question)?;
-    let other = ALIKE.iter().find(|(name, _)| *name == object.name).map(|(_, other)| *other);
-    let Some(other) = other.filter(|_| verdict.validity() == Validity::Invalid) else {
+    let Some(other) = alike(object).filter(|_| verdict.validity() == Validity::Invalid) else {
         return Ok(verdict);
     };
     let also = Object::named(other).map(|other| other.judge(question)).transpose()?;

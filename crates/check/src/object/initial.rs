@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::{End, Validity, Verdict};
+use splitbrain_core::{End, Validity, Verdict, remark};
 
 use super::Question;
 use crate::record::{Record, independent};
@@ -39,7 +39,7 @@ pub(super) fn advice(initial: &Value) -> (String, String) {
         "somebody found {initial} before anyone had written it. If that is what registers hold at \
          first, say --initial '{initial}': then the history is valid"
     );
-    ("hint".into(), what)
+    (remark::HINT.into(), what)
 }
 
 /// For each key, returns the first value that was read although nobody had written it.

@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::workload::key_name;
-use splitbrain_core::{End, ErrorCode, OperationId, Time, Verdict};
+use splitbrain_core::{End, ErrorCode, OperationId, Time, Verdict, remark};
 
 use super::Question;
 use super::names::{Call, Names, asked_and_answered};
@@ -54,7 +54,7 @@ pub(super) fn judge<S: Spec>(
     if !records.is_empty() && records.iter().all(|record| record.end == End::Unknown) {
         verdict.undecided.push("no operation was answered".into());
     } else if !records.iter().any(|record| record.end == End::Ok) {
-        verdict.remarks.push(("weak".into(), "no operation succeeded".into()));
+        verdict.remarks.push((remark::WEAK.into(), "no operation succeeded".into()));
     }
     Ok(verdict)
 }

@@ -10,8 +10,8 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::End;
 
-use super::Object;
 use super::guess::{guess, is_ambiguous};
+use super::{Fact, Object};
 use crate::format::{EventOrder, Portions, ReadOptions, failure_of};
 use crate::record::{Record, independent};
 use crate::{FileError, Limits, Records, Value};
@@ -66,7 +66,7 @@ fn read(file: &[u8]) -> Result<(Option<&'static Object>, Vec<Record>), FileError
 fn lost_object(both: [(Option<&'static Object>, &[Record]); 2]) -> Option<String> {
     let [was, is] = both.map(|(named, records)| {
         let object = named.or_else(|| guess(records).ok())?;
-        let is_register = matches!(object.name, "register" | "cas-register" | "lin-kv");
+        let is_register = object.is(Fact::Register);
         let is_open = named.is_none() && is_ambiguous(object);
         Some((if is_register { "cas-register" } else { object.name }, is_open))
     });

@@ -7,7 +7,7 @@
 
 use std::mem::{Discriminant, discriminant};
 
-use splitbrain_core::{End, Verdict};
+use splitbrain_core::{End, Verdict, remark};
 
 use super::Question;
 use crate::record::{Record, independent};
@@ -73,6 +73,6 @@ pub fn doubt(verdict: &mut Verdict, why: &str) {
     if let Some(finding) = std::mem::take(&mut verdict.findings).first() {
         verdict.undecided.push(why.into());
         let found = format!("{}  {}", finding.id, finding.sentence);
-        verdict.remarks.push(("otherwise".into(), found));
+        verdict.remarks.push((remark::OTHERWISE.into(), found));
     }
 }

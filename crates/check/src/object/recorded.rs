@@ -184,7 +184,7 @@ impl<'a> Part<'a> {
             let record = &records[**at];
             &*record.function == "read" && record.end == End::Ok
         };
-        // This is the rule of Jepsen's set checker.
+        // This is the rule of Jepsen's `checker/set`.
         let marked = places.iter().any(|at| records[*at].last);
         let last = places.iter().rfind(is_read).filter(|_| !marked).copied();
         Self { records, places, keyed, last }

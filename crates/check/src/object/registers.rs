@@ -1,6 +1,6 @@
 //! Histories of registers, judged by one, several or all models of a shared memory.
 
-use splitbrain_core::{End, Validity, Verdict};
+use splitbrain_core::{End, Validity, Verdict, remark};
 
 use super::Question;
 use super::linearizable::{OfRegisters, Registers, register, register_call};
@@ -70,9 +70,9 @@ pub(super) fn rungs(question: &Question<'_>) -> Result<Verdict, FileError> {
     }
     let strongest: Vec<&str> = ladder.strongest().into_iter().map(Model::name).collect();
     if !strongest.is_empty() {
-        verdict.remarks.push(("strongest".into(), strongest.join(", ")));
+        verdict.remarks.push((remark::STRONGEST.into(), strongest.join(", ")));
     }
-    verdict.remarks.push(("ladder".into(), ladder.to_string()));
+    verdict.remarks.push((remark::LADDER.into(), ladder.to_string()));
     Ok(verdict)
 }
 

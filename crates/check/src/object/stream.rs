@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use splitbrain_core::{OperationId, ProcessId, Verdict};
 
 use super::transactions::{Kind, Reading};
-use super::{Object, Question};
+use super::{Fact, Object, Question};
 use crate::record::Record;
 use crate::show::Shown;
 use crate::{FileError, Value};
@@ -38,9 +38,9 @@ impl Stream {
     /// assert!(Object::named("register").and_then(Stream::new).is_none());
     /// ```
     pub fn new(object: &Object) -> Option<Self> {
-        let kind = match object.name {
-            "list-append" => Kind::Lists,
-            "rw-register" => Kind::Registers,
+        let kind = match object.facts {
+            [Fact::Lists] => Kind::Lists,
+            [Fact::Writes] => Kind::Registers,
             _ => return None,
         };
         Some(Self { reading: Reading::new(kind), open: BTreeMap::new(), lines: Vec::new() })

@@ -92,7 +92,7 @@ fn history<W: Judge>(records: &[Record]) -> Result<History<W>, FileError> {
 }
 
 /// If no operation belongs to the last phase, returns the last answered read. It counts as the last
-/// phase, as in Jepsen's set checker.
+/// phase, as in Jepsen's `checker/set`.
 fn last_read(records: &[Record]) -> Option<usize> {
     if records.iter().any(|record| record.last) {
         return None;

@@ -3,7 +3,7 @@
 //! RULES       The request of a read is `[nil nil]`: this shows the form. An empty register has the
 //!             version 0, and each change adds 1. A version of nil fits every version.
 
-use splitbrain_core::{End, Verdict};
+use splitbrain_core::{End, Verdict, remark};
 
 use super::Question;
 use super::linearizable::judge;
@@ -52,7 +52,7 @@ fn with_versions(question: &Question<'_>) -> Result<Verdict, FileError> {
         let [from, to] = [from, to].map(|value| value.map(|value| names.value(value)));
         Ok(Some(Access { from, to, version }))
     })?;
-    verdict.remarks.push(("assumed".into(), "each value is a pair [version value]".into()));
+    verdict.remarks.push((remark::ASSUMED.into(), "each value is a pair [version value]".into()));
     Ok(verdict)
 }
 

@@ -1,37 +1,19 @@
-//! Explains why a mutex or a lock is not linearizable: two clients held it at the same time, or a
-//! token decreased.
+//! Explains why a mutex or a lock is not linearizable: two clients held it at the same time.
 
-use super::{LockCall, MutexCall, Spec};
+use super::Spec;
 use crate::linearizability::{Failure, Named};
 
 /// Whether a call acquires or releases the lock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Step {
+pub(super) enum Step {
     Acquire,
     Release,
     Other,
 }
 
-pub(super) fn of_mutex<S: Spec<Call = MutexCall>>(failure: &Failure<'_, S>) -> Option<Named> {
-    two_holders(failure, |call| match call {
-        MutexCall::Acquire => Step::Acquire,
-        MutexCall::Release => Step::Release,
-        MutexCall::Held | MutexCall::Free => Step::Other,
-    })
-}
-
-pub(super) fn of_lock<S: Spec<Call = LockCall>>(failure: &Failure<'_, S>) -> Option<Named> {
-    let step = |call: &LockCall| match call {
-        LockCall::Acquire { .. } => Step::Acquire,
-        LockCall::Release { .. } => Step::Release,
-        LockCall::Held | LockCall::NotHeld { .. } => Step::Other,
-    };
-    two_holders(failure, step).or_else(|| token_goes_back(failure))
-}
-
 /// Reports that two clients held the lock: at least two more acquires had succeeded than releases
 /// had begun.
-fn two_holders<S: Spec>(
+pub(super) fn two_holders<S: Spec>(
     failure: &Failure<'_, S>,
     step: impl Fn(&S::Call) -> Step,
 ) -> Option<Named> {
@@ -56,23 +38,4 @@ fn two_holders<S: Spec>(
     );
     let shown = failure.held.iter().copied().chain([other, failure.at]).collect();
     Some(Named { id: "LOCK-TWO-HOLDERS", sentence, shown, more: Vec::new() })
-}
-
-fn token_goes_back<S: Spec<Call = LockCall>>(failure: &Failure<'_, S>) -> Option<Named> {
-    let token = |entry: usize| match failure.entries[entry].call {
-        LockCall::Acquire { token, .. } => token,
-        _ => None,
-    };
-    let mine = token(failure.at)?;
-    let before = (0..failure.entries.len())
-        .filter(|entry| failure.precedes(*entry, failure.at))
-        .find(|entry| token(*entry).is_some_and(|token| token >= mine))?;
-    let sentence = format!(
-        "{} got the token {mine}, though {} had got {} before it began",
-        failure.operation(failure.at).what,
-        failure.operation(before).what,
-        token(before)?
-    );
-    let shown = vec![before, failure.at];
-    Some(Named { id: "LOCK-TOKEN-ORDER", sentence, shown, more: Vec::new() })
 }

@@ -1,15 +1,18 @@
 //! One key of a store of texts with appends.
 
+mod text_names;
+mod texts;
+
 use smol_str::SmolStr;
 
+use super::Spec;
 use super::pieces::Pieces;
 use super::split::Splitter;
-use super::texts::Texts;
-use super::{Spec, text_names};
 use crate::linearizability::cut::{Cut, by_beginnings};
 use crate::linearizability::fast::versions::{explained, holds};
 use crate::linearizability::refute::{Event, events};
 use crate::linearizability::{Answer, Entry, Failure, Named, Placed, Refutation, Words};
+use texts::Texts;
 
 /// A text. Short texts need no allocation, and nearly all texts in a history are short.
 ///

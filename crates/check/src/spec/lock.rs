@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Spec, holder_names};
+use super::Spec;
+use super::holder_names::{Step, two_holders};
 use crate::linearizability::refute::{Content, Event, Touch, events, of_cells};
 use crate::linearizability::{Entry, Failure, Named, Refutation, Words};
 
@@ -104,7 +105,7 @@ impl Spec for Lock {
     }
 
     fn name(&self, failure: &Failure<'_, Self>) -> Option<Named> {
-        holder_names::of_lock(failure)
+        of_lock(failure)
     }
 }
 
@@ -126,4 +127,32 @@ fn refute_tokens(entries: &[Entry<LockCall>]) -> Option<Refutation> {
             format!("{what} got the token {token}, though {earlier} had got {other}")
         }))
     })
+}
+
+fn of_lock<S: Spec<Call = LockCall>>(failure: &Failure<'_, S>) -> Option<Named> {
+    let step = |call: &LockCall| match call {
+        LockCall::Acquire { .. } => Step::Acquire,
+        LockCall::Release { .. } => Step::Release,
+        LockCall::Held | LockCall::NotHeld { .. } => Step::Other,
+    };
+    two_holders(failure, step).or_else(|| token_goes_back(failure))
+}
+
+fn token_goes_back<S: Spec<Call = LockCall>>(failure: &Failure<'_, S>) -> Option<Named> {
+    let token = |entry: usize| match failure.entries[entry].call {
+        LockCall::Acquire { token, .. } => token,
+        _ => None,
+    };
+    let mine = token(failure.at)?;
+    let before = (0..failure.entries.len())
+        .filter(|entry| failure.precedes(*entry, failure.at))
+        .find(|entry| token(*entry).is_some_and(|token| token >= mine))?;
+    let sentence = format!(
+        "{} got the token {mine}, though {} had got {} before it began",
+        failure.operation(failure.at).what,
+        failure.operation(before).what,
+        token(before)?
+    );
+    let shown = vec![before, failure.at];
+    Some(Named { id: "LOCK-TOKEN-ORDER", sentence, shown, more: Vec::new() })
 }

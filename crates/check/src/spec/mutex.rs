@@ -1,6 +1,7 @@
 //! A mutex that does not know its holder.
 
-use super::{Spec, holder_names};
+use super::Spec;
+use super::holder_names::{Step, two_holders};
 use crate::linearizability::refute::{Content, Touch, of_cells};
 use crate::linearizability::{Entry, Failure, Named, Refutation, Words};
 
@@ -65,6 +66,14 @@ impl Spec for Mutex {
     }
 
     fn name(&self, failure: &Failure<'_, Self>) -> Option<Named> {
-        holder_names::of_mutex(failure)
+        of_mutex(failure)
     }
+}
+
+fn of_mutex<S: Spec<Call = MutexCall>>(failure: &Failure<'_, S>) -> Option<Named> {
+    two_holders(failure, |call| match call {
+        MutexCall::Acquire => Step::Acquire,
+        MutexCall::Release => Step::Release,
+        MutexCall::Held | MutexCall::Free => Step::Other,
+    })
 }

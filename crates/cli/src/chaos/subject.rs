@@ -53,10 +53,6 @@ impl Subject {
             (subject.program, subject.arguments) = (bin.clone(), options.args.clone());
         }
         if let Some(workload) = &options.any.workload {
-            ensure!(
-                !["cache", "service"].contains(&workload.as_str()),
-                "{workload} needs given nodes beside the servers, so it runs only in the simulator"
-            );
             subject.kinds = UNAIDED.map(|(kind, _)| kind).into();
             subject.foreign = Some((workload.clone(), program(options)?));
         } else if options.node == "raft" {
@@ -119,7 +115,7 @@ impl Subject {
             return Ok(false);
         };
         let exercise = &course::find(&name)?.exercise;
-        let config = &exercise.worlds.config;
+        let config = &exercise.clusters.config;
         let kinds = UNAIDED.iter().filter(|(_, simulated)| config.faults.contains(simulated));
         self.kinds = kinds.map(|(kind, _)| *kind).collect();
         if self.kinds.is_empty() {

@@ -2,8 +2,8 @@
 //! finding, the verdict becomes unknown.
 
 use splitbrain_check::format::{Caveats, Disorder};
-use splitbrain_check::object::{Object, doubt};
-use splitbrain_core::{Validity, Verdict};
+use splitbrain_check::object::{Fact, Object, doubt};
+use splitbrain_core::{Validity, Verdict, remark};
 
 /// The assumptions, in sentences.
 pub(super) fn assumed(caveats: &Caveats) -> Vec<String> {
@@ -25,9 +25,9 @@ fn idle(caveats: &Caveats) -> String {
 }
 
 pub(super) fn qualify(verdict: &mut Verdict, caveats: &Caveats, object: &Object) {
-    verdict.remarks.extend(assumed(caveats).into_iter().map(|what| ("assumed".into(), what)));
+    verdict.remarks.extend(assumed(caveats).into_iter().map(|what| (remark::ASSUMED.into(), what)));
     // Nothing is ever removed from these, and a request without a value adds nothing.
-    let only_grows = matches!(object.name, "set-full" | "broadcast" | "unique-ids" | "comments");
+    let only_grows = object.is(Fact::OnlyGrows);
     if !caveats.idle.is_empty() && !only_grows {
         let (name, idle) = (object.name, idle(caveats));
         let why =
@@ -66,7 +66,7 @@ pub(super) fn weigh(verdict: &mut Verdict, caveats: &Caveats, by_times: Option<V
     let why = match by_times {
         Some(by_times) if by_times == by_lines => {
             let what = format!("{said}; lines and times give the same verdict");
-            return verdict.remarks.push(("order".into(), what));
+            return verdict.remarks.push((remark::ORDER.into(), what));
         }
         Some(by_times) => format!(
             "{said}. The history is {by_lines} in the order of its lines, and {by_times} in that \
@@ -75,7 +75,7 @@ pub(super) fn weigh(verdict: &mut Verdict, caveats: &Caveats, by_times: Option<V
         // Clients that work side by side were recorded together. Their times may jitter.
         None if caveats.overlaps && disorder.has_times => {
             let what = format!("the order of the lines, although {said}");
-            return verdict.remarks.push(("assumed".into(), what));
+            return verdict.remarks.push((remark::ASSUMED.into(), what));
         }
         None => format!("{said}. {choose}"),
     };

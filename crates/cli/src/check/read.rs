@@ -13,7 +13,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use splitbrain_check::format::{
     Caveats, EventOrder, Nemesis, Portion, Portions, ReadOptions, Step,
 };
-use splitbrain_check::object::{Object, Question, Stream, shown};
+use splitbrain_check::object::{Fact, Object, Question, Stream, shown};
 use splitbrain_check::show::Shown;
 use splitbrain_check::show::visible::count;
 use splitbrain_check::{FileError, Format, Limits, Record, Records};
@@ -150,7 +150,7 @@ fn options(reading: &Reading, keep: Keep) -> ReadOptions {
     options = reading.rename.iter().fold(options, |all, (old, new)| all.rename(old, new));
     options = reading.run.into_iter().fold(options, ReadOptions::run);
     if let Keep::ForJudge(Some(object)) | Keep::ForPicture(Some(object)) = keep
-        && !matches!(object.name, "etcd" | "kafka")
+        && !object.is(Fact::Valueless)
     {
         options = options.skip_idle();
     }

@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use splitbrain_check::show::visible::{plural, shown as shown_in, wrapped};
 use splitbrain_check::show::{Page, drawing, lines, page, title};
+use splitbrain_core::remark::{self, Kind};
 use splitbrain_core::{Finding, OperationId, SharedSort};
 use splitbrain_runner::columns::COLUMNS;
 
@@ -64,21 +65,17 @@ impl Judged {
     fn remarks(&self, explain: bool) -> String {
         let remarks = &self.verdict.remarks;
         let mut text = String::new();
-        let has_ladder = remarks.iter().any(|(what, _)| what == "ladder");
+        let has_ladder = remarks.iter().any(|(what, _)| remark::kind(what) == Kind::Ladder);
         for (what, value) in remarks {
-            if what == "ladder" {
-                let cut = |line| format!("{}\n", shown_in(line, COLUMNS));
-                text += &value.lines().map(cut).collect::<String>();
-                continue;
+            match remark::kind(what) {
+                Kind::Ladder => {
+                    text.extend(value.lines().map(|it| format!("{}\n", shown_in(it, COLUMNS))));
+                }
+                // The ladder says the same.
+                Kind::Notice | Kind::Detail if has_ladder => {}
+                Kind::Detail if !explain => {}
+                _ => text += &indented(&wrapped(&format!("{what}: {value}"), COLUMNS - 2, 6), "  "),
             }
-            // Remarks that weaken a verdict are always shown, the others only with `--explain`.
-            let always = what.contains("weak") || what.starts_with("strongest");
-            let is_rung = has_ladder && !what.contains("weak");
-            let is_advice = matches!(&**what, "assumed" | "hint" | "order" | "otherwise");
-            if is_rung || !explain && !always && !is_advice {
-                continue;
-            }
-            text += &indented(&wrapped(&format!("{what}: {value}"), COLUMNS - 2, 6), "  ");
         }
         text
     }

@@ -24,7 +24,7 @@ use crate::nodes::{self, Job};
 pub(super) const NAMED: (&str, &str) = ("retry-storm", "A retry storm outlives its cause");
 const PIECE: &str = "figure/retry-storm";
 
-const CURE: &str = "The cure: the same users and the same trouble, but the gateway keeps only as \
+const CURE: &str = "The cure: the same users and the same incident, but the gateway keeps only as \
                     many requests open as the backend can answer in 200 ms. It refuses the others \
                     at once. Users still retry, but a refusal costs the backend nothing. The queue \
                     stays short, and the goodput is back as soon as the backend is.";
@@ -49,7 +49,7 @@ pub(super) fn play(node: Option<&str>, is_viewed: bool, library: &dyn NodeLibrar
     // The last paragraph is about the controls of the stage.
     let told = paragraphs.iter().rev().skip(1).rev().filter_map(|it| it[1].as_str());
     let told = told.collect::<Vec<_>>().join(" ");
-    let other = node.map(|node| format!("The same users and the same trouble, with {node}."));
+    let other = node.map(|node| format!("The same users and the same incident, with {node}."));
     write_out(&format!("{}\n\n", piece.title))?;
     turn_pages(&[page(&told, &storm)?, page(other.as_deref().unwrap_or(CURE), &cure)?])?;
     let next = [

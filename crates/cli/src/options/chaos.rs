@@ -24,8 +24,8 @@ pub(crate) struct Chaos {
     /// The seed of requests and faults
     #[arg(long, default_value_t = 0)]
     pub(crate) seed: u64,
-    /// The kinds of faults: kill (or crash), pause, cut (or partition), disk, clock; or none
-    /// [default: all; with -w: kill, pause, cut]
+    /// The kinds of faults: crash (a kill), pause, partition (a cut), disk, clock; or none
+    /// [default: all; with -w: crash, pause, partition]
     #[arg(long, value_delimiter = ',', value_parser = trouble, value_name = "KINDS")]
     pub(crate) faults: Vec<Option<Trouble>>,
     /// In place of faults: restart the servers one after another, as for an update, in N rounds. No
@@ -43,7 +43,7 @@ pub(crate) struct Chaos {
     #[arg(conflicts_with_all = ["faults", "rolling_restart", "power_cuts"])]
     pub(crate) operator: Option<Vec<Action>>,
     /// The number of servers [default: 3, or that of the exercise]
-    #[arg(long, value_name = "N")]
+    #[arg(long = "nodes", alias = "cluster", value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=9))]
     pub(crate) cluster: Option<u16>,
     /// The program of a server, in place of 'splitbrain serve raft'. Without -w, it gets the same

@@ -17,7 +17,8 @@ pub(crate) struct Serve {
     #[arg(value_name = "NODE|EXERCISE")]
     pub(crate) node: Option<String>,
     /// The number of servers to start on this machine [default: 3]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=9))]
+    #[arg(long = "nodes", alias = "cluster", value_name = "N")]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=9))]
     pub(crate) cluster: Option<u16>,
     /// The port of n1; n2 has the next port, and so on
     #[arg(long, value_name = "PORT", default_value_t = PORT, conflicts_with = "id")]
@@ -54,7 +55,7 @@ pub(crate) struct Serve {
     /// Serve this program, which speaks Maelstrom's protocol, in place of a built-in node
     #[arg(long, value_name = "PROGRAM")]
     pub(crate) bin: Option<PathBuf>,
-    /// Start nothing: send this request to the running servers of --port and --cluster, one after
+    /// Start nothing: send this request to the running servers of --port and --nodes, one after
     /// another until one does not refuse it
     #[arg(long, value_name = "JSON", conflicts_with_all = ["node", "id", "bin"])]
     pub(crate) ask: Option<String>,

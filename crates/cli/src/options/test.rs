@@ -12,15 +12,16 @@ use splitbrain_runner::{consistency_model, nearest};
 
 use super::values::{Concurrency, Distribution, Victims};
 
-/// The options of a test: Maelstrom's, under Maelstrom's names.
+/// The options of a test: those of `sim`, and Maelstrom's. Maelstrom's names work, too.
 #[derive(Args, Clone, Debug)]
 #[command(after_help = "Examples:\n  \
     splitbrain test -w echo --bin ./echo.py --time-limit 5\n  \
-    splitbrain test -w broadcast --bin demos/python/broadcast.py --nemesis partition\n  \
-    splitbrain test -w lin-kv --bin ruby --concurrency 4n raft.rb\n  \
-    splitbrain test -w lin-kv --bin ./raft --nemesis kill --nemesis-targets all\n  \
-    splitbrain test -w broadcast --bin demos/python/broadcast_lossy.py --lockstep --nemesis partition\n  \
-    splitbrain test --exercise broadcast --bin demos/python/broadcast.py")]
+    splitbrain test -w broadcast --bin demos/python/broadcast.py --faults partition\n  \
+    splitbrain test -w lin-kv --bin ruby --clients 4n raft.rb\n  \
+    splitbrain test -w lin-kv --bin ./raft --faults crash --fault-targets all\n  \
+    splitbrain test -w broadcast --bin demos/python/broadcast_lossy.py --lockstep --faults partition\n  \
+    splitbrain test --exercise broadcast --bin demos/python/broadcast.py\n\n\
+    Maelstrom's commands work unchanged, with its names of these options.")]
 pub(crate) struct Test {
     /// The workload: echo, unique-ids, broadcast, chat, g-set, g-counter, pn-counter, lin-kv,
     /// kafka, txn-list-append, txn-rw-register, bank, ledger, dht, service, contracts
@@ -38,12 +39,12 @@ pub(crate) struct Test {
     /// Arguments for the program; put options of the program after --
     #[arg(value_name = "ARGS")]
     pub(crate) args: Vec<OsString>,
-    /// Number of nodes; this option names them n0, n1, ... [if neither this option nor --nodes is
-    /// given: five nodes, n1 to n5]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=200))]
+    /// Maelstrom's name for a number after --nodes
+    #[arg(long, hide = true, value_parser = clap::value_parser!(u16).range(1..=200))]
     pub(crate) node_count: Option<u16>,
-    /// Names of the nodes, separated by commas; ignored with --node-count
-    #[arg(short, long, alias = "node", value_delimiter = ',', value_name = "NAMES")]
+    /// Number of nodes, which are named n0, n1, ...; or their names, separated by commas [default:
+    /// n1 to n5]
+    #[arg(short, long, alias = "node", value_delimiter = ',', value_name = "N|NAMES")]
     pub(crate) nodes: Vec<String>,
     /// Number of repetitions, each with the next seed; the first failure ends them
     #[arg(long, default_value_t = 1, value_name = "N", conflicts_with_all = ["lockstep", "exercise"])]
@@ -56,10 +57,12 @@ pub(crate) struct Test {
     #[arg(long, default_value = "5", value_parser = decimal, value_name = "PER_SECOND")]
     pub(crate) rate: Ratio,
     /// Number of clients; 4n means four per node
-    #[arg(long, default_value = "1n", value_name = "N")]
+    #[arg(long = "clients", alias = "concurrency")]
+    #[arg(default_value = "1n", value_name = "N")]
     pub(crate) concurrency: Concurrency,
     /// Number of keys in use at a time (txn-list-append, txn-rw-register, kafka)
-    #[arg(long, value_name = "N", conflicts_with = "lockstep")]
+    #[arg(long = "keys", alias = "key-count")]
+    #[arg(value_name = "N", conflicts_with = "lockstep")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
     pub(crate) key_count: Option<u16>,
     /// Maximum number of operations in a transaction [default: 4]
@@ -76,16 +79,19 @@ pub(crate) struct Test {
     /// Distribution of latencies: constant, uniform, exponential
     #[arg(long, default_value = "constant", value_name = "SHAPE")]
     pub(crate) latency_dist: Distribution,
-    /// The faults to inject, separated by commas: partition, kill, pause
-    #[arg(long, value_delimiter = ',', value_parser = nemesis, value_name = "FAULTS")]
+    /// The faults to inject, separated by commas: partition, crash (a kill), pause
+    #[arg(long = "faults", alias = "nemesis")]
+    #[arg(value_delimiter = ',', value_parser = nemesis, value_name = "KINDS")]
     pub(crate) nemesis: Vec<FaultKind>,
-    /// The nodes that kill and pause hit at once, in turns, separated by commas: one, minority,
+    /// The nodes that crashes and pauses hit at once, in turns, separated by commas: one, minority,
     /// majority, all [default: one or a minority, at random]
-    #[arg(long, value_delimiter = ',', value_name = "TARGETS", requires = "nemesis")]
+    #[arg(long = "fault-targets", alias = "nemesis-targets")]
+    #[arg(value_delimiter = ',', value_name = "TARGETS", requires = "nemesis")]
     #[arg(conflicts_with_all = ["lockstep", "exercise"])]
     pub(crate) nemesis_targets: Vec<Victims>,
     /// Mean time between changes of the faults, in seconds
-    #[arg(long, default_value = "10", value_parser = span_of_seconds, value_name = "SECONDS")]
+    #[arg(long = "fault-interval", alias = "nemesis-interval")]
+    #[arg(default_value = "10", value_parser = span_of_seconds, value_name = "SECONDS")]
     pub(crate) nemesis_interval: Duration,
     /// Topology for broadcast: line, grid, tree, tree3, tree4, total
     #[arg(long, default_value = "grid", value_name = "SHAPE")]
@@ -113,7 +119,8 @@ pub(crate) struct Test {
     #[arg(long)]
     pub(crate) lockstep: bool,
     /// Number of simulated clusters, with --lockstep
-    #[arg(long, default_value_t = 20, value_name = "N", requires = "lockstep")]
+    #[arg(long = "clusters", alias = "worlds")]
+    #[arg(default_value_t = 20, value_name = "N", requires = "lockstep")]
     pub(crate) worlds: u64,
     /// Print the verdict as JSON
     #[arg(long)]

@@ -24,7 +24,7 @@ pub(super) fn command(options: &Serve, workload: &str) -> Option<String> {
     if options.port != PORT {
         command += &format!(" --port {}", options.port);
     }
-    command.extend(options.cluster.map(|servers| format!(" --cluster {servers}")));
+    command.extend(options.cluster.map(|servers| format!(" --nodes {servers}")));
     Some(command)
 }
 

@@ -1,6 +1,6 @@
 //! `splitbrain test --exercise`: an exercise of the course, done in any language.
 //!
-//! IDEA        For the simulator, a program in lockstep is a node like any other. So the worlds,
+//! IDEA        For the simulator, a program in lockstep is a node like any other. So the clusters,
 //!             the limits and the screen are the same as for a node in Rust.
 //! CAVEATS     The states of a process are not visible. So if an exercise is proven by exploring
 //!             every run of a small cluster, this medal stays open. A program that does not agree
@@ -9,15 +9,14 @@
 
 use anyhow::{Result, anyhow};
 use splitbrain_core::{FaultKind, Ratio};
-use splitbrain_course::Folder;
+use splitbrain_course::folder::Folder;
 use splitbrain_judges::Judge;
-use splitbrain_lab::exercise::{
-    Graded, Grader, Learner, Measure, Measured, Medal, Standing, grade_on,
-};
-use splitbrain_lab::{Session, write_err, write_out};
+use splitbrain_lab::grade::{Examinee, Grader, Learner};
+use splitbrain_lab::{Control, Session, write_err, write_out};
 use splitbrain_maelstrom::{HostError, Interrupt, Lockstep, TestRun};
 use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
 use splitbrain_sim::Metrics;
+use splitbrain_sim::measures::{Measure, Reading};
 
 use super::reset::about_reset;
 use super::{Test, in_real_time};
@@ -48,26 +47,24 @@ impl Visit for InExercise<'_> {
     }
 }
 
-/// Grades a program in the worlds of the exercise, for its medals.
+/// Grades a program in the clusters of the exercise, for its medals.
 fn graded<W: Judge>(options: &Test, folder: &Folder, mut subject: Lockstep<W>) -> Result<u8> {
     let session = Session::here(options.json);
     let interrupt = Interrupt::on_signals()?;
     subject.interrupt = interrupt.clone();
     let grader = Grader {
         exercise: &folder.exercise,
-        subject: &subject,
-        prover: None,
+        learner: &Learner::default(),
         prove: options.prove,
         threads: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
         shrink: SHRINK_OF_PROCESSES,
         style: session.style,
-        runs: Some(&session.runs),
     };
-    let seeds = &folder.exercise.worlds.seeds;
-    let graded = watched(session.progress, seeds.end - seeds.start, |progress| {
-        grade_on(&folder.terms(), &Learner::default(), &grader, progress, interrupt.flag())
+    let node = Examinee { subject: &subject, prover: None, runs: Some(&session.runs) };
+    let graded = watched(session.progress, folder.exercise.clusters.count(), |progress| {
+        grader.node(node, Control { progress, stop: interrupt.flag() })
     });
-    let graded = graded.map_err(|error| anyhow!("{error}"))?.graded;
+    let graded = graded.map_err(|error| anyhow!("{error}"))?;
     let mut text = graded.screen.clone();
     if let Some(finding) = &graded.finding {
         text += &format!("\n  splitbrain explain {finding}\n");
@@ -82,18 +79,13 @@ fn graded<W: Judge>(options: &Test, folder: &Folder, mut subject: Lockstep<W>) -
     } else {
         write_out(&text)?;
     }
-    Ok(status(&graded))
-}
-
-fn status(graded: &Graded) -> u8 {
-    let is_short = Medal::ALL.iter().any(|medal| graded.standing(*medal) == Standing::Missed);
-    graded.verdict.exit_status().max(u8::from(is_short))
+    Ok(graded.exit_status())
 }
 
 /// Runs a program once, in real time, with conditions as close as possible to those of the
 /// exercise.
 fn once<W: Judge>(options: &Test, folder: &Folder) -> Result<u8> {
-    let config = &folder.exercise.worlds.config;
+    let config = &folder.exercise.clusters.config;
     let possible = [FaultKind::Partition, FaultKind::Crash, FaultKind::Pause];
     let seconds = u32::try_from(config.duration.as_secs().max(1)).unwrap_or(u32::MAX);
     let clients = config.clients.to_string();
@@ -111,12 +103,11 @@ fn once<W: Judge>(options: &Test, folder: &Folder) -> Result<u8> {
     };
     let (status, run) = in_real_time::<W>(&test)?;
     let mut text = String::new();
-    for limit in &folder.exercise.limits {
-        let measured = Measured::new(limit, &metrics(&run));
+    for limit in &folder.exercise.clusters.limits {
         // Disk writes of processes, and their messages when idle, are not measured here.
         let unseen =
             matches!(limit.measure, Measure::SyncsPerOperation | Measure::IdleMessagesPerSecond);
-        let measured = if unseen { Measured { measured: None, ..measured } } else { measured };
+        let measured = Reading::new(limit, limit.measure.of(&metrics(&run)).filter(|_| !unseen));
         text += &format!("  limit   {measured}\n");
     }
     text += "\n  This was one run in real time. Medals need a program that supports lockstep,\n  so that it can run in hundreds of simulated clusters: splitbrain view reference/lockstep\n";
@@ -141,10 +132,6 @@ fn metrics<W: Judge>(run: &TestRun<W>) -> Metrics {
         ..Metrics::default()
     };
     latencies.into_iter().for_each(|took| metrics.latency.record(took));
-    run.verdict.spread_ns.iter().for_each(|delay| metrics.spread.record(*delay));
-    metrics.confirmed = run.verdict.count("payments confirmed");
-    metrics.reversed = run.verdict.count("payments reversed");
-    metrics.found = run.verdict.count("values found");
-    metrics.missed = run.verdict.count("values missed");
+    metrics.take_from(&run.verdict);
     metrics
 }

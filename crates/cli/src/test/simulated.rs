@@ -17,7 +17,7 @@ pub(super) fn doubt<W: Judge>(subject: &Lockstep<W>, report: &mut Report, asked:
     let mut needed = asked.iter().filter(|kind| !(is_excused && **kind == FaultKind::Partition));
     let missed = needed.find_map(|kind| {
         let why = if !metrics.faults.contains_key(kind.name()) {
-            "none began; try more nodes, or a shorter --nemesis-interval"
+            "none began; try more nodes, or a shorter --fault-interval"
         } else if *kind == FaultKind::Partition && metrics.messages == 0 {
             "the nodes sent one another no message. If they need none, test without partitions"
         } else {
@@ -70,7 +70,7 @@ pub(super) fn notes<W: Judge>(
     lines.iter().map(|line| format!("  {line}\n")).collect()
 }
 
-/// The name of a kind in the option `--nemesis`.
+/// The name of a kind in the option `--faults`.
 fn name(kind: &str) -> &str {
     if kind == FaultKind::Crash.name() { "kill" } else { kind }
 }

@@ -58,7 +58,7 @@ fn a_raft_needs_a_disk_if_all_nodes_are_killed() {
 #[test]
 fn a_kill_hits_a_minority_unless_more_is_asked_for() {
     let told = set(KILLS, "none");
-    told.check(0, &["try --nemesis-targets all"]);
+    told.check(0, &["try --fault-targets all"]);
     assert_eq!(told.effect("kill", "at_once"), 1);
     let told = set(&format!("{KILLS} --nemesis-targets majority"), "none");
     told.check(0, &["up to 2 of 3 at once"]);

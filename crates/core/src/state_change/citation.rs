@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::one_line;
+use crate::shapes::one_line;
 use crate::story::{Deed, Heard};
 use crate::{EventId, EventKind, NodeId, Trace, file_of};
 

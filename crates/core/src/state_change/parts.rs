@@ -6,7 +6,8 @@
 //!             with an event, nothing is known.
 
 use super::difference::fields;
-use super::{Printed, VALUE_MAX, one_line};
+use super::{Printed, VALUE_MAX};
+use crate::shapes::one_line;
 use crate::{EventId, NodeId, Shape, Trace};
 
 const SHAPE: &str = "shape";

@@ -117,6 +117,7 @@ const WRITE_IN: u64 = 30;
 
 impl Workload for Cache {
     const NAME: &'static str = "cache";
+    const NEEDS_GIVEN: bool = true;
     const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
         ("read", |words| match *words {
             [key] => Some(Request::Read { key }),

@@ -130,6 +130,7 @@ impl Chat {
 
 impl Workload for Chat {
     const NAME: &'static str = "chat";
+    const HAS_LONG_READS: bool = true;
     const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
         ("post", |words| match *words {
             [message] => Some(Request::Post { message }),

@@ -69,6 +69,7 @@ impl Ledger {
 
 impl Workload for Ledger {
     const NAME: &'static str = "ledger";
+    const HAS_BLOCKS: bool = true;
     const SHOWS_ALL: bool = true;
     const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
         ("pay", |words| match *words {

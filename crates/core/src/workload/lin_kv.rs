@@ -93,6 +93,7 @@ impl LinKv {
 
 impl Workload for LinKv {
     const NAME: &'static str = "lin-kv";
+    const HAS_REGISTERS: bool = true;
     const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
         ("read", |words| match *words {
             [key] => Some(Request::Read { key }),

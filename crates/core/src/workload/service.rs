@@ -154,6 +154,7 @@ impl Api for Service {
 
 impl Workload for Service {
     const NAME: &'static str = "service";
+    const NEEDS_GIVEN: bool = true;
     const SCENARIO_REQUESTS: &'static [Spelling<Request>] = &[
         ("read", |words| spelled(words).map(|(id, key)| Request::Read { id, key })),
         ("write", |words| spelled(words).map(|(id, key)| Request::Write { id, key })),

@@ -99,6 +99,7 @@ impl Api for TxnListAppend {
 
 impl Workload for TxnListAppend {
     const NAME: &'static str = "txn-list-append";
+    const HAS_TRANSACTIONS: bool = true;
 
     fn generate(draw: Draw) -> Request {
         let op = |access| match access {

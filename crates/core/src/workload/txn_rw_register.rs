@@ -97,6 +97,7 @@ impl Api for TxnRwRegister {
 
 impl Workload for TxnRwRegister {
     const NAME: &'static str = "txn-rw-register";
+    const HAS_TRANSACTIONS: bool = true;
 
     fn generate(draw: Draw) -> Request {
         let op = |access| match access {

@@ -11,7 +11,7 @@ use splitbrain_core::SharedSort;
 
 use super::encoded::{ENCODED, PLAIN};
 use super::function::blank_impl;
-use crate::Folder;
+use crate::folder::Folder;
 
 /// The blank page of an exercise; `None` if the skeleton has no node.
 pub(super) fn page(folder: &Folder) -> Option<String> {
@@ -65,10 +65,10 @@ fn alone(folder: &Folder, node: &str) -> Option<String> {
 /// The page for a node that shares its cluster, its workload and its messages with given nodes;
 /// `None` if the exercise has none.
 fn beside_given(folder: &Folder, node: &str) -> Option<String> {
-    let (terms, workload) = (folder.terms(), folder.exercise.workload.replace('-', "_"));
+    let (exercise, workload) = (&folder.exercise, folder.exercise.workload.replace('-', "_"));
     let (cluster, mut aliases) = (node_type(folder.skeleton)?, String::new());
-    let names = || terms.given.iter().filter_map(|path| path.rsplit("::").next());
-    for (name, path) in names().zip(&terms.given) {
+    let names = || exercise.given.iter().filter_map(|path| path.rsplit("::").next());
+    for (name, path) in names().zip(&exercise.given) {
         // The parameter is the type of the learner's own messages.
         let own = if cluster.contains(&format!("{name}<")) { "<()>" } else { "" };
         let [of_workload, other] =
@@ -89,7 +89,7 @@ fn beside_given(folder: &Folder, node: &str) -> Option<String> {
             .replace("Message = ()", &format!("Message = <{given} as Node>::Message"))
             .replace("_request: Request", "_request: Request<Self>")
             .replace("_message: ()", "_message: Self::Message")
-            .replace("::<NODE_TYPE>", &format!("::<{}>", terms.cluster_of(node))),
+            .replace("::<NODE_TYPE>", &format!("::<{}>", exercise.cluster_of(node))),
     )
 }
 
@@ -130,7 +130,7 @@ fn main() -> std::process::ExitCode {
 
 #[cfg(test)]
 mod tests {
-    use crate::exercises;
+    use crate::folder::exercises;
 
     use super::*;
 

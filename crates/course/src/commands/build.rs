@@ -28,7 +28,7 @@ use super::manifest::{self, Changes};
 use super::outcome::{ENDLESS, Outcome, Refused, Step, last_lines};
 use super::snapshot::Snapshot;
 use super::{encoded, places};
-use crate::Folder;
+use crate::folder::Folder;
 
 /// The file of a program, or the reason why there is none.
 pub(super) type Built = Result<PathBuf, Outcome>;

@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::exercise::Medal;
+use splitbrain_lab::grade::Medal;
 use splitbrain_lab::{Session, write_err, write_out};
 
 use super::exam::Exam;
 use super::lab::{self, Lab, Record};
 use super::outcome::Outcome;
 use super::{Meter, desk, overview, pages, say, text_and_status};
+use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
-use crate::{Folder, exercises};
 
 struct Check<'a> {
     lab: Lab,

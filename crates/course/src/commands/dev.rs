@@ -16,7 +16,7 @@ use splitbrain_builder::workspace::{self, Workspace};
 use splitbrain_lab::{write_err, write_out};
 
 use super::lab;
-use crate::{Folder, exercises};
+use crate::folder::{Folder, exercises};
 
 #[derive(Args, Debug)]
 pub struct Dev {

@@ -6,10 +6,10 @@
 //! IDEA        Compile a copy with the other call. If the copy does not compile, the file itself is
 //!             compiled, and its verdict says what to change.
 
-use splitbrain_lab::exercise::Measure;
 use splitbrain_sim::Duty;
+use splitbrain_sim::measures::Measure;
 
-use crate::Folder;
+use crate::folder::Folder;
 
 /// The call in the main function of an exercise, without and with encoded messages.
 pub(super) const PLAIN: &str = "splitbrain::exercise::<";
@@ -18,8 +18,8 @@ pub(super) const ENCODED: &str = "splitbrain::encoded::exercise::<";
 /// The text of the copy, if this solution needs one.
 pub(super) fn copy(folder: &Folder, text: &str) -> Option<String> {
     let limits_bytes =
-        folder.exercise.limits.iter().any(|it| it.measure == Measure::BytesPerMessage);
-    let is_forged = folder.terms().duties.contains(&Duty::CheckBlocks);
+        folder.exercise.clusters.limits.iter().any(|it| it.measure == Measure::BytesPerMessage);
+    let is_forged = folder.exercise.duties.contains(&Duty::CheckBlocks);
     ((limits_bytes || is_forged) && text.contains(PLAIN)).then(|| text.replace(PLAIN, ENCODED))
 }
 
@@ -30,7 +30,7 @@ mod tests {
     #[test]
     fn only_older_solutions_that_need_encoded_messages_are_copied() {
         let mut copied = Vec::new();
-        for folder in crate::exercises() {
+        for folder in crate::folder::exercises() {
             assert_eq!(copy(folder, folder.skeleton), None, "{}", folder.name);
             if let Some(copy) = copy(folder, &folder.skeleton.replace(ENCODED, PLAIN)) {
                 assert_eq!(copy, folder.skeleton);

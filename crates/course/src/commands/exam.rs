@@ -11,7 +11,7 @@ use std::sync::atomic::AtomicBool;
 use anyhow::Result;
 use splitbrain_core::Fingerprint;
 use splitbrain_lab::Style;
-use splitbrain_lab::exercise::{Exercise, Grades, Medal, Proof, Standing, Worlds};
+use splitbrain_lab::grade::{Exercise, Graded, Medal, Standing};
 
 use super::build::{Build, Built};
 use super::foreign::Foreign;
@@ -20,7 +20,7 @@ use super::lab::{self, Lab, Record, Tried};
 use super::outcome::{Outcome, Step};
 use super::snapshot::{Links, Snapshot, Version};
 use super::{journal, places, text_and_status};
-use crate::Folder;
+use crate::folder::Folder;
 use crate::project::project;
 
 /// Gets the name of the exercise or step that is being graded, and its progress.
@@ -49,7 +49,7 @@ pub(super) struct Examined {
     /// The earlier step that has cost the last medal. The outcome then has its finding and its run.
     pub(super) broken: Option<&'static Folder>,
     /// The grades of the earlier steps that had to be run.
-    earlier: Vec<Grades>,
+    earlier: Vec<Graded>,
 }
 
 impl<'a> Exam<'a> {
@@ -180,7 +180,6 @@ impl Examined {
             own.story.clone_from(&earlier.story);
             own.run.clone_from(&earlier.run);
             own.missed_in_proof = earlier.missed().cloned();
-            own.exceeded_in_proof = earlier.exceeded().cloned();
         }
     }
 }
@@ -188,20 +187,7 @@ impl Examined {
 /// The same exercise with other seeds.
 fn salted(exercise: &Exercise, salt: &str) -> Exercise {
     // Far from the seeds that learners try, and far enough from the largest number.
-    let first = (Fingerprint::of(&salt).0 >> 16).max(1 << 32);
-    let shifted = |worlds: &Worlds| {
-        let count = worlds.seeds.end - worlds.seeds.start;
-        Worlds { seeds: first..first + count, ..worlds.clone() }
-    };
-    let shifted_proof = |proof: &Proof| match proof {
-        Proof::Worlds(worlds) => Proof::Worlds(Box::new(shifted(worlds))),
-        Proof::Runs(runs) => Proof::Runs(runs.clone()),
-    };
-    Exercise {
-        worlds: shifted(&exercise.worlds),
-        proofs: exercise.proofs.iter().map(shifted_proof).collect(),
-        ..exercise.clone()
-    }
+    exercise.clone().with_seeds_from((Fingerprint::of(&salt).0 >> 16).max(1 << 32))
 }
 
 #[cfg(test)]
@@ -210,11 +196,10 @@ mod tests {
 
     #[test]
     fn a_salt_chooses_worlds_and_nothing_else() {
-        let exercise = &crate::exercises()[0].exercise;
+        let exercise = &crate::folder::exercises()[0].exercise;
         let (one, other) = (salted(exercise, "autumn"), salted(exercise, "spring"));
         assert_eq!(one, salted(exercise, "autumn"));
-        assert_ne!(one.worlds.seeds, other.worlds.seeds);
-        assert_eq!(one.worlds.seeds.end - one.worlds.seeds.start, 200);
-        assert_eq!((&one.limits, &one.worlds.config), (&exercise.limits, &exercise.worlds.config));
+        assert_ne!(one.clusters.seeds, other.clusters.seeds);
+        assert_eq!(one.with_seeds_from(0), *exercise);
     }
 }

@@ -9,7 +9,7 @@ use splitbrain_lab::write_err;
 use super::manifest;
 use super::places::{self, LIBRARY, OUR_TEXT, list_of_bugs, source};
 use super::texts::{readme, stage_text, wrong_ways};
-use crate::exercises;
+use crate::folder::exercises;
 use crate::project::{STORE, project};
 
 /// Updates a lab folder that another version of splitbrain has created.

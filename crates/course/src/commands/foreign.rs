@@ -21,14 +21,15 @@ use splitbrain_builder::workspace;
 use splitbrain_core::caught;
 use splitbrain_formats::kept::Kept;
 use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::exercise::{Assignment, Grades, Measured, Medal, Named, Standing};
+use splitbrain_lab::grade::{Exercise, Graded, Medal, Standing};
 use splitbrain_lab::{runs, write_err};
+use splitbrain_sim::measures::Reading;
 
 use super::confine::{Confinement, Rights};
 use super::lab::{Lab, State};
 use super::snapshot::{Links, Snapshot};
 use super::{init, manifest, places};
-use crate::Folder;
+use crate::folder::Folder;
 use crate::project::STORE;
 
 /// The exercises of another person.
@@ -198,8 +199,8 @@ impl Foreign {
     /// When the report contradicts itself or the exercise.
     pub(super) fn accept(
         &self,
-        graded: &mut Grades,
-        asked: &Assignment,
+        graded: &mut Graded,
+        asked: &Exercise,
         folder: &Path,
     ) -> Result<()> {
         if let Some(why) = contradiction(graded, asked) {
@@ -208,7 +209,7 @@ impl Foreign {
         let run = graded.run.take();
         let name = run.as_deref().and_then(|run| Path::new(run).file_name());
         if let (Some(name), Some(runs)) = (name, &self.runs) {
-            match keep(&folder.join(runs::RUNS).join(name), runs, &asked.exercise.name) {
+            match keep(&folder.join(runs::RUNS).join(name), runs, &asked.name) {
                 Ok(kept) => graded.run = Some(kept),
                 Err(why) => graded.screen += &format!("  the run cannot be kept: {why:#}\n"),
             }
@@ -303,22 +304,17 @@ pub(super) fn text(folder: &Path, name: &Path) -> Result<String> {
 }
 
 /// The reason why an honest program cannot have written this report.
-fn contradiction(graded: &Grades, asked: &Assignment) -> Option<&'static str> {
-    let Assignment { exercise: asked, terms, .. } = asked;
-    let named = terms.stage(0).all_limits().map(|limit| Named::new(limit, None).limit);
+fn contradiction(graded: &Graded, asked: &Exercise) -> Option<&'static str> {
+    let limits = Graded::new(asked).readings.into_iter().map(|reading| reading.limit);
     let won = |medal| graded.standing(medal) == Standing::Won;
-    let worlds = asked.worlds.seeds.end - asked.worlds.seeds.start;
     let is_digest =
         graded.digest.len() == 16 && graded.digest.bytes().all(|b| b.is_ascii_hexdigit());
-    let is_within_limits =
-        graded.limits.iter().all(Measured::holds) && graded.named.iter().all(Named::holds);
+    let is_within_limits = graded.readings.iter().all(Reading::holds);
     if graded.exercise != asked.name || !is_digest {
         Some("it names another exercise, or its digest is malformed")
-    } else if !graded.limits.iter().map(|measured| &measured.limit).eq(&asked.limits)
-        || !graded.named.iter().map(|it| it.limit.clone()).eq(named)
-    {
+    } else if !graded.readings.iter().map(|reading| reading.limit.clone()).eq(limits) {
         Some("it has other limits than the exercise")
-    } else if won(Medal::Correct) && graded.worlds != worlds {
+    } else if won(Medal::Correct) && graded.clusters != asked.clusters.count() {
         Some("it claims a medal, but not all clusters were run")
     } else if won(Medal::Efficient) && !(won(Medal::Correct) && is_within_limits) {
         Some("it claims a medal, but a cost is above its limit")
@@ -383,46 +379,35 @@ pub(super) fn printable(text: &str) -> String {
 mod tests {
     use std::os::unix::fs::symlink;
 
-    use splitbrain_core::Validity;
-    use splitbrain_lab::exercise::{Exercise, Graded, Limit, Thousandths};
+    use splitbrain_sim::measures::{Amount, Limit, Measure};
 
     use super::*;
-    use crate::exercises;
+    use crate::folder::exercises;
 
     /// The report of a node that has won every medal of the first exercise.
-    fn won(asked: &Exercise) -> Grades {
-        let measured =
-            |limit: &Limit| Measured { limit: limit.clone(), measured: Some(Thousandths(0)) };
-        Grades::from(Graded {
-            exercise: asked.name.clone(),
-            verdict: Validity::Valid,
+    fn won(asked: &Exercise) -> Graded {
+        let mut graded = Graded {
             medals: Medal::ALL.into_iter().map(|medal| (medal, Standing::Won)).collect(),
-            finding: None,
-            seed: None,
-            worlds: asked.worlds.seeds.end - asked.worlds.seeds.start,
+            clusters: asked.clusters.count(),
             digest: "0123456789abcdef".into(),
-            limits: asked.limits.iter().map(measured).collect(),
             proofs: asked.proofs.iter().map(|_| "holds".into()).collect(),
-            exceeded_in_proof: None,
-            story: Vec::new(),
-            run: None,
-            screen: String::new(),
-        })
+            ..Graded::new(asked)
+        };
+        graded.readings.iter_mut().for_each(|reading| reading.value = Some(Amount::whole(0)));
+        graded
     }
 
     #[test]
     fn a_report_that_contradicts_itself_is_refused() {
         let asked = &exercises()[0].exercise;
-        let contradiction =
-            |graded: &Grades, asked| contradiction(graded, &exercises()[0].assignment(asked));
         assert_eq!(contradiction(&won(asked), asked), None);
-        type Change = fn(&mut Grades);
+        type Change = fn(&mut Graded);
         let forgeries: [Change; 8] = [
             |graded| graded.exercise.push('x'),
             |graded| graded.digest = "\u{1b}[2J".into(),
-            |graded| graded.worlds = 1,
-            |graded| graded.limits.clear(),
-            |graded| graded.limits[0].measured = Some(Thousandths(u64::MAX)),
+            |graded| graded.clusters = 1,
+            |graded| graded.readings.clear(),
+            |graded| graded.readings[0].value = Some(Amount::whole(u64::MAX)),
             |graded| graded.proofs.clear(),
             |graded| graded.finding = Some("ECHO-WRONG".into()),
             |graded| _ = graded.medals.remove(&Medal::Efficient),
@@ -434,25 +419,21 @@ mod tests {
         }
         let mut honest = won(asked);
         honest.medals.clear();
-        honest.worlds = 7;
+        honest.clusters = 7;
         assert_eq!(contradiction(&honest, asked), None, "it claims nothing");
     }
 
     #[test]
     fn a_report_must_keep_each_named_limit() {
-        use splitbrain_sim::measures::{Limit, Measure};
-        let mut asked = exercises()[0].assignment(&exercises()[0].exercise);
+        let mut asked = exercises()[0].exercise.clone();
         let limit = Limit::new("served", Measure::ServedPercent).at_least(90);
-        asked.terms.stages = vec![splitbrain_lab::exercise::Stage::default()];
-        asked.terms.stages[0].limits = vec![limit.clone()];
-        let is_refused = |named: &[Named]| {
-            let mut graded = won(&asked.exercise);
-            graded.named = named.into();
-            contradiction(&graded, &asked).is_some()
+        asked.clusters.limits = vec![limit.clone()];
+        let is_refused = |limit: &Limit, value| {
+            let readings = vec![Reading::new(limit, Some(Amount::whole(value)))];
+            contradiction(&Graded { readings, ..won(&asked) }, &asked).is_some()
         };
-        assert!(!is_refused(&[Named::new(&limit, Some(90_000))]));
-        assert!(is_refused(&[]) && is_refused(&[Named::new(&limit, Some(89_999))]));
-        assert!(is_refused(&[Named::new(&limit.at_least(1), Some(2_000))]));
+        assert!(!is_refused(&limit, 90) && is_refused(&limit, 89));
+        assert!(is_refused(&limit.at_least(1), 2));
     }
 
     #[test]

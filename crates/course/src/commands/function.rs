@@ -3,10 +3,10 @@
 use std::fmt::Write as _;
 
 use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::exercise::Worlds;
+use splitbrain_lab::grade::Clusters;
 use splitbrain_sim::Variety;
 
-use crate::lessons;
+use crate::project::lessons;
 
 /// Why a verdict on a function cannot be stepped through, changed or viewed.
 pub(super) const NO_RUN: &str =
@@ -26,10 +26,10 @@ pub(super) fn trial(exercise: &str) -> &'static str {
     }
 }
 
-/// The inputs of these worlds in words.
-pub(super) fn inputs(worlds: &Worlds) -> String {
-    let inputs = plural(worlds.seeds.end - worlds.seeds.start, "random input");
-    if worlds.variety == Variety::Swarm {
+/// The inputs of these clusters in words.
+pub(super) fn inputs(clusters: &Clusters) -> String {
+    let inputs = plural(clusters.count(), "random input");
+    if clusters.variety == Variety::Swarm {
         inputs + ", with unusual ones among them"
     } else {
         inputs

@@ -10,7 +10,7 @@ use clap::Args;
 use serde_json::json;
 use splitbrain_core::Validity;
 use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::exercise::{Grades, Medal, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
 use splitbrain_lab::{Session, runs, write_err, write_out};
 
 use super::exam::Exam;
@@ -18,7 +18,7 @@ use super::foreign::{Foreign, printable};
 use super::lab::{self, Lab};
 use super::outcome::Outcome;
 use super::{overview, real, text_and_status};
-use crate::{Folder, exercises};
+use crate::folder::{Folder, exercises};
 
 #[derive(Args, Debug)]
 pub struct Grade {
@@ -93,14 +93,15 @@ pub fn grade(options: &Grade) -> Result<u8> {
 }
 
 /// The grades of an exercise, for `--json`.
-fn row(folder: &Folder, graded: &Grades) -> serde_json::Value {
+fn row(folder: &Folder, graded: &Graded) -> serde_json::Value {
+    let stored = json!(graded);
     json!({
         "exercise": folder.name,
         "medals": graded.medals,
         "finding": graded.finding,
         "seed": graded.seed,
-        "limits": graded.limits,
-        "named": graded.named,
+        "limits": stored["limits"],
+        "named": stored.get("named").unwrap_or(&json!([])),
         "proofs": graded.proofs,
         "digest": graded.digest,
         "run": graded.run,

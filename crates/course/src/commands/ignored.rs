@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 
 use super::{manifest, places};
+use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
-use crate::{Folder, exercises};
 
 const BEGIN: &str = "# splitbrain rewrites the lines from here ...\n";
 const END: &str = "# ... to here. Add your own below.\n";

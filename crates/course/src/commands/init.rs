@@ -8,7 +8,7 @@ use splitbrain_lab::write_out;
 
 use super::files::write_files;
 use super::lab::{Lab, State};
-use crate::exercises;
+use crate::folder::exercises;
 
 /// Creates the folder, with every exercise in it.
 pub fn init(folder: &Path) -> Result<u8> {
@@ -54,7 +54,7 @@ pub(super) fn make(folder: &Path) -> Result<Lab> {
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_lab::exercise::Medal;
+    use splitbrain_lab::grade::Medal;
 
     use super::super::files::refresh;
     use super::super::lab;

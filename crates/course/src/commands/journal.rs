@@ -14,11 +14,11 @@ use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use splitbrain_core::SharedSort;
 use splitbrain_formats::kept::Kept;
-use splitbrain_lab::exercise::{Grades, Medal, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
 
 use super::snapshot::{Snapshot, Version, is_rust};
 use super::{difference, places};
-use crate::Folder;
+use crate::folder::Folder;
 use crate::project::{Files, project};
 
 const REPAIRS: &str = "repairs";
@@ -70,7 +70,7 @@ pub(super) struct Repair {
 /// A version that was graded.
 pub(super) struct Attempt<'a> {
     pub(super) folder: &'a Folder,
-    pub(super) graded: &'a Grades,
+    pub(super) graded: &'a Graded,
     pub(super) snapshot: &'a Snapshot,
     /// Whether no version was graded here before.
     pub(super) is_first: bool,
@@ -188,11 +188,11 @@ impl Attempt<'_> {
     fn sentence(&self, run: Option<&Path>) -> Option<String> {
         let graded = self.graded;
         let of_run = || Some(Kept::read(run?).ok()?.findings.first()?.sentence.clone());
-        match (graded.missed(), &graded.finding) {
-            (Some(named), _) => Some(named.to_string()),
-            (None, Some(_)) => of_run().or_else(|| graded.story.first().cloned()),
-            (None, None) => graded.exceeded().map(ToString::to_string),
-        }
+        let of_finding = || of_run().or_else(|| graded.story.first().cloned());
+        graded
+            .missed()
+            .map(ToString::to_string)
+            .or_else(|| graded.finding.as_ref().and(of_finding()))
     }
 
     fn is_skeleton(&self) -> bool {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use splitbrain_builder::process::{self, Excess, Lines, Patience};
 use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::exercise::{Exercise, Grades, Learner, Medal, PROGRESS};
+use splitbrain_lab::grade::{Exercise, Graded, Grader, Learner, PROGRESS};
 use splitbrain_lab::{Colour, Style};
 use splitbrain_runner::columns::COLUMNS;
 
@@ -20,7 +20,7 @@ use super::foreign::{self, Foreign};
 use super::lab::Lab;
 use super::outcome::{ENDLESS, Outcome, Step, last_lines};
 use super::real::{Site, grade_servers};
-use crate::Folder;
+use crate::folder::Folder;
 
 /// An exercise that must be graded.
 pub(super) struct Job<'a> {
@@ -35,7 +35,7 @@ pub(super) struct Job<'a> {
     pub(super) foreign: Option<&'a Foreign>,
 }
 
-/// A world that takes longer than this never ends. Those of the store have many more events.
+/// A cluster that takes longer than this never ends. Those of the store have many more events.
 pub(super) fn silence_max(folder: &Folder) -> Duration {
     Duration::from_secs(if folder.is_step() && !folder.is_function() { 60 } else { 10 })
 }
@@ -121,9 +121,10 @@ impl Job<'_> {
             compiling: &|done, all, elapsed| tell(Step::Preparing(done, all, elapsed)),
         };
         let (columns, medals) = (columns().unwrap_or(COLUMNS), self.lab.held(self.folder));
-        let last = if self.prove { Medal::Proven } else { Medal::Efficient };
-        let reader = (&Learner { columns, medals }, self.style);
-        Ok(match grade_servers(&site, (self.folder, &self.exercise), last, reader) {
+        let (Self { exercise, prove, style, .. }, learner) = (self, &Learner { columns, medals });
+        let grader =
+            Grader { exercise, learner, prove: *prove, threads: 1, shrink: 0, style: *style };
+        Ok(match grade_servers(&site, self.folder, &grader) {
             _ if stop.load(Ordering::Relaxed) => Outcome::Stopped,
             Ok(mut graded) => {
                 // The copy of another person's folder is deleted, with its runs.
@@ -152,7 +153,7 @@ impl Job<'_> {
             let file = foreign::file(&self.lab.root, program.strip_prefix(&self.lab.root)?)?;
             fs::copy(file, folder.join(name)).context("the program cannot be copied")?;
         }
-        fs::write(folder.join(&asked), self.folder.assignment(&self.exercise).to_json())
+        fs::write(folder.join(&asked), self.exercise.to_json())
             .with_context(|| format!("{} cannot be written", folder.join(&asked).display()))?;
         let _ = fs::remove_file(folder.join(&report));
         let mut command = match self.foreign {
@@ -184,13 +185,13 @@ impl Job<'_> {
     }
 
     /// Reads the report of the program.
-    fn read(&self, report: &Path) -> Result<Grades> {
+    fn read(&self, report: &Path) -> Result<Graded> {
         let folder = report.parent().context("a report is in a folder")?;
         let name = report.file_name().context("a report has a name")?;
         let text = foreign::text(folder, name.as_ref())?;
         let mut graded = serde_json::from_str(&text).context("the report cannot be read")?;
         if let Some(foreign) = self.foreign {
-            foreign.accept(&mut graded, &self.folder.assignment(&self.exercise), folder)?;
+            foreign.accept(&mut graded, &self.exercise, folder)?;
         }
         Ok(graded)
     }

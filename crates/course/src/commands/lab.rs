@@ -10,15 +10,16 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
-use splitbrain_lab::exercise::{Grades, Medal, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
 use splitbrain_lab::write_err;
 use splitbrain_runner::nearest;
 
 use super::snapshot::{Links, Snapshot, Version};
 use super::{files, places};
+use crate::folder::{Folder, exercises};
+use crate::project::lessons;
 use crate::project::{STORE, Stage, project};
 use crate::tracks::Track;
-use crate::{Folder, exercises, lessons};
 
 /// The file that marks a lab folder.
 const STATE: &str = ".splitbrain/state.toml";
@@ -78,7 +79,7 @@ pub(crate) struct Tried {
     /// The last finding or exceeded limit, if there was one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) finding: Option<String>,
-    /// The seed of the world in which it appeared.
+    /// The seed of the cluster in which it appeared.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) seed: Option<u64>,
     /// The folder of the failing run.
@@ -276,7 +277,7 @@ impl Lab {
     /// Records the result of a grading that began with this version.
     pub(crate) fn note(
         &mut self,
-        graded: &Grades,
+        graded: &Graded,
         version: &Version,
         record: Record,
     ) -> Result<()> {

@@ -12,8 +12,8 @@ use splitbrain_builder::topics;
 use toml::{Table, Value};
 
 use super::places::{self, LIBRARY};
+use crate::folder::{Folder, exercises};
 use crate::project::STORE;
-use crate::{Folder, exercises};
 
 /// The name of the file.
 pub(super) const FILE: &str = "Cargo.toml";

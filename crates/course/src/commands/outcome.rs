@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::exercise::{Grades, Medal, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
 
 /// The result of grading a program.
 #[derive(Clone, Debug)]
 pub(super) enum Outcome {
     /// The program was graded.
-    Graded(Box<Grades>),
+    Graded(Box<Graded>),
     /// The program does not compile.
     Refused(Refused),
     /// The program could not be graded; the text gives the reason.
@@ -32,9 +32,9 @@ pub(super) enum Step {
     /// The libraries for exercises are compiled for the first time: the number of finished
     /// packages, the number of all packages, and the time so far.
     Preparing(u32, u32, Duration),
-    /// The number of finished worlds, and of all worlds.
+    /// The number of finished clusters, and of all clusters.
     Running(u64, u64),
-    /// A world has failed, and its run is being shrunk.
+    /// A cluster has failed, and its run is being shrunk.
     Shrinking,
     /// Every run of a small cluster is tried: the number of states so far, and the maximum.
     Exploring(u64, u64),
@@ -43,7 +43,7 @@ pub(super) enum Step {
 pub(super) const ENDLESS: &str = "it did not end within 15 minutes\n";
 
 impl Outcome {
-    pub(super) fn grades(&self) -> Option<&Grades> {
+    pub(super) fn grades(&self) -> Option<&Graded> {
         match self {
             Self::Graded(graded) => Some(graded),
             Self::Refused(_) | Self::Failed(_) | Self::Stopped => None,

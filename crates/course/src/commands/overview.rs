@@ -3,11 +3,11 @@
 use std::fmt::Write as _;
 
 use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::exercise::Medal;
+use splitbrain_lab::grade::Medal;
 
 use super::lab::Lab;
 use super::places;
-use crate::Folder;
+use crate::folder::Folder;
 use crate::project::{STORE, project};
 use crate::tracks::{Track, tracks};
 
@@ -132,11 +132,11 @@ mod tests {
     use std::fs;
 
     use serde_json::json;
-    use splitbrain_lab::exercise::Grades;
+    use splitbrain_lab::grade::Graded;
 
     use super::super::lab::{Record, State};
     use super::*;
-    use crate::exercises;
+    use crate::folder::exercises;
 
     #[test]
     fn the_list_fits_a_screen_and_leads_into_each_track() {
@@ -151,7 +151,7 @@ mod tests {
         }
     }
 
-    fn grades([correct, efficient, proven]: [&str; 3]) -> Grades {
+    fn grades([correct, efficient, proven]: [&str; 3]) -> Graded {
         let medals = json!({"correct": correct, "efficient": efficient, "proven": proven});
         let report = json!({
             "exercise": "echo", "verdict": splitbrain_core::Validity::Valid, "medals": medals,

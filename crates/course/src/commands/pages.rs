@@ -5,16 +5,17 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 
 use splitbrain_judges::show::visible::{count, plural, shown, wrapped};
-use splitbrain_lab::exercise::{Grades, Measure, Medal, Standing, Without};
+use splitbrain_lab::grade::{Graded, Medal, Standing, Without};
 use splitbrain_lab::{Colour, Style, runs};
+use splitbrain_sim::measures::Cost;
 
 use super::difference::of_files;
 use super::fold::row;
 use super::function::trial;
 use super::lab::Tried;
 use super::outcome::{Outcome, Refused, Step};
-use crate::project::{Files, project};
-use crate::{Folder, lessons};
+use crate::folder::Folder;
+use crate::project::{Files, lessons, project};
 
 /// The text about the current step.
 pub(super) fn step(name: &str, step: Step) -> String {
@@ -60,7 +61,7 @@ pub(super) fn no_proof(outcome: Option<&Outcome>) -> String {
 
 /// The commands that are useful after a verdict, for learners who do not use `watch`. `Lab::note`
 /// has recorded the result, or could not do so.
-pub(super) fn next(graded: &Grades, noted: &anyhow::Result<()>) -> String {
+pub(super) fn next(graded: &Graded, noted: &anyhow::Result<()>) -> String {
     let name = &graded.exercise;
     if noted.is_err() {
         let explain =
@@ -198,13 +199,11 @@ pub(super) fn hint(
 }
 
 /// The page on a measured cost, with the exercises that limit it.
-pub(super) fn measure(wanted: Measure) -> String {
-    let head = format!("{}: {}. {MEASURED}", wanted.id(), wanted.meaning());
-    let mut text = head + "\n";
+pub(super) fn cost(Cost { id, meaning, measure, .. }: &Cost) -> String {
+    let mut text = format!("{id}: {meaning}. {MEASURED}\n");
     for folder in lessons() {
-        let limits = folder.settings.derivations();
-        for (_, at_most, why) in limits.filter(|(measure, ..)| *measure == wanted) {
-            _ = write!(text, "\n- {}: at most {at_most}. {why}", folder.name);
+        for limit in folder.exercise.clusters.limits.iter().filter(|it| it.measure == *measure) {
+            _ = write!(text, "\n- {}: {}. {}", folder.name, limit.bounds(), limit.why);
         }
     }
     text + "\n"

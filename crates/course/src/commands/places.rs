@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-use crate::Folder;
+use crate::folder::Folder;
 use crate::project::{STORE, Stage};
 
 /// The folder of splitbrain's library. With it, cargo and editors can build the lab.

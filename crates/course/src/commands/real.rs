@@ -17,16 +17,16 @@ mod protocol;
 mod site;
 mod usage;
 
-use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
-use anyhow::{Result, ensure};
+use anyhow::{Error, Result, ensure};
 use splitbrain_core::Validity;
-use splitbrain_lab::exercise::trials::{Row, screen};
-use splitbrain_lab::exercise::{Exercise, Graded, Grades, Learner, Medal, Named, Proof, Standing};
-use splitbrain_lab::{Style, write_err};
+use splitbrain_lab::grade::servers::{Row, screen};
+use splitbrain_lab::grade::{Attempts, Exercise, Graded, Grader, Medal, Standing};
+use splitbrain_lab::write_err;
+use splitbrain_sim::measures::{Amount, Reading};
 
-use crate::Folder;
+use crate::folder::Folder;
 use crate::trials::{Run, Trial};
 use cluster::Cluster;
 use failure::{Failure, Undecided};
@@ -43,44 +43,22 @@ const ATTEMPTS: u32 = 3;
 /// The grading of one step.
 struct Grading<'a> {
     site: &'a Site<'a>,
-    grades: Grades,
+    step: &'a Folder,
+    exercise: &'a Exercise,
     rows: Vec<Row>,
     details: Vec<String>,
 }
 
-/// Grades a step of real servers with the seeds of `exercise`, for the medals up to `last`.
+/// Grades a step of real servers, with the seeds of the grader's exercise.
 ///
 /// # Errors
 /// When the trials cannot be run, have no verdict, or are stopped.
-pub fn grade_servers(
-    site: &Site<'_>,
-    (step, exercise): (&Folder, &Exercise),
-    last: Medal,
-    (learner, style): (&Learner, Style),
-) -> Result<Grades> {
-    let mut grading =
-        Grading { site, grades: ungraded(step), rows: Vec::new(), details: Vec::new() };
-    let trials = |last| step.settings.trials.iter().filter(move |trial| trial.last == last);
-    let seeds = Vec::from_iter(exercise.worlds.seeds.clone());
-    if grading.wins(Medal::Correct, &Vec::from_iter(trials(false)), &seeds)?
-        && grading.is_efficient()
-    {
-        let seeds = exercise.proofs.iter().flat_map(|proof| match proof {
-            Proof::Worlds(worlds) => worlds.seeds.clone(),
-            Proof::Runs(_) => 0..0,
-        });
-        if last == Medal::Proven {
-            grading.wins(last, &Vec::from_iter(trials(true)), &Vec::from_iter(seeds))?;
-        } else if learner.medals.contains(&Medal::Proven) {
-            let said = "this program has won it; not tried again";
-            grading.rows.push((Medal::Proven, Standing::Won, said.into()));
-        } else {
-            grading.rows.push((Medal::Proven, Standing::Open, "not tried yet: longer runs".into()));
-        }
-    }
-    let Grading { mut grades, rows, details, .. } = grading;
-    grades.screen = screen(exercise, &grades, &rows, &details, style, learner.columns);
-    Ok(grades)
+pub fn grade_servers(site: &Site<'_>, step: &Folder, grader: &Grader<'_>) -> Result<Graded> {
+    let (exercise, (rows, details)) = (grader.exercise, Default::default());
+    let mut grading = Grading { site, step, exercise, rows, details };
+    let mut graded = grader.award(&mut grading)?;
+    graded.screen = screen(grader, &graded, &grading.rows, &grading.details);
+    Ok(graded)
 }
 
 /// For the code of another person: warns if real servers will run, or else returns their steps.
@@ -98,87 +76,76 @@ pub(super) fn not_repeated(step: &str) -> String {
     format!("- {step:<20} not repeated: real servers need --real\n")
 }
 
-fn ungraded(step: &Folder) -> Grades {
-    let mut grades = Grades::from(Graded {
-        exercise: step.name.into(),
-        verdict: Validity::Valid,
-        medals: BTreeMap::new(),
-        finding: None,
-        seed: None,
-        worlds: 0,
-        digest: String::new(),
-        limits: Vec::new(),
-        proofs: Vec::new(),
-        exceeded_in_proof: None,
-        story: Vec::new(),
-        run: None,
-        screen: String::new(),
-    });
-    grades.named = step.terms().stage(0).limits.iter().map(|it| Named::new(it, None)).collect();
-    grades
+impl Attempts for Grading<'_> {
+    type Error = Error;
+
+    fn first(&mut self, graded: &mut Graded) -> Result<Standing> {
+        for number in 0.. {
+            match self.trial(Medal::Correct, number, graded)? {
+                Some((Standing::Won, _)) => {}
+                Some((standing, _)) => return Ok(standing),
+                None => break,
+            }
+        }
+        Ok(Standing::Won)
+    }
+
+    fn proof(&mut self, number: usize, graded: &mut Graded) -> Result<Option<(Standing, String)>> {
+        Ok(self.trial(Medal::Proven, number, graded)?.map(|(standing, says)| {
+            let result = if standing == Standing::Won { "passed" } else { "failed" };
+            (standing, format!("{result}: {says}"))
+        }))
+    }
 }
 
-impl Grading<'_> {
-    /// Runs the trials of a medal, up to the first one that fails.
-    fn wins(&mut self, medal: Medal, trials: &[&Trial], seeds: &[u64]) -> Result<bool> {
-        let (mut done, all) = (0, (trials.len() * seeds.len()) as u64);
+impl<'a> Grading<'a> {
+    /// Runs one trial of a medal with each seed of this medal; `None` if it has no more trials.
+    fn trial(
+        &mut self,
+        medal: Medal,
+        number: usize,
+        graded: &mut Graded,
+    ) -> Result<Option<(Standing, &'a str)>> {
+        let is_last = medal == Medal::Proven;
+        let trials =
+            Vec::from_iter(self.step.settings.trials.iter().filter(|it| it.last == is_last));
+        let clusters = self.exercise.all_clusters().enumerate().filter(|it| (it.0 > 0) == is_last);
+        let seeds = Vec::from_iter(clusters.flat_map(|(_, clusters)| clusters.seeds.clone()));
+        let all = (trials.len() * seeds.len()) as u64;
         ensure!(all > 0, "the step has no trial for the medal {medal}");
-        for trial in trials {
-            for seed in seeds {
-                (self.site.running)(done, all);
-                done += 1;
-                self.grades.worlds += u64::from(medal == Medal::Correct);
-                if let Err(why) = self.patiently(medal, &trial.run, *seed) {
-                    let Failure { id, sentence, details, run } = why.downcast()?;
-                    let grades = &mut self.grades.graded;
-                    (grades.verdict, grades.finding) = (Validity::Invalid, Some(id));
-                    (grades.story, grades.run, self.details) = (vec![sentence], run, details);
-                    self.note(medal, Standing::Missed, trial.says.clone());
-                    return Ok(false);
-                }
+        let Some(Trial { says, run, .. }) = trials.get(number) else { return Ok(None) };
+        let mut standing = Standing::Won;
+        for (done, seed) in ((number * seeds.len()) as u64..).zip(seeds) {
+            (self.site.running)(done, all);
+            graded.clusters += u64::from(!is_last);
+            let readings = if is_last { &mut [][..] } else { &mut graded.readings };
+            if let Err(why) = self.patiently(run, seed, readings) {
+                let Failure { id, sentence, details, run } = why.downcast()?;
+                (graded.verdict, graded.finding) = (Validity::Invalid, Some(id));
+                (graded.story, graded.run, self.details) = (vec![sentence], run, details);
+                standing = Standing::Missed;
+                break;
             }
-            self.note(medal, Standing::Won, trial.says.clone());
         }
-        Ok(true)
-    }
-
-    fn is_efficient(&mut self) -> bool {
-        for named in self.grades.named.clone() {
-            let (standing, but) =
-                if named.holds() { (Standing::Won, "") } else { (Standing::Missed, "but ") };
-            let (unit, bounds) = (named.limit.unit(), named.limit.bounds());
-            let said = named.value.map(|value| format!("{value} {unit}, {but}{bounds}"));
-            self.note(Medal::Efficient, standing, said.unwrap_or_else(|| named.to_string()));
-        }
-        self.grades.standing(Medal::Efficient) == Standing::Won
-    }
-
-    fn note(&mut self, medal: Medal, standing: Standing, said: String) {
-        let worst = self.grades.medals.entry(medal).or_insert(standing);
-        *worst = standing.max(*worst);
-        if medal == Medal::Proven {
-            let result = if standing == Standing::Won { "passed" } else { "failed" };
-            self.grades.proofs.push(format!("{result}: {said}"));
-        }
-        self.rows.push((medal, standing, said));
+        self.rows.push((medal, standing, says.clone()));
+        Ok(Some((standing, says)))
     }
 
     /// Runs a trial, again if the machine may be to blame. The worst cost of all trials counts.
-    fn patiently(&mut self, medal: Medal, run: &Run, seed: u64) -> Result<()> {
+    fn patiently(&self, run: &Run, seed: u64, readings: &mut [Reading]) -> Result<()> {
         for left in (0..ATTEMPTS).rev() {
             let result = attempt(self.site, run, seed);
             ensure!(!self.site.stop.load(Ordering::Relaxed), "stopped");
-            let is_doubtful = |why: &anyhow::Error| {
+            let is_doubtful = |why: &Error| {
                 why.is::<Undecided>()
                     || why.downcast_ref().is_some_and(|it: &Failure| it.id == "AVAILABILITY-LOW")
             };
             if left > 0 && result.as_ref().is_err_and(is_doubtful) {
                 continue;
             }
-            let Some((name, value)) = result?.filter(|_| medal == Medal::Correct) else { break };
-            let mut named = self.grades.named.iter_mut();
-            let Some(known) = named.find(|it| it.limit.name == name) else { break };
-            let measured = Named::new(&known.limit, Some(value * 1_000));
+            let Some((name, value)) = result? else { break };
+            let Some(known) = readings.iter_mut().find(|it| it.limit.name == name) else { break };
+            let measured = Reading::new(&known.limit, Some(Amount::whole(value)));
             if measured.holds() || left == 0 || name != chaos::SERVED {
                 if known.value.is_none() || measured.share() > known.share() {
                     *known = measured;

@@ -4,7 +4,7 @@
 //! PROBLEM     Applicants for jobs in distributed systems must show that they have built some. A
 //!             page that nobody can check proves nothing.
 //! IDEA        The page lists the medals and the runs that won them. The digest of these runs is
-//!             the same on every machine. So anyone who doubts the page can run the same worlds
+//!             the same on every machine. So anyone who doubts the page can run the same clusters
 //!             again.
 //! READ NEXT   report/claims.rs → portfolio.rs → page.rs → verify.rs
 
@@ -25,7 +25,7 @@ use std::fmt::Write as _;
 use anyhow::{Result, bail};
 use clap::Args;
 use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::exercise::Medal;
+use splitbrain_lab::grade::Medal;
 use splitbrain_lab::{Session, write_err, write_out};
 
 use super::exam::Exam;
@@ -33,7 +33,8 @@ use super::lab::{Lab, Record};
 use super::outcome::Outcome;
 use super::snapshot::{Links, Snapshot};
 use super::{Meter, overview, places, text_and_status};
-use crate::{Folder, lessons};
+use crate::folder::Folder;
+use crate::project::lessons;
 use claims::{Claim, Claims};
 use portfolio::Portfolio;
 use repository::{README, Readme, WORKFLOW, commit, git};

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_formats::kept::Kept;
 use splitbrain_lab::Colour;
-use splitbrain_lab::exercise::Without;
+use splitbrain_lab::grade::Without;
 use splitbrain_sim::Recipe;
 
 use super::build::Build;
@@ -19,7 +19,7 @@ use super::judge::silence_max;
 use super::lab::Lab;
 use super::outcome::last_lines;
 use super::places;
-use crate::Folder;
+use crate::folder::Folder;
 
 /// A built program of the learner.
 pub(super) struct Rerun<'a> {

@@ -7,14 +7,14 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::exercise::Medal;
+use splitbrain_lab::grade::Medal;
 
 use super::lab::{self, Lab};
 use super::snapshot::is_rust;
 use super::swap::swap;
 use super::{blank, journal, places, say};
+use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
-use crate::{Folder, exercises};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples: splitbrain reset echo\n\

@@ -16,7 +16,7 @@ use super::encoded::{ENCODED, PLAIN};
 use super::lab::Lab;
 use super::outcome::Outcome;
 use super::{Meter, places, style, text_and_status};
-use crate::Folder;
+use crate::folder::Folder;
 
 const MAELSTROM: &str = "splitbrain-maelstrom";
 /// The call that replaces the one in the main function of an exercise.

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
 
 use super::{manifest, places};
-use crate::Folder;
+use crate::folder::Folder;
 
 /// A hash of a program's files. It is the same in each clone of the lab folder.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -268,7 +268,7 @@ mod tests {
     fn only_the_files_of_the_program_make_a_new_version() {
         let root = std::env::temp_dir().join(format!("splitbrain-snapshot-{}", std::process::id()));
         let home = root.join("exercises/echo");
-        let take = |links| Snapshot::of(&root, &crate::exercises()[0], links);
+        let take = |links| Snapshot::of(&root, &crate::folder::exercises()[0], links);
         let check = |file: &str, text: &str, counts: bool| {
             let before = take(Links::Follow);
             places::write(&home.join(file), text).unwrap();

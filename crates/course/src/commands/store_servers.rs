@@ -8,11 +8,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result, bail, ensure};
 use splitbrain_core::{NodeId, ms};
 use splitbrain_lab::{Session, write_out};
+use splitbrain_process::Group;
 
 use super::build::Build;
 use super::lab::Lab;
 use super::outcome::Outcome;
-use super::real::process::{Process, command};
+use super::real::process::command;
 use super::{Meter, style, text_and_status};
 use crate::project::STORE;
 
@@ -22,7 +23,7 @@ const PEER_PORTS: u16 = 100;
 /// Whether this is a lab folder, and the name, or else the current exercise, is the store or one of
 /// its steps.
 pub fn is_store(name: Option<&str>) -> bool {
-    Lab::here().and_then(|lab| lab.named(name)).is_ok_and(crate::Folder::is_step)
+    Lab::here().and_then(|lab| lab.named(name)).is_ok_and(crate::folder::Folder::is_step)
 }
 
 /// Compiles the store, and returns its program; `None` if the user stopped it.
@@ -52,9 +53,9 @@ pub fn serve_store(servers: u16, port: u16, data: &Path, stop: &AtomicBool) -> R
         let folder = data.join(node.to_string());
         std::fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
         let mut command = command(&store, node, &addresses, &folder);
-        let process = Process::start(&mut command)?;
+        let process = Group::spawn(&mut command).context("the store cannot be started")?;
         let [listen, _] = addresses[node.index()];
-        write_out(&format!("{node}  {listen}  process {}\n", process.server.id()))?;
+        write_out(&format!("{node}  {listen}  process {}\n", process.child.id()))?;
         running.push((node, process, typed(&command)));
     }
     write_out(&format!(
@@ -64,7 +65,7 @@ pub fn serve_store(servers: u16, port: u16, data: &Path, stop: &AtomicBool) -> R
     ))?;
     while !stop.load(Ordering::Relaxed) {
         running.retain_mut(|(node, process, again)| {
-            let Ok(Some(status)) = process.server.try_wait() else { return true };
+            let Some(status) = process.ended() else { return true };
             _ = write_out(&format!("{node} has ended ({status}). To start it again:\n  {again}\n"));
             false
         });

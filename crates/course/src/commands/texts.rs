@@ -3,12 +3,14 @@
 use std::fmt::Write as _;
 
 use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::exercise::{Exercise, Medal, Proof, Stage, Terms, Worlds};
+use splitbrain_lab::grade::{Clusters, Exercise, Medal, Proof};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::Limit;
 use splitbrain_sim::{FaultPlan, Variety};
 
-use crate::{Folder, lessons, project};
+use crate::folder::Folder;
+use crate::project;
+use crate::project::lessons;
 
 /// The text of an exercise with its requirements. They come from the same data as the grades.
 pub(crate) fn readme(folder: &Folder) -> String {
@@ -64,47 +66,50 @@ pub(super) fn stage_text(stage: &project::Stage) -> String {
 
 /// A list of what each medal requires.
 fn medals(folder: &Folder) -> String {
-    let (Folder { settings, exercise, .. }, terms) = (folder, folder.terms());
+    let Folder { settings, exercise, .. } = folder;
     if folder.is_real() {
         let trials = |last| {
             let trials = settings.trials.iter().filter(|trial| trial.last == last);
             Vec::from_iter(trials.map(|trial| &*trial.says)).join("; ")
         };
-        let limits = named_limits(terms.stage(0), |_| "efficient");
+        let limits = named_limits(&exercise.clusters, |_| "efficient");
         return format!(
             "- **correct**: {}.\n{limits}- **tested**: {}.\n",
             trials(false),
             trials(true)
         );
     }
-    let worlds = told(exercise, &exercise.worlds, terms.stage(0));
-    let mut text = format!("- **correct**: pass in {worlds}.\n");
-    text +=
-        &named_limits(terms.stage(0), |limit| if limit.required { "correct" } else { "efficient" });
-    for ((measure, at_most, why), limit) in settings.derivations().zip(&exercise.limits) {
-        debug_assert_eq!(measure, limit.measure);
-        _ = writeln!(
-            text,
-            "- **efficient**: {measure} at most {at_most}, in the same clusters. {why}"
-        );
+    let clusters = told(exercise, &exercise.clusters, &[]);
+    let mut text = format!("- **correct**: pass in {clusters}.\n");
+    text += &named_limits(
+        &exercise.clusters,
+        |limit| if limit.required { "correct" } else { "efficient" },
+    );
+    for limit in exercise.clusters.limits.iter().filter(|limit| limit.is_cost()) {
+        let (measure, bounds, why) = (&limit.measure, limit.bounds(), &limit.why);
+        _ = writeln!(text, "- **efficient**: {measure} {bounds}, in the same clusters. {why}");
     }
-    text + &proofs(exercise, &terms)
+    text + &proofs(exercise)
 }
 
 /// The items of the list for the last medal.
-fn proofs(exercise: &Exercise, terms: &Terms) -> String {
+fn proofs(exercise: &Exercise) -> String {
     let mut text = String::new();
     let last = exercise.name_of(Medal::Proven);
-    let mut stages = (1..).map(|number| terms.stage(number));
     for proof in &exercise.proofs {
         _ = match proof {
-            Proof::Worlds(worlds) => {
-                let stage = stages.next().expect("the numbers do not end");
-                let limits = match stage == terms.stage(0) && stage.all_limits().next().is_some() {
+            Proof::Clusters(more) => {
+                let (own, limits) = (&exercise.clusters, placed(more));
+                let is_same = more.deployments == own.deployments && limits == placed(own);
+                let limits = match is_same && !limits.is_empty() {
                     true => " The limits are the same.\n".into(),
-                    false => format!("\n{}", named_limits(stage, |_| last)),
+                    false => format!("\n{}", named_limits(more, |_| last)),
                 };
-                write!(text, "- **{last}**: pass in {}.{limits}", told(exercise, worlds, stage))
+                write!(
+                    text,
+                    "- **{last}**: pass in {}.{limits}",
+                    told(exercise, more, &more.limits)
+                )
             }
             Proof::Runs(runs) => writeln!(
                 text,
@@ -140,8 +145,8 @@ pub(super) fn named_limit(name: &str) -> Option<String> {
     let mut text = String::new();
     for folder in lessons() {
         let mut rows: Vec<String> = Vec::new();
-        for stage in &folder.terms().stages {
-            for (limit, place) in placed(stage).iter().filter(|(limit, _)| limit.name == name) {
+        for clusters in folder.exercise.all_clusters() {
+            for (limit, place) in placed(clusters).iter().filter(|(limit, _)| limit.name == name) {
                 let row = format!("\n- {}: {}", folder.name, limit_in_words(limit, place));
                 if !rows.contains(&row) {
                     rows.push(row);
@@ -155,9 +160,9 @@ pub(super) fn named_limit(name: &str) -> Option<String> {
 }
 
 /// One item of a list for each named limit, with the medal that it decides.
-fn named_limits<'a>(stage: &Stage, medal: impl Fn(&Limit) -> &'a str) -> String {
-    let mut limits = placed(stage);
-    let first = |name: &str| stage.all_limits().position(|limit| limit.name == name);
+fn named_limits<'a>(clusters: &Clusters, medal: impl Fn(&Limit) -> &'a str) -> String {
+    let mut limits = placed(clusters);
+    let first = |name: &str| clusters.all_limits().position(|limit| limit.name == name);
     limits.sort_by_key(|(limit, _)| (!limit.required, first(&limit.name)));
     let mut text = String::new();
     for (limit, place) in limits {
@@ -167,13 +172,13 @@ fn named_limits<'a>(stage: &Stage, medal: impl Fn(&Limit) -> &'a str) -> String 
     text
 }
 
-/// Each distinct limit, with the names of its deployments unless all have it.
-fn placed(stage: &Stage) -> Vec<(&Limit, String)> {
+/// Each distinct limit that is on no cost, with the names of its deployments unless all have it.
+fn placed(clusters: &Clusters) -> Vec<(&Limit, String)> {
     let mut all: Vec<(&Limit, String)> = Vec::new();
-    for limit in stage.all_limits() {
+    for limit in clusters.all_limits().filter(|limit| !limit.is_cost()) {
         if all.iter().all(|(known, _)| *known != limit) {
-            let having = || stage.deployments.iter().filter(|it| it.limits.contains(limit));
-            let is_in_all = having().count() == stage.deployments.len();
+            let having = || clusters.deployments.iter().filter(|it| it.limits.contains(limit));
+            let is_in_all = having().count() == clusters.deployments.len();
             all.push((limit, if is_in_all { String::new() } else { names(having()) }));
         }
     }
@@ -191,8 +196,8 @@ fn names<'a>(deployments: impl Iterator<Item = &'a Deployment>) -> String {
     names.collect::<Vec<_>>().join("; ")
 }
 
-/// What goes wrong in all of these worlds.
-fn troubles(Worlds { config, variety, .. }: &Worlds) -> Vec<String> {
+/// What goes wrong in all of these clusters.
+fn faults(Clusters { config, variety, .. }: &Clusters) -> Vec<String> {
     let percent =
         |ratio: splitbrain_core::Ratio| u64::from(ratio.0) * 100 / u64::from(ratio.1.max(1));
     let mut parts = Vec::new();
@@ -236,43 +241,45 @@ fn troubles(Worlds { config, variety, .. }: &Worlds) -> Vec<String> {
     parts
 }
 
-fn told(exercise: &Exercise, worlds: &Worlds, stage: &Stage) -> String {
-    if exercise.workload == splitbrain_lab::task::FUNCTION {
-        return super::function::inputs(worlds);
+/// These clusters in words, with the limits on costs among `limits`.
+fn told(exercise: &Exercise, clusters: &Clusters, limits: &[Limit]) -> String {
+    if exercise.is_function() {
+        return super::function::inputs(clusters);
     }
-    let Worlds { seeds, config, variety, limits } = worlds;
-    let parts = troubles(worlds);
-    let costs = limits.iter().map(|limit| format!("; at most {} {}", limit.at_most, limit.measure));
+    let Clusters { seeds, config, variety, .. } = clusters;
+    let parts = faults(clusters);
+    let costs = limits.iter().filter(|limit| limit.is_cost());
+    let costs = costs.map(|limit| format!("; {} {}", limit.bounds(), limit.measure));
     let costs: String = costs.collect();
-    if !stage.deployments.is_empty() {
-        let kinds = Some(names(stage.deployments.iter())).filter(|names| !names.is_empty());
+    if !clusters.deployments.is_empty() {
+        let kinds = Some(names(clusters.deployments.iter())).filter(|names| !names.is_empty());
         let kinds = kinds.map_or(String::new(), |names| format!(", of these kinds: {names}"));
-        let rough = || stage.deployments.iter().filter(|deployment| !deployment.calm);
+        let rough = || clusters.deployments.iter().filter(|deployment| !deployment.calm);
         let also = match (rough().count(), parts.join("; ")) {
-            (count, troubles) if count == 0 || troubles.is_empty() => String::new(),
-            (count, troubles) if count == stage.deployments.len() => {
-                format!(". In all of them: {troubles}")
+            (count, faults) if count == 0 || faults.is_empty() => String::new(),
+            (count, faults) if count == clusters.deployments.len() => {
+                format!(". In all of them: {faults}")
             }
-            (_, troubles) => format!(". In some of them ({}): {troubles}", names(rough())),
+            (_, faults) => format!(". In some of them ({}): {faults}", names(rough())),
         };
         return format!("{} clusters{kinds}{also}{costs}", seeds.end - seeds.start);
     }
-    let troubles = if parts.is_empty() { "nothing goes wrong".into() } else { parts.join("; ") };
+    let faults = if parts.is_empty() { "nothing goes wrong".into() } else { parts.join("; ") };
     let count = seeds.end - seeds.start;
     match variety {
         Variety::Swarm => format!(
             "{count} clusters that differ in everything: {}, few clients or many, good networks and \
-             bad ones ({troubles}){costs}",
-            worlds.sizes()
+             bad ones ({faults}){costs}",
+            clusters.sizes()
         ),
         Variety::Mixed => format!(
-            "{count} clusters of {} that combine rare troubles, such as very late messages, long \
-             runs, and many faults within moments ({troubles}){costs}",
-            worlds.sizes()
+            "{count} clusters of {} that combine rare traits, such as very late messages, long \
+             runs, and many faults within moments ({faults}){costs}",
+            clusters.sizes()
         ),
         Variety::None | Variety::Temper | Variety::Adversary => format!(
-            "{count} clusters of {}, {} clients and {} operations plus last requests ({troubles}){costs}",
-            worlds.sizes(),
+            "{count} clusters of {}, {} clients and {} operations plus last requests ({faults}){costs}",
+            clusters.sizes(),
             config.clients,
             config.operations
         ),

@@ -24,7 +24,7 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_formats::kept::Kept;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::show::visible::width;
-use splitbrain_lab::exercise::{Medal, Standing};
+use splitbrain_lab::grade::{Medal, Standing};
 use splitbrain_lab::{Style, write_out};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_sim::Choice;
@@ -39,9 +39,10 @@ use super::snapshot::{Snapshot, Version, is_rust};
 use super::{
     desk, function, give_hints, overview, page_columns, pages, places, style, text_and_status,
 };
+use crate::folder::Folder;
+use crate::project::lessons;
 use crate::project::{Files, STORE};
 use crate::tracks::Track;
-use crate::{Folder, lessons};
 use keys::{Key, Keyboard, Size};
 use steps::Steps;
 use view::{List, Next, Text, View};

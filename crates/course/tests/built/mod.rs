@@ -15,9 +15,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex};
 
 use splitbrain_builder::{Library, Optimisation, Patch, Program, Sources, Speed, workspace};
-use splitbrain_course::Folder;
+use splitbrain_course::folder::Folder;
 use splitbrain_course::project::{STORE, project};
-use splitbrain_lab::exercise::{Exercise, Grades, Terms};
+use splitbrain_lab::grade::{Exercise, Graded};
 
 /// The exercises as their authors write them.
 pub(crate) const COURSE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../course");
@@ -55,7 +55,7 @@ impl Tested {
     }
 
     /// Lets the program grade itself, with these options.
-    pub(crate) fn graded(&self, exercise: &Exercise, options: &[&str]) -> Result<Grades, String> {
+    pub(crate) fn graded(&self, exercise: &Exercise, options: &[&str]) -> Result<Graded, String> {
         let program = match self.program.cached() {
             _ if self.folder.stage().is_some() => {
                 Some(store::compiled(&self.name, &self.program).map_err(|why| why.to_string())?)
@@ -70,7 +70,7 @@ impl Tested {
         if let Some(program) = program.as_ref().filter(|_| self.folder.is_real()) {
             return self.graded_as_servers(program, &folder, exercise, options);
         }
-        let asked = self.folder.assignment(exercise).to_json();
+        let asked = exercise.to_json();
         fs::write(folder.join("exercise.json"), asked).expect("the folder was just made");
         let mut grade = Command::new(program.expect("nobody stops it"));
         grade.args(["grade", "exercise.json", "report.json"]).args(options).current_dir(&folder);
@@ -78,7 +78,7 @@ impl Tested {
         let report = fs::read(folder.join("report.json")).unwrap_or_default();
         let graded = serde_json::from_slice(&report);
         let graded = graded.map_err(|_| String::from_utf8_lossy(&output.stderr))?;
-        shows_its_limit(&graded, &self.folder.terms(), &folder)
+        shows_its_limit(&graded, exercise, &folder)
             .map_err(|why| format!("{why}:\n{}", graded.screen))?;
         Ok(graded)
     }
@@ -86,14 +86,18 @@ impl Tested {
 
 /// Checks that a missed limit of a deployment fits on a screen, and that the run that was kept in
 /// this folder fails by it.
-fn shows_its_limit(graded: &Grades, terms: &Terms, folder: &Path) -> Result<(), &'static str> {
-    let Some(missed) = graded.missed().filter(|it| it.seed.is_some()) else { return Ok(()) };
+fn shows_its_limit(
+    graded: &Graded,
+    exercise: &Exercise,
+    folder: &Path,
+) -> Result<(), &'static str> {
+    let Some(missed) = graded.missed().filter(|it| it.cluster().is_some()) else { return Ok(()) };
     let lines = || graded.screen.lines();
     if lines().count() > 17 || lines().any(|line| line.chars().count() > 80) {
         return Err("the screen is too large");
     }
     // A ratio compares two deployments, so no single run misses it.
-    if terms.stages.iter().any(|stage| stage.ratios.contains_key(&missed.limit.name)) {
+    if exercise.all_clusters().any(|it| it.ratios.contains_key(&missed.limit.name)) {
         let is_shown = graded.screen.contains(&missed.limit.name) && graded.run.is_none();
         return if is_shown { Ok(()) } else { Err("the screen lacks the ratio, or it has a run") };
     }

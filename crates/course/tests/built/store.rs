@@ -8,11 +8,11 @@ use std::sync::LazyLock;
 
 use splitbrain_builder::{Program, workspace};
 use splitbrain_core::Fingerprint;
-use splitbrain_course::Folder;
 use splitbrain_course::commands::{Site, grade_servers};
+use splitbrain_course::folder::Folder;
 use splitbrain_course::project::Files;
 use splitbrain_lab::Style;
-use splitbrain_lab::exercise::{Exercise, Grades, Learner, Medal};
+use splitbrain_lab::grade::{Exercise, Graded, Grader, Learner};
 
 use super::{LIBRARY, NEVER, Tested};
 
@@ -46,13 +46,14 @@ impl Tested {
         root: &Path,
         exercise: &Exercise,
         options: &[&str],
-    ) -> Result<Grades, String> {
+    ) -> Result<Graded, String> {
         let (splitbrain, running, compiling) = (&**SPLITBRAIN, &|_, _| (), &|_, _, _| ());
         let site =
             Site { store, splitbrain, root, scratch: root, stop: &NEVER, running, compiling };
-        let last = if options.contains(&"--prove") { Medal::Proven } else { Medal::Efficient };
-        grade_servers(&site, (self.folder, exercise), last, (&Learner::default(), Style::PLAIN))
-            .map_err(|why| format!("{why:#}"))
+        let (learner, prove, style) =
+            (&Learner::default(), options.contains(&"--prove"), Style::PLAIN);
+        let grader = Grader { exercise, learner, prove, threads: 1, shrink: 0, style };
+        grade_servers(&site, self.folder, &grader).map_err(|why| format!("{why:#}"))
     }
 }
 

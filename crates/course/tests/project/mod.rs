@@ -7,10 +7,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
-use splitbrain_course::{Folder, exercises};
-use splitbrain_lab::exercise::{Medal, Standing};
-use splitbrain_lab::task::FUNCTION;
+use splitbrain_lab::grade::{FUNCTION, Medal, Standing};
 
 use crate::built::{COURSE, LIBRARY, Tested, check_each, is_slow, note_sample};
 use crate::exercises::{ONE_THREAD, TWO_THREADS, lacks_in_text, salted, salts};
@@ -117,7 +116,7 @@ fn the_skeleton_fails_in_each_step() {
         let is_first = first.is_some_and(|stage| stage.steps[0].name == step.name);
         let problem = graded.problem().filter(|it| !is_first || *it == step.settings.skeleton);
         let fails = graded.standing(Medal::Correct) == Standing::Missed;
-        problem.filter(|_| fails).ok_or(graded.graded.screen)
+        problem.filter(|_| fails).ok_or(graded.screen)
     });
 }
 
@@ -135,7 +134,7 @@ fn our_solution_wins_each_step() {
             wins(tested, last, salt).map_err(|why| format!("salt {salt}: {why}"))?;
         }
         // A function has fixed cases among its inputs, which other seeds must not lose.
-        wins(tested, last, u64::from(!is_slow() && tested.folder.exercise.workload == FUNCTION))
+        wins(tested, last, u64::from(!is_slow() && tested.folder.exercise.is_function()))
     });
 }
 

@@ -11,7 +11,7 @@
 //!             3. The text of the exercise must still contain the sentence. So whoever changes the
 //!                sentence must also revise its wrong programs.
 //!
-//! `cargo xtask wrong` shows which medal each program misses, and the first world that fails.
+//! `cargo xtask wrong` shows which medal each program misses, and the first cluster that fails.
 
 mod programs;
 mod rules;
@@ -21,12 +21,14 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
+use serde::Deserialize;
+use splitbrain_course::NODE;
+use splitbrain_course::folder::exercises;
+use splitbrain_course::project::project;
+use splitbrain_lab::grade::{Graded, Medal, Standing};
+
 use crate::built::{COURSE, Tested, check_each, chosen, home, is_slow, note_sample};
 use programs::Wrong;
-use serde::Deserialize;
-use splitbrain_course::project::project;
-use splitbrain_course::{NODE, exercises};
-use splitbrain_lab::exercise::{Grades, Medal, NO_LIES, Standing};
 
 /// The number of wrong programs that may win all medals, in all exercises together. Each of them
 /// shows what an exercise does not test, so mend the exercise rather than raise this number.
@@ -60,10 +62,9 @@ fn unnoticed(exercise: &str) -> BTreeMap<String, String> {
 }
 
 /// The first medal that the program did not win, and the finding or limit that cost it.
-fn missed(graded: &Grades) -> Option<(Medal, String)> {
+fn missed(graded: &Graded) -> Option<(Medal, String)> {
     let medal = Medal::ALL.into_iter().find(|medal| graded.standing(*medal) != Standing::Won)?;
-    let is_honest = graded.proofs.iter().any(|proof| proof.starts_with(NO_LIES));
-    let other = if is_honest { HONEST } else { UNEXPLORED };
+    let other = if graded.lacks_lies { HONEST } else { UNEXPLORED };
     Some((medal, graded.problem().unwrap_or_else(|| other.into())))
 }
 

@@ -17,9 +17,9 @@ use std::fs;
 use std::path::Path;
 
 use splitbrain_builder::Patch;
+use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{STORE, project};
-use splitbrain_course::{Folder, exercises};
-use splitbrain_lab::exercise::Medal;
+use splitbrain_lab::grade::Medal;
 
 use crate::built::{COURSE, Tested, program, text};
 

@@ -1,7 +1,7 @@
 //! Remarks about weak checks: a workload may never have tested the guarantees of the expected
 //! model.
 
-use splitbrain_core::{End, Verdict};
+use splitbrain_core::{End, Verdict, remark};
 
 use crate::transaction::{MicroOp, Seen, Transactions};
 
@@ -23,7 +23,7 @@ struct Use {
 /// Adds a remark for each reason why the check is weak.
 pub(super) fn remarks(history: &Transactions, happened: &[bool], verdict: &mut Verdict) {
     let mut weak = |why: String| {
-        verdict.remarks.push(("this check is weak because".into(), why));
+        verdict.remarks.push((remark::WEAK_BECAUSE.into(), why));
     };
     let count = happened.iter().filter(|happened| **happened).count();
     if count < ENOUGH {

@@ -3,7 +3,7 @@
 //! PROBLEM     The exact search for an order (isolation/schedule.rs) needs memory that grows with
 //!             the square of the number of transactions. But most long histories are valid, and few
 //!             of their transactions overlap.
-//! IDEA        Run the transactions one after another, as a linearizability checker does. The next
+//! IDEA        Run the transactions one after another, as a judge of linearizability does. The next
 //!             one is among those that began before any waiting one ended. It must read the current
 //!             values, and must not replace a value that another transaction still has to read. The
 //!             state then depends only on the set of transactions that have run [biswas2019 §4], so

@@ -9,15 +9,14 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_core::{End, OperationId};
+use splitbrain_core::{End, OperationId, remark};
 
+use super::index::{Access, Index, NOTHING};
 use crate::anomaly::Anomaly;
 use crate::consistency::Model;
 use crate::graph::{Builder, Dependency, Graph, Kinds};
 use crate::isolation::{AnomalyCases, Options, key_text};
 use crate::transaction::{Key, Transactions, Value};
-
-use super::index::{Access, Index, NOTHING};
 
 /// The kind of the edges for "the initial state comes before every value".
 pub(super) const INITIAL: Dependency = Dependency::Rw;
@@ -92,7 +91,7 @@ pub(super) fn order(
         _ => true,
     };
     let assumed = sources.iter().filter(|(used, kind, _)| *used && is_assumed(*kind));
-    remarks.assumed.extend(assumed.map(|(_, _, what)| ("assumed".into(), (*what).into())));
+    remarks.assumed.extend(assumed.map(|(_, _, what)| (remark::ASSUMED.into(), (*what).into())));
     remarks
 }
 

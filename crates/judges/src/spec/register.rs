@@ -1,5 +1,7 @@
 //! A register: it holds one value or none.
 
+mod names;
+
 use super::Spec;
 use crate::linearizability::cut::{Cut, by_beginnings};
 use crate::linearizability::fast::versions::{Act, explained, holds};
@@ -158,7 +160,7 @@ impl Spec for Register {
     }
 
     fn name(&self, failure: &Failure<'_, Self>) -> Option<Named> {
-        super::register_names::name(failure, self.initial)
+        names::name(failure, self.initial)
     }
 }
 

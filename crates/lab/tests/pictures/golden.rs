@@ -217,7 +217,7 @@ fn a_screen_fits_a_terminal_of_any_width() {
     }
 }
 
-/// The sentences of a world's story.
+/// The sentences of a cluster's story.
 fn told(world: &World) -> Vec<String> {
     Story::tell(&world.evidence(), 5).lines.into_iter().map(|line| line.sentence).collect()
 }

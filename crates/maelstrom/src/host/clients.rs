@@ -11,7 +11,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::workload::{Draw, Progress, Sizes, Workload};
 use splitbrain_core::{
     ErrorCode, History, Key, NodeId, Operation, OperationId, Outcome, ProcessId, Rng, Stamp, Time,
@@ -170,7 +169,7 @@ impl<W: Workload> Clients<W> {
         }
         let draw = self.draw();
         let request = W::informed(W::generate(draw), &self.clients[client].progress);
-        let overwrites = W::NAME == LinKv::NAME && !W::is_query(&request);
+        let overwrites = W::HAS_REGISTERS && !W::is_query(&request);
         let ask = self.ask(client, request, now);
         if overwrites {
             self.checks.extend(W::last(draw).map(|read| (ask.operation, read)));
@@ -377,11 +376,13 @@ impl<W: Workload> Clients<W> {
 /// key does not exist.
 fn is_answer<W: Workload>(code: ErrorCode) -> bool {
     let answers = [ErrorCode::KEY_DOES_NOT_EXIST, ErrorCode::PRECONDITION_FAILED];
-    W::NAME == LinKv::NAME && answers.contains(&code)
+    W::HAS_REGISTERS && answers.contains(&code)
 }
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_core::workload::lin_kv::LinKv;
+
     use super::*;
     use splitbrain_core::workload::lin_kv::{Request, Response};
 

@@ -28,7 +28,7 @@ use super::journal::{Journal, Peer, What};
 use super::machine::Machine;
 use super::metrics::Traffic;
 use super::names::Names;
-use super::process::{Program, Watchdog};
+use super::process::Program;
 use super::{HostError, Report, TestOptions};
 use crate::Interrupt;
 use crate::protocol::shown;
@@ -57,7 +57,6 @@ pub(crate) struct Hub<'a, W: Workload> {
     pub(crate) watch: &'a mut dyn FnMut(Report<'_>),
     interrupt: &'a Interrupt,
     program: Program,
-    watchdog: Watchdog,
     network: Network,
     latency: Latency,
     services: Services,
@@ -199,7 +198,6 @@ impl<'a, W: Workload> Hub<'a, W> {
             watch,
             interrupt,
             program,
-            watchdog: Watchdog::start()?,
             network: Network::new(
                 options.node_count,
                 Links { fifo: false, ..Links::perfect(options.latency()) },

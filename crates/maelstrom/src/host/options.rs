@@ -109,9 +109,9 @@ impl TestOptions {
     /// of lin-kv wait ten times the latency, and at least 1 s, so that a partition does not block
     /// them all.
     pub fn timeout<W: Workload>(&self) -> Duration {
-        self.request_timeout.unwrap_or_else(|| match W::NAME {
-            "lin-kv" => (self.latency_mean * 10).max(Duration::from_secs(1)),
-            _ => Duration::from_secs(5),
+        self.request_timeout.unwrap_or_else(|| match W::HAS_REGISTERS {
+            true => (self.latency_mean * 10).max(Duration::from_secs(1)),
+            false => Duration::from_secs(5),
         })
     }
 

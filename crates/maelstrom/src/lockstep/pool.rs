@@ -16,7 +16,7 @@ use nix::sys::signal::Signal;
 use super::talker::{Patience, Silence, Talker};
 use crate::host::HostError;
 use crate::host::machine::Words;
-use crate::host::process::{Process, Program, Watchdog};
+use crate::host::process::{Process, Program};
 
 /// The maximum duration of all runs together that begin after the end of the session. These runs
 /// record the data for the report.
@@ -26,7 +26,6 @@ const LAST_RUNS: Duration = Duration::from_millis(600);
 #[derive(Debug)]
 pub(super) struct Pool {
     program: Program,
-    watchdog: Mutex<Watchdog>,
     /// The processes that no run uses now.
     idle: Mutex<Vec<Talker>>,
     /// The first thing that went wrong at a reset. After it, no process is used again.
@@ -44,15 +43,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Pool {
-    pub(super) fn new(program: Program) -> Result<Self, HostError> {
-        Ok(Self {
+    pub(super) fn new(program: Program) -> Self {
+        Self {
             program,
-            watchdog: Mutex::new(Watchdog::start()?),
             idle: Mutex::default(),
             trouble: OnceLock::new(),
             hung: Mutex::default(),
             until: OnceLock::new(),
-        })
+        }
     }
 
     /// Returns `count` processes, and starts those that are missing. All of them begin side by
@@ -80,7 +78,7 @@ impl Pool {
 
     /// Starts a process.
     pub(super) fn start(&self) -> Result<Talker, HostError> {
-        Process::spawn(&self.program, &mut lock(&self.watchdog)).map(Talker::new)
+        Process::spawn(&self.program).map(Talker::new)
     }
 
     /// Takes back the processes that a run does not need any more.
@@ -94,7 +92,6 @@ impl Pool {
         talkers.iter().for_each(|talker| talker.process.signal(Signal::SIGKILL));
         for talker in &mut talkers {
             talker.process.kill();
-            lock(&self.watchdog).release(talker.process.group());
         }
     }
 
@@ -170,8 +167,6 @@ impl From<HostError> for Unready {
 
 impl Drop for Pool {
     fn drop(&mut self) {
-        // The idle processes must end before the watchdog does: it would kill them, too, but not
-        // wait for them.
         let idle = std::mem::take(&mut *lock(&self.idle));
         self.end(idle);
     }

@@ -42,7 +42,7 @@ const OWN: &str = "program ";
 pub(super) struct Campaign {
     pub(super) node: String,
     pub(super) workload: String,
-    /// The options that change the worlds.
+    /// The options that change the clusters.
     pub(super) options: String,
     /// The fingerprint of splitbrain's sources, or [`OWN`] and that of a user's program.
     pub(super) program: String,

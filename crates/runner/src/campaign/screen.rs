@@ -45,7 +45,7 @@ fn without_result(union: &Union) -> String {
     format!("no results for the seeds {}{more}", ranges.join(", "))
 }
 
-/// The verdict on a campaign in which worlds have failed, or results differ.
+/// The verdict on a campaign in which clusters have failed, or results differ.
 fn failed(union: &Union, elapsed: Duration) -> String {
     let Union { campaign, tally, different, .. } = union;
     let worlds = plural(tally.worlds, "cluster");

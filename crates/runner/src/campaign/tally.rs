@@ -1,7 +1,7 @@
-//! The sum of the results of worlds.
+//! The sum of the results of clusters.
 //!
 //! RULES       Addition is commutative and associative. So the sum does not depend on the order in
-//!             which worlds, units and folders are added.
+//!             which clusters, units and folders are added.
 
 use std::collections::BTreeMap;
 
@@ -9,29 +9,29 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::{Finding, Fingerprint};
 use splitbrain_sim::Metrics;
 
-/// The number of failing worlds that are kept: those with the lowest seeds.
+/// The number of failing clusters that are kept: those with the lowest seeds.
 const FAILURES_MAX: usize = 10;
 
-/// The results of some worlds, added up.
+/// The results of some clusters, added up.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Tally {
     pub(super) worlds: u64,
-    /// The sum of a hash for each world, so it does not depend on their order.
+    /// The sum of a hash for each cluster, so it does not depend on their order.
     #[serde(with = "hex")]
     pub(super) digest: u64,
-    /// How many worlds failed, by their worst finding.
+    /// How many clusters failed, by their worst finding.
     pub(super) findings: BTreeMap<String, u64>,
-    /// The first failing worlds, by their seeds.
+    /// The first failing clusters, by their seeds.
     pub(super) failures: BTreeMap<u64, Failure>,
-    /// The number of worlds that could not be judged.
+    /// The number of clusters that could not be judged.
     pub(super) undecided: u64,
-    /// The first world that could not be judged, and the reason.
+    /// The first cluster that could not be judged, and the reason.
     pub(super) why_undecided: Option<(u64, String)>,
     pub(super) metrics: Metrics,
 }
 
-/// A world in which the node failed. Its seed repeats the run.
+/// A cluster in which the node failed. Its seed repeats the run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Failure {
@@ -40,7 +40,7 @@ pub(super) struct Failure {
 }
 
 impl Tally {
-    /// The tally of one world.
+    /// The tally of one cluster.
     pub(super) fn of(
         seed: u64,
         digest: u64,
@@ -63,7 +63,7 @@ impl Tally {
         }
     }
 
-    /// Adds the results of other worlds.
+    /// Adds the results of other clusters.
     pub(super) fn add(&mut self, other: Self) {
         self.worlds += other.worlds;
         self.digest = self.digest.wrapping_add(other.digest);
@@ -82,7 +82,7 @@ impl Tally {
         self.metrics.add(&other.metrics);
     }
 
-    /// The number of worlds that failed.
+    /// The number of clusters that failed.
     pub(super) fn failed(&self) -> u64 {
         self.findings.values().sum()
     }
@@ -107,7 +107,7 @@ mod hex {
 mod tests {
     use super::*;
 
-    /// A world that fails if its seed is a multiple of three.
+    /// A cluster that fails if its seed is a multiple of three.
     fn world(seed: u64) -> Tally {
         let id = if seed.is_multiple_of(2) { "G1a" } else { "G1b" };
         let finding = Finding::new(id, format!("at {seed}"));

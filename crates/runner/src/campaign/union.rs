@@ -106,8 +106,8 @@ impl Union {
         Ok(Self { campaign, wanted, missing, tally, different })
     }
 
-    /// Invalid if a world (the run of one seed) failed, or if two results for the same seeds
-    /// differ. Unknown if results are missing, or if no world could be judged.
+    /// Invalid if a cluster (the run of one seed) failed, or if two results for the same seeds
+    /// differ. Unknown if results are missing, or if no cluster could be judged.
     pub(super) fn validity(&self) -> Validity {
         if self.tally.failed() > 0 || !self.different.is_empty() {
             Validity::Invalid
@@ -230,7 +230,7 @@ mod tests {
         Campaign { node, workload, options, program }
     }
 
-    /// Every seventh world fails.
+    /// Every seventh cluster fails.
     fn tally(seeds: &Range<u64>, twist: u64) -> Tally {
         let mut tally = Tally::default();
         let failed = Finding::new("LIN-STALE-READ", "an old value");

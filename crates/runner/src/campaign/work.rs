@@ -1,9 +1,9 @@
-//! Runs the worlds of a campaign on all cores.
+//! Runs the clusters of a campaign on all cores.
 //!
 //! IDEA        The threads take small chunks of seeds, so that even a single unit uses all cores. A
 //!             unit is complete when the tallies of its chunks have all its seeds.
-//! RULES       The first world of each unit runs several times, to see whether the node always does
-//!             the same: see `campaign.rs` in the crate `lab`.
+//! RULES       The first cluster of each unit runs several times, to see whether the node always
+//!             does the same: see `campaign.rs` in the crate `lab`.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,7 +19,7 @@ use super::result_file::{Campaign, Content};
 use super::tally::Tally;
 use crate::error::{Context, Result};
 
-/// The number of worlds that a thread takes at once.
+/// The number of clusters that a thread takes at once.
 const CHUNK: usize = 16;
 
 /// Units to run.
@@ -111,7 +111,7 @@ impl Work<'_> {
         let run = run(self.subject, &recipe, Detail::Verdict)?;
         let is_unknown = run.verdict.validity() == Validity::Unknown;
         let undecided = run.verdict.undecided.first().filter(|_| is_unknown).cloned();
-        // The digest of a campaign with this world alone.
+        // The digest of a campaign with this cluster alone.
         let mut digest = Fingerprint::default();
         digest.word(run.digest);
         let digest = std::hash::Hasher::finish(&digest);
@@ -124,7 +124,7 @@ impl Work<'_> {
         Content { campaign: campaign.clone(), seeds, wanted, tally }
     }
 
-    /// Runs a world several times, to check that the node always does the same.
+    /// Runs a cluster several times, to check that the node always does the same.
     fn first(&self, seed: u64) -> Result<Option<Tally>, RecipeError> {
         let plan = Plan { seeds: seed..seed + 1, threads: 1, ..self.plan.clone() };
         let control = Control { progress: &|_| (), stop: self.stop };

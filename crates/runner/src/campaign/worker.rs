@@ -66,7 +66,7 @@ pub trait Taken: Sync {
     fn give_back(&self) -> Result<()>;
 }
 
-/// The number of worlds that each thread should get from one request for work.
+/// The number of clusters that each thread should get from one request for work.
 const WORLDS_PER_THREAD: u64 = 64;
 
 /// A worker of a campaign.

@@ -1,10 +1,11 @@
 //! The layout of a cluster: the ports of its servers, and the cables between them.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::SocketAddr;
 
 use mio::Registry;
 use splitbrain_core::NodeId;
+use splitbrain_process::Ports;
 
 use super::cables::Cables;
 use super::placeholders::{self, Values, uses};
@@ -27,8 +28,7 @@ pub(super) struct Layout {
     pub(super) cables: Cables,
     /// An address for one more server.
     pub(super) unused: SocketAddr,
-    /// Sockets that reserve the ports of servers that are down: see [`free_addresses`].
-    pub(super) claims: Vec<UdpSocket>,
+    pub(super) ports: Ports,
 }
 
 impl Layout {
@@ -38,7 +38,8 @@ impl Layout {
         wiring: Wiring,
         registry: &Registry,
     ) -> io::Result<Self> {
-        let (mut addresses, claims) = free_addresses(2 * usize::from(options.servers) + 1)?;
+        let ports = Ports::reserve(2 * usize::from(options.servers) + 1)?;
+        let mut addresses = ports.addresses.clone();
         let probes = addresses.split_off(options.servers.into());
         let cables =
             Cables::new(if wiring == Wiring::Direct { &[] } else { &addresses }, registry)?;
@@ -50,7 +51,7 @@ impl Layout {
             server.probes = (wiring == Wiring::Direct).then_some(probes[node.index()]);
             servers.push(server);
         }
-        Ok(Self { servers, cables, unused: probes[addresses.len()], claims })
+        Ok(Self { servers, cables, unused: probes[addresses.len()], ports })
     }
 
     /// For any other program.
@@ -64,7 +65,8 @@ impl Layout {
             return Err(io::Error::other("advertised addresses need Linux; use {peers}"));
         }
         let count = usize::from(options.servers);
-        let (addresses, claims) = free_addresses(3 * count + 1)?;
+        let ports = Ports::reserve(3 * count + 1)?;
+        let addresses = ports.addresses.clone();
         let has_two_ports = uses(&arguments, |name| matches!(name, "peer-listen" | "peer-port"));
         let for_peers = &addresses[if has_two_ports { count } else { 0 }..][..count];
         let cables = Cables::new(for_peers, registry)?;
@@ -86,25 +88,6 @@ impl Layout {
             let why = "the arguments lack {listen} or {port}, at which clients ask the server";
             return Err(io::Error::other(why));
         }
-        Ok(Self { servers, cables, unused: addresses[3 * count], claims })
+        Ok(Self { servers, cables, unused: addresses[3 * count], ports })
     }
-}
-
-/// Unused addresses on this machine, each with a socket that reserves its port.
-///
-/// Another run must not take the port of a server that is down. So a run also opens the UDP ports
-/// with the same numbers, which the servers do not need, and other runs avoid these numbers.
-/// Outgoing connections do not take the ports either: the system chooses higher ones for them.
-fn free_addresses(count: usize) -> io::Result<(Vec<SocketAddr>, Vec<UdpSocket>)> {
-    let free = (10_000..30_000).filter_map(|port| {
-        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let claim = UdpSocket::bind(address).ok()?;
-        TcpListener::bind(address).ok()?;
-        Some((address, claim))
-    });
-    let found: (Vec<_>, Vec<_>) = free.take(count).unzip();
-    if found.0.len() < count {
-        return Err(io::Error::other("this machine has no free ports"));
-    }
-    Ok(found)
 }

@@ -12,11 +12,9 @@
 //!             4. The run goes on after its time until each action has taken effect, or has missed
 //!                a few times. So the verdict does not depend on the speed of the machine.
 
-use std::fmt;
 use std::io::{self, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
-use std::str::FromStr;
 use std::time::Duration;
 
 use splitbrain_core::{
@@ -25,30 +23,11 @@ use splitbrain_core::{
 use splitbrain_interrupt::Interrupt;
 
 use super::servers::{Place, Server};
-use super::{Chaos, Counted, HasError, Options, Run, SETTLE_MAX, Wiring, evidence, folders};
+use super::traffic::{Traffic, Typed};
+use super::{Action, Chaos, News, Options, SETTLE_MAX, Wiring, evidence, folders};
 use crate::Reach;
 use crate::disk::has_data;
 use crate::remote::Remote;
-
-/// What an operator does.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-#[non_exhaustive]
-pub enum Action {
-    /// Copies a server's folder, and later puts the copy back.
-    Restore,
-    /// Starts a server whose log has lost its end.
-    CutLog,
-    /// Deletes a server's folder.
-    Delete,
-    /// Starts a server with the folder of another cluster, and later with its own.
-    WrongFolder,
-    /// Begins a new cluster with a copy of a folder, beside the running one.
-    TryBackup,
-    /// Restarts a server with nothing but its name and its folder.
-    FewerOptions,
-    /// Removes a server, and adds another one at its address.
-    Replace,
-}
 
 /// The time in which the clients write between two steps.
 const WORK: Duration = ms(400);
@@ -61,121 +40,62 @@ const PROBES_MAX: Duration = ms(5_000);
 /// After the time limit, an action is given up when it has missed this often.
 const MISSES_MAX: usize = 3;
 
-impl Action {
-    /// All actions.
-    pub const ALL: &[Self] = &[
-        Self::Restore,
-        Self::CutLog,
-        Self::Delete,
-        Self::WrongFolder,
-        Self::TryBackup,
-        Self::FewerOptions,
-        Self::Replace,
-    ];
-
-    /// The name on the command line.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Restore => "restore",
-            Self::CutLog => "cut-log",
-            Self::Delete => "delete",
-            Self::WrongFolder => "wrong-folder",
-            Self::TryBackup => "try-backup",
-            Self::FewerOptions => "fewer-options",
-            Self::Replace => "replace",
+impl<'a> Chaos<'a> {
+    /// Starts built-in servers that reach one another directly, and what these actions need.
+    pub(super) fn with_operator(
+        options: &'a Options,
+        actions: &[Action],
+        traffic: Box<dyn Traffic>,
+        interrupt: &'a Interrupt,
+    ) -> io::Result<Self> {
+        if options.servers < 3 || actions.is_empty() {
+            return Err(io::Error::other("an operator needs an action, and three servers or more"));
         }
-    }
-
-    fn sentence(self, server: NodeId) -> String {
-        match self {
-            Self::Restore => format!("{server} gets an old copy of its folder"),
-            Self::CutLog => format!("the log of {server} loses its end"),
-            Self::Delete => format!("the folder of {server} is deleted"),
-            Self::WrongFolder => format!("{server} gets the folder of another cluster"),
-            Self::TryBackup => format!("a copy of {server} begins a new cluster"),
-            Self::FewerOptions => format!("{server} restarts without its addresses"),
-            Self::Replace => format!("{server} is removed, and a new server joins"),
+        let other = Options {
+            folder: options.folder.join("data/other"),
+            seed: !options.seed,
+            ..options.clone()
+        };
+        if actions.contains(&Action::WrongFolder) {
+            let traffic = Box::new(Typed::built_in(other.seed, None));
+            Chaos::started(&other, Wiring::Direct, traffic, interrupt)?.work(WORK)?;
         }
+        Self::started(options, Wiring::Direct, traffic, interrupt)
     }
-}
 
-impl fmt::Display for Action {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-impl FromStr for Action {
-    type Err = String;
-
-    fn from_str(name: &str) -> Result<Self, String> {
-        let names: Vec<&str> = Self::ALL.iter().map(|action| action.name()).collect();
-        let known = Self::ALL.iter().find(|action| action.name() == name);
-        known.copied().ok_or_else(|| format!("one of {}", names.join(", ")))
-    }
-}
-
-/// Lets an operator do these actions, in rounds of random order, until the time is over or the
-/// history has an error. Each action is done at least once, even if that takes longer. The faults
-/// of the options are not used. `tell` hears of each action.
-///
-/// # Errors
-/// When there are fewer than three servers, or they cannot be started.
-pub fn operate(
-    options: &Options,
-    actions: &[Action],
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Time, &str),
-    has_error: HasError,
-) -> io::Result<Run> {
-    run(options, actions, interrupt, tell, has_error).map(|counted| counted.run)
-}
-
-pub(super) fn run(
-    options: &Options,
-    actions: &[Action],
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Time, &str),
-    has_error: HasError,
-) -> io::Result<Counted> {
-    if options.servers < 3 || actions.is_empty() {
-        return Err(io::Error::other("an operator needs an action, and three servers or more"));
-    }
-    let other = Options {
-        folder: options.folder.join("data/other"),
-        seed: !options.seed,
-        ..options.clone()
-    };
-    if actions.contains(&Action::WrongFolder) {
-        Chaos::started(&other, Wiring::Direct, None, interrupt)?.work(WORK)?;
-    }
-    let mut chaos = Chaos::started(options, Wiring::Direct, Some(has_error), interrupt)?;
-    let mut round = Vec::new();
-    let listens = |it: &Server| it.probes.is_some_and(|at| TcpStream::connect(at).is_ok());
-    let has_probes = chaos.wait(PROBES_MAX, |chaos| chaos.servers.iter().any(listens))?;
-    for action in actions {
-        let otherwise = if has_probes { evidence::TOO_SHORT } else { evidence::NO_PROBES };
-        chaos.tally.expect(action.name(), otherwise);
-    }
-    let began = chaos.record.now();
-    while has_probes && !chaos.is_over() {
-        let now = chaos.record.now();
-        if chaos.record.traffic.has_found_error(now) {
-            break;
+    /// Lets an operator work until the time is over, or the history has an error.
+    pub(super) fn operate(
+        &mut self,
+        actions: &[Action],
+        tell: &mut dyn FnMut(News<'_>),
+    ) -> io::Result<()> {
+        let mut round = Vec::new();
+        let listens = |it: &Server| it.probes.is_some_and(|at| TcpStream::connect(at).is_ok());
+        let has_probes = self.wait(PROBES_MAX, |it| it.servers.iter().any(listens))?;
+        for action in actions {
+            let otherwise = if has_probes { evidence::TOO_SHORT } else { evidence::NO_PROBES };
+            self.tally.expect(action.name(), otherwise);
         }
-        if chaos.record.now() >= began + options.time_limit {
-            let is_owed = |it: &Action| matches!(chaos.tally.so_far(it.name()), (..MISSES_MAX, 0));
-            round = actions.iter().copied().filter(is_owed).collect(); // rule 4
-        } else if round.is_empty() {
-            round = actions.to_vec();
-            chaos.rng.shuffle(&mut round);
+        let began = self.record.now();
+        while has_probes && !self.is_over() {
+            let now = self.record.now();
+            if self.record.traffic.has_found_error(now) {
+                break;
+            }
+            if self.record.now() >= began + self.options.time_limit {
+                let is_owed =
+                    |it: &Action| matches!(self.tally.so_far(it.name()), (..MISSES_MAX, 0));
+                round = actions.iter().copied().filter(is_owed).collect(); // rule 4
+            } else if round.is_empty() {
+                round = actions.to_vec();
+                self.rng.shuffle(&mut round);
+            }
+            let at = Time::ZERO + self.record.now().since(began);
+            let Some(action) = round.pop() else { break };
+            self.act(action, &mut |sentence| tell(News::Action(at, sentence)))?;
         }
-        let at = Time::ZERO + chaos.record.now().since(began);
-        let Some(action) = round.pop() else { break };
-        chaos.act(action, &mut |sentence| tell(at, sentence))?;
+        Ok(())
     }
-    chaos.read_all()?;
-    Ok(chaos.finish().counted())
 }
 
 /// The actions. A server is named by its place, which a new server takes over.
@@ -352,7 +272,7 @@ impl Chaos<'_> {
                 self.servers[place.index()].stop();
                 self.wait(SETTLE_MAX, |chaos| !chaos.servers[place.index()].is_running())?;
             }
-            self.servers[place.index()].kill()?;
+            self.servers[place.index()].kill();
             self.servers[place.index()].await_death();
             let why = self.record.text("stopped");
             self.record.event(*place, EventKind::Crash { why, lost: 0 });

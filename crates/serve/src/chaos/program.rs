@@ -1,13 +1,14 @@
-//! The description of any program with sockets of its own: how it is asked, and what it promises.
+//! The description of a program with sockets of its own: how it is asked, and what it promises.
 
 use std::time::Duration;
 
 use splitbrain_core::NodeId;
 
+use super::action::Action;
 use super::script::Order;
 use crate::Protocol;
 
-/// The settings for a program that knows nothing of splitbrain.
+/// What is known of the program of the servers, and what is done to them besides faults.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Program {
@@ -29,6 +30,10 @@ pub struct Program {
     pub recovery: Duration,
     /// The time without requests before the last reads, in workloads whose servers may lag.
     pub settle: Duration,
+    /// For the built-in server, in place of faults: an operator does these actions, in rounds of
+    /// random order. Each is done at least once, even if that takes longer than the time limit.
+    pub operator: Option<Vec<Action>>,
+    pub(super) is_built_in: bool,
 }
 
 impl Program {
@@ -44,7 +49,15 @@ impl Program {
             timeout: Duration::from_secs(2),
             recovery: Duration::from_secs(30),
             settle: Duration::from_secs(5),
+            operator: None,
+            is_built_in: false,
         }
+    }
+
+    /// A program that takes the options of `splitbrain serve raft`, for the workload `lin-kv`. Of
+    /// its other settings, only `rolling_restart` and `operator` count.
+    pub fn built_in() -> Self {
+        Self { is_built_in: true, ..Self::new(Protocol::Redis) }
     }
 
     /// Checks that the orders fit a run with this number of servers.
@@ -58,7 +71,7 @@ impl Program {
             let wrong = |why: String| Err(format!("the order {:?}: {why}", order.request));
             for node in [order.to, order.adds, order.removes].into_iter().flatten() {
                 if node.0 >= servers {
-                    return wrong(format!("there is no {node}; see --cluster and --spare"));
+                    return wrong(format!("there is no {node}; see --nodes and --spare"));
                 }
                 if gone.contains(&node) {
                     return wrong(format!("an earlier order removes {node}"));

@@ -18,11 +18,10 @@ use splitbrain_core::workload::Workload;
 use splitbrain_core::{
     DiskLoss, EventKind, Fault, Finding, History, Injection, Moment, NodeId, Target, Time,
 };
-use splitbrain_interrupt::Interrupt;
 
 use super::program::Program;
 use super::traffic::Service;
-use super::{Chaos, Counted, Options, Progress, Run, Wiring, evidence};
+use super::{Chaos, Progress, evidence};
 
 /// The clients wait this long for an answer: longer than a server does before it gives up.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -31,32 +30,6 @@ const WORK: Duration = Duration::from_millis(500);
 
 /// A server, and the time from its new start until all servers answered.
 pub(super) type Restart = (NodeId, Range<Time>);
-
-/// Restarts all servers `rounds` times, one after the other, while clients send requests. The run
-/// has a finding if a request fails. The faults and the time limit of the options are not used.
-///
-/// # Errors
-/// When the servers cannot be started.
-pub fn rolling_restart(
-    options: &Options,
-    rounds: u32,
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Progress),
-) -> io::Result<Run> {
-    run(options, rounds, interrupt, tell).map(|counted| counted.run)
-}
-
-pub(super) fn run(
-    options: &Options,
-    rounds: u32,
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(Progress),
-) -> io::Result<Counted> {
-    let mut chaos = Chaos::started(options, Wiring::Cables, None, interrupt)?;
-    chaos.roll(rounds, tell)?;
-    chaos.read_all()?;
-    Ok(chaos.finish().counted())
-}
 
 /// The finding, if requests got no answer or were refused. Before `began`, they may fail: the
 /// servers start for the first time.

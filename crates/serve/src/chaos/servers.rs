@@ -1,24 +1,19 @@
 //! The servers of a run: processes that are killed, suspended and started again.
 //!
-//! RULES       1. Signals are sent only to processes that this process has started, and to
-//!                their process groups: a script may run the real server as its child.
-//!             2. No server outlives the run. Each ends when its input does, even if this process
-//!                is killed. A suspended one gets a SIGHUP from the system then, because it has a
-//!                process group of its own. Another program than ours may ignore its input, so a
-//!                guard in its group waits for the end of this process, and then kills the group.
+//! RULES       Signals are sent only to processes that this process has started, and to their
+//!             process groups: a script may run the real server as its child.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::net::{SocketAddr, TcpStream};
-use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use nix::sys::signal::{Signal, kill, killpg};
-use nix::unistd::Pid;
 use splitbrain_core::{ClockFault, NodeId, Rng};
 use splitbrain_maelstrom::protocol::shown;
+use splitbrain_process::{Group, Signal};
 
 use super::Options;
 use super::placeholders::Values;
@@ -27,8 +22,6 @@ use crate::disk::{cut_power, set_broken};
 
 /// The longest wait until the killed children of a server have ended.
 const DEATH_MAX: Duration = Duration::from_secs(3);
-/// The script of a guard (rule 2).
-const GUARD: &str = "trap '' HUP TERM; read line; kill -s KILL 0";
 
 /// A server, whether it runs or not.
 #[derive(Debug)]
@@ -43,7 +36,6 @@ pub(super) struct Server {
     pub(super) listen: SocketAddr,
     /// The values of its placeholders, unless it takes the options of the built-in server.
     pub(super) values: Option<Values>,
-    guard: Option<Child>,
     /// Whether it is gone for ever.
     pub(super) is_removed: bool,
     /// The value of `--peers`.
@@ -51,7 +43,7 @@ pub(super) struct Server {
     /// The arguments that never change.
     command: Vec<String>,
     program: PathBuf,
-    process: Option<Child>,
+    process: Option<Group>,
     /// The folder with the data of all servers.
     data: PathBuf,
     /// The file with its messages for people, and how much of it was read.
@@ -148,7 +140,6 @@ impl Server {
             probes: None,
             listen,
             values,
-            guard: None,
             is_removed: false,
             peers: String::new(),
             command,
@@ -201,7 +192,7 @@ impl Server {
     /// Kills it for ever, and deletes its folder.
     pub(super) fn remove(&mut self) -> io::Result<()> {
         self.is_removed = true;
-        self.kill()?;
+        self.kill();
         self.await_death();
         if self.outlives {
             let why = "cannot be removed: a part of it runs outside its process group";
@@ -223,7 +214,7 @@ impl Server {
         }
         let output = File::options().append(true).open(&self.output)?;
         let mut command = Command::new(&self.program);
-        command.args(&self.command).stdin(Stdio::piped()).process_group(0); // rule 2
+        command.args(&self.command).stdin(Stdio::piped());
         if self.values.is_some() {
             command.stdout(output.try_clone()?);
         } else {
@@ -231,13 +222,7 @@ impl Server {
         }
         command.stderr(output);
         let named = |error| io::Error::other(format!("{}: {error}", self.program.display()));
-        self.process = Some(command.spawn().map_err(named)?);
-        if let Some(group) = self.pid().filter(|_| self.values.is_some()) {
-            let mut guard = Command::new("/bin/sh");
-            guard.args(["-c", GUARD]).process_group(group.as_raw()).stdin(Stdio::piped());
-            // An error: the server has ended already.
-            self.guard = guard.stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok();
-        }
+        self.process = Some(Group::spawn(&mut command).map_err(named)?);
         (self.is_leaving, self.outlives) = (false, false);
         if self.clock != ClockError::default() {
             self.tell_clock();
@@ -247,7 +232,8 @@ impl Server {
 
     /// Asks it to end, as an operator does.
     pub(super) fn stop(&mut self) {
-        self.is_leaving = self.pid().is_some_and(|pid| kill(pid, Signal::SIGTERM).is_ok());
+        self.is_leaving =
+            self.process.as_ref().is_some_and(|it| it.signal_program(Signal::SIGTERM));
     }
 
     pub(super) const fn is_running(&self) -> bool {
@@ -255,15 +241,8 @@ impl Server {
     }
 
     /// Kills it. Returns whether it was running.
-    pub(super) fn kill(&mut self) -> io::Result<bool> {
-        self.signal(Signal::SIGKILL);
-        let Some(mut process) = self.process.take() else { return Ok(false) };
-        process.kill()?; // it may have left its group
-        process.wait()?;
-        if let Some(mut guard) = self.guard.take() {
-            guard.wait()?;
-        }
-        Ok(true)
+    pub(super) fn kill(&mut self) -> bool {
+        self.process.take().is_some()
     }
 
     /// After the end of its process: waits until its port is closed, and notes if it stays open.
@@ -283,16 +262,12 @@ impl Server {
 
     /// Its process group, if it runs.
     pub(super) fn group(&self) -> Option<u32> {
-        self.process.as_ref().map(Child::id)
-    }
-
-    fn pid(&self) -> Option<Pid> {
-        i32::try_from(self.group()?).ok().map(Pid::from_raw)
+        self.process.as_ref().map(|group| group.child.id())
     }
 
     /// Suspends it, or lets it go on. Returns whether it was running.
     pub(super) fn signal(&self, signal: Signal) -> bool {
-        self.pid().is_some_and(|group| killpg(group, signal).is_ok())
+        self.process.as_ref().is_some_and(|group| group.signal(signal))
     }
 
     /// Deletes what the server had not synced, as a power cut does. The server must be down.
@@ -335,22 +310,22 @@ impl Server {
 
     /// Tells the server the error of its clocks. A server that is down hears of it when it starts.
     fn tell_clock(&mut self) {
-        if let Some(input) = self.process.as_mut().and_then(|process| process.stdin.as_mut()) {
+        if let Some(input) = self.process.as_mut().and_then(|process| process.child.stdin.as_mut())
+        {
             _ = input.write_all(self.clock.line().as_bytes()); // an error: it has just ended
         }
     }
 
     /// Whether it has ended although nobody had killed or stopped it. The end by a disk that fails
     /// is expected.
-    pub(super) fn ended(&mut self) -> io::Result<Option<Ended>> {
-        let Some(process) = &mut self.process else { return Ok(None) };
-        let Some(status) = process.try_wait()? else { return Ok(None) };
-        self.kill()?; // the children that it has left
+    pub(super) fn ended(&mut self) -> Option<Ended> {
+        let status = self.process.as_mut()?.ended()?;
+        self.process = None;
         // A shell and Java report a signal as an exit status above 128.
         let signal = status.signal().or_else(|| Some(status.code()? - 128));
         let is_stopped = self.values.is_some() && signal == Some(Signal::SIGTERM as i32);
         if self.is_leaving && (status.success() || is_stopped) {
-            return Ok(None);
+            return None;
         }
         let text = self.log();
         let says = |line: &&str| !line.trim().is_empty() && !line.starts_with(OBEYS);
@@ -358,7 +333,7 @@ impl Server {
         let last = lines.last().copied().unwrap_or_default();
         if self.broken > 0 || last.contains(crate::disk::ON_REQUEST) {
             self.has_failed = true;
-            return Ok(None);
+            return None;
         }
         let panic = lines.iter().rposition(|line| line.contains("panicked at"));
         let (id, why) = match panic.and_then(|at| lines.get(at..at + 2)) {
@@ -371,7 +346,7 @@ impl Server {
                 ("PROTO-EXIT", why.trim_start_matches("error: ").into())
             }
         };
-        Ok(Some(Ended { id, how: format!("{} ({status})", shown(why.as_bytes())) }))
+        Some(Ended { id, how: format!("{} ({status})", shown(why.as_bytes())) })
     }
 
     /// The messages for people that it has written since the last call.
@@ -389,10 +364,4 @@ impl Server {
 
 fn accepts(address: SocketAddr) -> bool {
     TcpStream::connect_timeout(&address, DEATH_MAX).is_ok()
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        _ = self.kill(); // an error: it has already ended
-    }
 }

@@ -5,9 +5,6 @@
 //!                proportion to the time.
 
 use splitbrain_core::Key;
-use splitbrain_core::workload::chat::Chat;
-use splitbrain_core::workload::txn_list_append::TxnListAppend;
-use splitbrain_core::workload::txn_rw_register::TxnRwRegister;
 use splitbrain_core::workload::{Draw, Workload};
 
 /// Reads that show everything become rarer after this number of requests.
@@ -40,7 +37,7 @@ impl<W: Workload> Source<W> for Generator {
         loop {
             let request = W::generate(Draw::new(self.key, self.index));
             self.index += 1;
-            let is_long = (W::SHOWS_ALL || W::NAME == Chat::NAME) && W::is_query(&request);
+            let is_long = (W::SHOWS_ALL || W::HAS_LONG_READS) && W::is_query(&request);
             let count = u64::from(self.index);
             if !is_long || self.key.at(count) % count < ALL_READS_UNTIL {
                 return request; // rule 2
@@ -50,7 +47,7 @@ impl<W: Workload> Source<W> for Generator {
 
     fn last(&self, clients: usize) -> Last<W::Request> {
         let read = |index| W::last(Draw::new(self.key, index));
-        if ![TxnListAppend::NAME, TxnRwRegister::NAME].contains(&W::NAME) {
+        if !W::HAS_TRANSACTIONS {
             return Last::Each((self.index..).take(clients).filter_map(read).collect());
         }
         let moments = (0..self.index).step_by(STRIDE).chain([self.index]);

@@ -14,9 +14,10 @@ use splitbrain_core::{
 };
 
 use super::dialect::{Dialect, Parsed, json, redis};
+use super::program::Program;
 use super::requests::{self, Requests};
 use super::source::{Generator, Last, Source};
-use super::watch::{HasError, Watch};
+use super::watch::Watch;
 use crate::Protocol;
 
 /// The stream of random numbers for requests.
@@ -84,18 +85,23 @@ impl Service {
 
 impl Typed<LinKv> {
     /// For the built-in server.
-    pub(super) fn built_in(seed: u64, has_error: Option<HasError>) -> Self {
+    pub(super) fn built_in(seed: u64, watch: Option<Watch<LinKv>>) -> Self {
         let source = Box::new(Requests::new(Key::new(seed).derive(REQUESTS).rng()));
         let dialect = Dialect::<LinKv> {
             read: |bytes, request, _| Ok(requests::read(bytes, request)),
             ..redis::REGISTERS
         };
-        Self::with(source, dialect, has_error.map(Watch::new))
+        Self::with(source, dialect, watch)
     }
 }
 
 impl<W: Workload> Typed<W> {
-    pub(super) fn new(protocol: Protocol, seed: u64, watch: Watch<W>) -> Result<Self, String> {
+    pub(super) fn new(program: &Program, seed: u64, watch: Watch<W>) -> Result<Self, String> {
+        if program.is_built_in {
+            let traffic = same(Typed::built_in(seed, same(watch)));
+            return traffic.ok_or_else(|| format!("the built-in server has no {}", W::NAME));
+        }
+        let protocol = program.protocol;
         let dialect = match protocol {
             Protocol::Json => Some(json::dialect()),
             Protocol::Redis => same(redis::REGISTERS).or_else(|| same(redis::LISTS)),

@@ -11,16 +11,12 @@ use std::thread::{JoinHandle, spawn};
 use std::time::Duration;
 
 use splitbrain_core::workload::Workload;
-use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{History, Time};
 
 /// The shortest pause between two judgements.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 /// A longer pause is the time so far, divided by this number.
 const PAUSE_DIVISOR: u32 = 4;
-
-/// A judge: returns whether a history has an error. Open requests have an unknown outcome.
-pub type HasError = fn(&History<LinKv>) -> bool;
 
 type Judge<W> = dyn Fn(&History<W>) -> bool + Send + Sync;
 

@@ -17,7 +17,7 @@ use splitbrain_algorithms::raft::Configuration;
 use splitbrain_core::NodeId;
 
 use super::Bytes;
-use super::request::Answer;
+use super::request::{Answer, Change};
 use crate::Address;
 
 /// The addresses at which servers find one another.
@@ -25,17 +25,6 @@ pub(crate) type Addresses = BTreeMap<NodeId, Address>;
 
 /// The maximum number of members. More voters would only make each write slower.
 const MEMBERS_MAX: usize = 9;
-
-/// A change that a person requests.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum Change {
-    /// The server at this address wants to be a member, perhaps in place of another one.
-    Join(NodeId, Address, Option<NodeId>),
-    /// This member shall go.
-    Remove(NodeId),
-    /// The change in progress shall end, if it is not decided yet.
-    Cancel,
-}
 
 /// What a server without data learns when it joins.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -1,9 +1,10 @@
 //! The requests of the store's clients, and the answers.
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::Api;
+use splitbrain_core::{Api, NodeId};
 
-use super::{Bytes, Change};
+use super::Bytes;
+use crate::Address;
 
 /// The interface of the store: keys and values are byte strings.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -166,4 +167,15 @@ impl Write {
             Self::All(requests) => requests.iter().map(Request::bytes).sum(),
         }
     }
+}
+
+/// A change that a person requests.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum Change {
+    /// The server at this address wants to be a member, perhaps in place of another one.
+    Join(NodeId, Address, Option<NodeId>),
+    /// This member shall go.
+    Remove(NodeId),
+    /// The change in progress shall end, if it is not decided yet.
+    Cancel,
 }

@@ -95,8 +95,8 @@ fn rounds() -> u64 {
     if std::env::var_os("SLOW").is_some() { 5 } else { 1 }
 }
 
-/// Runs the store in these worlds. Every history must be linearizable, and every cluster must work
-/// again after its faults.
+/// Runs the store in these clusters. Every history must be linearizable, and every cluster must
+/// work again after its faults.
 fn survives(config: impl Fn(u64) -> Config) {
     let judging = Judging { judge: |history, _| LinKv::judge(history), write: |_| String::new() };
     let store = Hosted::<Registers>::new("store", judging);

@@ -11,9 +11,7 @@ use splitbrain_core::{
 };
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::Judge as _;
-use splitbrain_serve_units::chaos::{
-    Action, Options, chaos, chaos_until_error, draw_power_cuts, operate,
-};
+use splitbrain_serve_units::chaos::{Action, Options, Program, Tested, draw_power_cuts, test};
 use splitbrain_serve_units::{planted, simulated};
 
 fn server() -> PathBuf {
@@ -78,10 +76,17 @@ fn options(bug: &str, seed: u64, faults: Vec<Injection>) -> Options {
 
 /// What chaos finds in a server with this bug.
 fn found(bug: &str, seed: u64, faults: Vec<Injection>) -> Vec<Finding> {
-    let options = options(bug, seed, faults);
-    let mut run = chaos(&options, &Interrupt::default(), &mut |_| {}).expect("the servers start");
-    run.findings.extend(LinKv::judge(&run.history).findings);
-    run.findings
+    let Tested { history, observed, .. } = run(&options(bug, seed, faults), &Program::built_in());
+    [observed.findings, LinKv::judge(&history).findings].concat()
+}
+
+fn run(options: &Options, program: &Program) -> Tested<LinKv> {
+    test(options, program, &Interrupt::default(), &mut |_| {}, has_error)
+        .expect("the servers start")
+}
+
+fn has_error(history: &History<LinKv>) -> bool {
+    !LinKv::judge(history).findings.is_empty()
 }
 
 /// The servers run in real time, and a busy machine may spoil the moment for a bug. So there are
@@ -126,12 +131,10 @@ fn a_read_of_an_old_state_is_found() {
 
 #[test]
 fn a_run_ends_before_its_last_fault_if_an_answer_is_wrong() {
-    let has_error = |history: &History<LinKv>| !LinKv::judge(history).findings.is_empty();
     let options = options("stale-read", 10, vec![at(300_000, 10, cut_off(0))]);
-    let run = chaos_until_error(&options, &Interrupt::default(), &mut |_| {}, has_error);
-    let run = run.expect("the servers start");
-    assert!(has_error(&run.history) && !run.interrupted);
-    assert_eq!(run.faults, []);
+    let Tested { history, observed, .. } = run(&options, &Program::built_in());
+    assert!(has_error(&history) && !observed.interrupted);
+    assert_eq!(observed.faults, []);
 }
 
 #[test]
@@ -141,12 +144,11 @@ fn a_vote_without_data_is_found() {
 
 #[test]
 fn a_lost_end_of_the_log_that_is_missed_is_found_by_an_operator() {
-    let has_error = |history: &History<LinKv>| !LinKv::judge(history).findings.is_empty();
     let options =
         Options { time_limit: ms(120_000), ..options("misses-a-lost-end", 0, Vec::new()) };
-    let run =
-        operate(&options, &[Action::CutLog], &Interrupt::default(), &mut |_, _| {}, has_error);
-    assert!(has_error(&run.expect("the servers start").history));
+    let mut program = Program::built_in();
+    program.operator = Some(vec![Action::CutLog]);
+    assert!(has_error(&run(&options, &program).history));
 }
 
 /// This bug needs changes of the members, so the simulator finds it.

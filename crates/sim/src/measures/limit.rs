@@ -1,51 +1,11 @@
 //! Limits: a measure, the phase and the part in which it is taken, and its allowed values.
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::str::FromStr;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use serde::{Deserialize, Serialize};
 use splitbrain_core::NodeId;
 
-use super::{Meter, Tally};
-
-/// Something that is measured over time.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Measure {
-    /// The users who got their answer in time, in one of their tries.
-    ServedPercent,
-    /// The tries that got an error.
-    RefusedPercent,
-    /// The tries that got no answer in time.
-    TimedOutPercent,
-    /// The tries that are sent per second.
-    Offered,
-    /// The users who are served per second.
-    Goodput,
-    /// The mean time from a user's arrival to the answer. Users who are not served are left out,
-    /// here and in the percentiles.
-    MeanMs,
-    /// The median of that time.
-    P50Ms,
-    /// Its 99th percentile.
-    P99Ms,
-    /// Its 99.9th percentile.
-    P999Ms,
-    /// The 99th percentile of the time of the successful tries alone.
-    TryP99Ms,
-    /// The sum of a counter over the nodes.
-    Count(String),
-    /// The highest value of a gauge at any node.
-    Gauge(String),
-    /// The goodput of the best phase. If the phases have rising rates, it is the capacity.
-    PeakGoodput,
-}
-
-/// A number with three decimals. In a file, it is a whole number or a text: `"99.9"`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
-pub struct Amount(u64);
+use super::{Amount, Measure, Meter, Tally};
 
 /// The allowed values of a measure.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -127,6 +87,19 @@ impl Limit {
         Self { required: true, ..self }
     }
 
+    /// The limit on a cost, with the name of that cost.
+    #[doc(hidden)]
+    pub fn on_cost(measure: Measure, at_most: Amount) -> Self {
+        let name = measure.cost().map_or("", |cost| cost.id);
+        Self { at_most: Some(at_most), ..Self::new(name, measure) }
+    }
+
+    /// Whether it limits a cost of all clusters of an exercise.
+    #[doc(hidden)]
+    pub fn is_cost(&self) -> bool {
+        self.measure.cost().is_some()
+    }
+
     /// Whether the limit allows this value.
     pub fn allows(&self, value: Amount) -> bool {
         self.at_least.is_none_or(|low| low <= value)
@@ -170,6 +143,7 @@ impl Limit {
                     Some(other) => Amount::ratio(count.into(), sum(other)),
                 }
             }
+            _ => None, // a cost is not in a tally
         }
     }
 
@@ -200,6 +174,13 @@ impl Limit {
     /// The limit with a measured value, in words.
     pub fn sentence(&self, value: Option<Amount>) -> String {
         let (name, unit, bounds) = (&self.name, self.unit(), self.bounds());
+        if let Some(most) = self.at_most.filter(|_| self.is_cost()).map(Amount::brief) {
+            return match value {
+                Some(it) if self.allows(it) => format!("{unit} {}, at most {most}", it.brief()),
+                Some(it) => format!("{unit} {}, but at most {most}", it.brief()),
+                None => format!("{unit}: not measured, at most {most}"),
+            };
+        }
         match value {
             Some(value) if self.allows(value) => format!("{name}: {value} {unit}, {bounds}"),
             Some(value) => format!("{name}: {value} {unit}, but the limit is {bounds}"),
@@ -211,6 +192,7 @@ impl Limit {
         let is_count = matches!(self.measure, Measure::Count(_));
         let is_of_nodes = is_count || matches!(self.measure, Measure::Gauge(_));
         let why = match self {
+            _ if self.is_cost() => "has a measure that only an exercise can limit",
             Self { at_least: None, at_most: None, .. } => "needs `at_least` or `at_most`",
             Self { per: Some(_), .. } if !is_count => "has `per`, which only a counter can have",
             Self { busiest: true, .. } if !is_count => {
@@ -220,90 +202,5 @@ impl Limit {
             _ => return Ok(()),
         };
         Err(format!("the limit {:?} {why}", self.name))
-    }
-}
-
-impl fmt::Display for Measure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::ServedPercent => "% of users served",
-            Self::RefusedPercent => "% of tries refused",
-            Self::TimedOutPercent => "% of tries timed out",
-            Self::Offered => "tries per second",
-            Self::Goodput => "users served per second",
-            Self::PeakGoodput => "users served per second at the peak",
-            Self::MeanMs => "ms mean latency",
-            Self::P50Ms => "ms median latency",
-            Self::P99Ms => "ms p99 latency",
-            Self::P999Ms => "ms p99.9 latency",
-            Self::TryP99Ms => "ms p99 of successful tries",
-            Self::Count(name) | Self::Gauge(name) => name,
-        })
-    }
-}
-
-impl Amount {
-    /// A whole number.
-    pub const fn whole(value: u64) -> Self {
-        Self(value.saturating_mul(1_000))
-    }
-
-    /// The number in thousandths.
-    pub const fn thousandths(self) -> u64 {
-        self.0
-    }
-
-    fn ratio(value: u128, by: u64) -> Option<Self> {
-        Some(Self(u64::try_from((value * 1_000).checked_div(by.into())?).unwrap_or(u64::MAX)))
-    }
-
-    /// The number with at most so many decimals, of three.
-    fn cut(self, decimals: usize) -> String {
-        let part = format!("{:03}", self.0 % 1_000);
-        let text = format!("{}.{}", self.0 / 1_000, part[..decimals].trim_end_matches('0'));
-        text.trim_end_matches('.').into()
-    }
-}
-
-impl fmt::Display for Amount {
-    /// Writes about four digits.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.cut(match self.0 {
-            0..10_000 => 3,
-            10_000..100_000 => 2,
-            100_000..1_000_000 => 1,
-            _ => 0,
-        }))
-    }
-}
-
-impl FromStr for Amount {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let (whole, part) = text.split_once('.').unwrap_or((text, ""));
-        let digits = format!("{whole}{part:0<3}");
-        let is_plain =
-            !whole.is_empty() && part.len() <= 3 && digits.bytes().all(|it| it.is_ascii_digit());
-        let number = digits.parse().ok().filter(|_| is_plain);
-        number
-            .map(Self)
-            .ok_or_else(|| format!("{text:?} is not a number with at most three decimals"))
-    }
-}
-
-impl Serialize for Amount {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(&self.cut(3))
-    }
-}
-
-impl<'de> Deserialize<'de> for Amount {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let text = match serde_json::Value::deserialize(from)? {
-            serde_json::Value::String(text) => text,
-            other => other.to_string(),
-        };
-        text.parse().map_err(de::Error::custom)
     }
 }

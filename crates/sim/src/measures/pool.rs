@@ -2,7 +2,7 @@
 
 use splitbrain_core::NodeId;
 
-use super::{Amount, Limit, Measures, Tally};
+use super::{Amount, Limit, Measures, Reading, Tally};
 
 /// The measures of many clusters of one deployment.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -19,26 +19,6 @@ struct Pooled {
     tally: Tally,
     /// The seed of the worst cluster, and its value.
     worst: (u64, Option<Amount>),
-}
-
-/// A limit with its measured value.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct Reading {
-    /// The limit.
-    pub limit: Limit,
-    /// The value in all clusters together or, if each must keep the limit, in the worst one. `None`
-    /// if there was nothing to measure.
-    pub value: Option<Amount>,
-    /// The seed of the worst cluster.
-    pub seed: u64,
-}
-
-impl Reading {
-    /// Whether the limit is kept.
-    pub fn holds(&self) -> bool {
-        self.value.is_some_and(|value| self.limit.allows(value))
-    }
 }
 
 impl Pool {
@@ -84,7 +64,7 @@ impl Pool {
         let reading = |Pooled { limit, tally, worst: (seed, worst) }: &Pooled| {
             let is_each = limit.each || limit.required;
             let value = if is_each { *worst } else { limit.value(tally, &self.parts) };
-            Reading { limit: limit.clone(), value, seed: *seed }
+            Reading { limit: limit.clone(), ..Reading::new(limit, value).in_cluster(Some(*seed)) }
         };
         self.limits.iter().map(reading).collect()
     }

@@ -1,5 +1,5 @@
 /** Reads a film, and tells what is going on in it at any time. */
-import { LOST, linked, lowerBound } from '../links.js';
+import { LOST, deceived, linked, lowerBound } from '../links.js';
 import { partsOf, states } from '../states.js';
 import { NOTE, TIMER_SET, readTrace } from '../trace.js';
 
@@ -77,7 +77,7 @@ function between({ flights, trace: { events, texts, labels, messages } }, nodes,
     const isLost = flights.fate[flight] === LOST;
     // A message that is lost as it leaves still goes half of its way.
     const gone = isLost ? (ends > sent ? ends : sent + beat / 2) + beat * AFTER_LOSS : ends;
-    const isLie = note.startsWith(`lies to n${to + 1}: `) && !note.includes(': withholds ');
+    const isLie = deceived(note) === `n${to + 1}`;
     all.push({
       from,
       to,

@@ -9,8 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
-
-use crate::ports::free_ports;
+use splitbrain_process::Ports;
 
 use super::loads::{Figures, Load, etcd_put, h2load, redis_benchmark};
 
@@ -115,7 +114,8 @@ impl Cluster {
         let folder = folder.join(system.name());
         _ = fs::remove_dir_all(&folder); // of an earlier run that was killed
         fs::create_dir_all(&folder).with_context(|| format!("make {}", folder.display()))?;
-        let port = free_ports(2 * SERVERS)?;
+        let ports = Ports::reserve(usize::from(2 * SERVERS))?;
+        let port = ports.addresses[0].port();
         let mut cluster = Self { system, port, servers: Vec::new(), folder };
         let program = if system == System::Etcd { Path::new("etcd") } else { program };
         for server in 0..SERVERS {

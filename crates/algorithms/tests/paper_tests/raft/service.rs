@@ -141,7 +141,7 @@ const CALM: Test =
     Test { clients: 5, servers: 5, unreliable: false, restarts: false, partitions: false };
 
 impl Test {
-    /// Checks several worlds. Returns their total cost.
+    /// Checks several clusters. Returns their total cost.
     fn passes(self) -> Metrics {
         let mut metrics = Metrics::default();
         for seed in 0..5 {
@@ -195,8 +195,8 @@ fn crash(node: NodeId, at: u64) -> Injection {
     Injection { at: Time::ZERO + ms(at), lasts: ms(150), fault }
 }
 
-/// Runs the store in this world, and asserts that its history is linearizable and that all clients
-/// get an answer in the end.
+/// Runs the store in this cluster, and asserts that its history is linearizable and that all
+/// clients get an answer in the end.
 fn survives<N: Node<Api = LinKv>>(recipe: &Recipe) -> Metrics {
     let judging = Judging { judge: |history, _| LinKv::judge(history), write: |_| String::new() };
     let store: &dyn Subject = &Hosted::<N>::new("raft", judging);

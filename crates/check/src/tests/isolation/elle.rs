@@ -9,7 +9,7 @@ use super::Case;
 const STRONG_SESSION_SI: &str = "strong-session-snapshot-isolation";
 
 pub(super) const CASES: &[Case] = &[
-    // list_append_test: checker-test
+    // list_append_test: `checker-test`
     Case::lists("G0", "ax1 ay1 / ax2 ay2 / rx1,2 ry2,1", "G0"),
     Case::lists("G1a", "ax1! / rx1", "G1a"),
     Case::lists("G1a, read uncommitted", "ax1! / rx1", "unknown").models("read-uncommitted"),

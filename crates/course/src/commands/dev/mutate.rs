@@ -23,13 +23,13 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use splitbrain_builder::process::{self, Excess, Patience, UNHEARD};
 use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::exercise::{Grades, Medal, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
 use splitbrain_lab::{write_err, write_out};
 
 use super::slips::{Slip, slips};
 use super::sources;
 use crate::commands::manifest::package;
-use crate::{Folder, exercises};
+use crate::folder::{Folder, exercises};
 
 /// The percentage of slips that must be noticed in the whole course.
 const NOTICED_MIN: usize = 90;
@@ -174,7 +174,7 @@ impl Bench {
         )?;
         fs::copy(sources.join("Cargo.lock"), root.join("Cargo.lock"))?;
         let exercise = root.join("exercise.json");
-        fs::write(&exercise, folder.assignment(&folder.exercise).to_json())?;
+        fs::write(&exercise, folder.exercise.to_json())?;
         Ok(Self { root, exercise })
     }
 
@@ -225,7 +225,7 @@ impl Bench {
         let Ok(text) = fs::read_to_string(&report) else {
             bail!("slip {number} ended without a verdict:\n{}", ended.errors);
         };
-        let graded: Grades = serde_json::from_str(&text)?;
+        let graded: Graded = serde_json::from_str(&text)?;
         let missed = Medal::ALL.iter().find(|medal| graded.standing(**medal) != Standing::Won);
         Ok(missed.map(|medal| {
             let what = graded.problem().unwrap_or_else(|| graded.proofs.join("; "));

@@ -3,17 +3,18 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
+use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use splitbrain_core::{NodeId, ms};
+use splitbrain_process::{Group, Ports};
 
 use super::client::Client;
 use super::failure::{DOWN, Failure};
-use super::process::{Process, command};
+use super::process::command;
 use super::site::{PATIENCE, Site};
 
 pub(super) const N1: NodeId = NodeId(0);
@@ -26,7 +27,7 @@ pub(super) struct Cluster<'a> {
     pub(super) moment: String,
     folder: PathBuf,
     addresses: Vec<[SocketAddr; 2]>,
-    running: BTreeMap<NodeId, Process>,
+    running: BTreeMap<NodeId, Group>,
 }
 
 impl<'a> Cluster<'a> {
@@ -36,14 +37,8 @@ impl<'a> Cluster<'a> {
         servers: usize,
         trial: impl FnOnce(&mut Self) -> Result<T>,
     ) -> Result<T> {
-        // As in `splitbrain chaos`, a UDP port reserves the TCP port of a server that is down.
-        let free = (10_000..30_000).rev().filter_map(|port| {
-            let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-            let claim = UdpSocket::bind(address).ok()?;
-            TcpListener::bind(address).ok().map(|_| (address, claim))
-        });
-        let (free, _claims): (Vec<_>, Vec<_>) = free.take(2 * servers).unzip();
-        ensure!(free.len() == 2 * servers, "this machine has no free ports");
+        let ports = Ports::reserve(2 * servers)?;
+        let free = &ports.addresses;
         let folder = site.scratch.join(format!("servers-{}", free[0].port()));
         let _ = fs::remove_dir_all(&folder);
         let (addresses, running) = (free.as_chunks().0.into(), BTreeMap::new());
@@ -68,7 +63,8 @@ impl<'a> Cluster<'a> {
         let mut command = command(self.site.store, node, &self.addresses, &self.data(node));
         command.current_dir(&self.folder).env("RUST_BACKTRACE", "0");
         command.stdout(output.try_clone()?).stderr(output);
-        self.running.insert(node, Process::start(&mut command)?);
+        self.running
+            .insert(node, Group::spawn(&mut command).context("the store cannot be started")?);
         self.client(node)
     }
 
@@ -96,7 +92,7 @@ impl<'a> Cluster<'a> {
     }
 
     pub(super) fn process(&self, node: NodeId) -> u32 {
-        self.running[&node].server.id()
+        self.running[&node].child.id()
     }
 
     fn connect(&mut self, node: NodeId, at: SocketAddr, option: &str) -> Result<Client<'a>> {
@@ -110,7 +106,7 @@ impl<'a> Cluster<'a> {
 
     fn all_run(&mut self) -> Result<()> {
         for (node, process) in &mut self.running {
-            if let Some(status) = process.server.try_wait()? {
+            if let Some(status) = process.ended() {
                 bail!(Failure::new(DOWN, format!("{node} has ended by itself ({status})")));
             }
         }

@@ -10,8 +10,8 @@ use std::path::Path;
 
 use splitbrain_judges::show::visible::count;
 
-use crate::Folder;
 use crate::commands::snapshot::{Links, Snapshot, is_rust};
+use crate::folder::Folder;
 use crate::project::project;
 
 /// Fewer equal lines in a row are a coincidence.

@@ -6,21 +6,21 @@ use std::fs;
 use anyhow::{Context, Result};
 use splitbrain_judges::show::sheet::{self, Layer, Paint, Pen, Sheet};
 use splitbrain_judges::show::visible::count;
-use splitbrain_lab::exercise::Worlds;
+use splitbrain_lab::grade::Clusters;
 use splitbrain_sim::{Cluster, Recipe, RecipeError, Subject, draw_deployed};
 
 use super::claims::Claims;
-use crate::Folder;
 use crate::commands::desk::Desk;
 use crate::commands::lab::Lab;
 use crate::commands::rerun::Rerun;
+use crate::folder::Folder;
 
 /// The step and the exercise whose first deployment is an overload, the more telling one first.
 pub(super) const OVERLOADS: [&str; 2] = ["store-overload", "overload"];
 
 /// The numbers of machines with which the store was measured, each with its requests per second.
 pub(super) fn throughputs(claims: &Claims) -> Vec<(u64, u64)> {
-    let named = claims.exercises.iter().flat_map(|claim| &claim.named);
+    let named = claims.exercises.iter().flat_map(|claim| &claim.readings);
     let points = named.filter_map(|it| {
         let machines = it.limit.name.strip_prefix("throughput-")?.parse().ok()?;
         Some((machines, it.value?.thousandths() / 1_000))
@@ -63,8 +63,8 @@ pub(super) fn scaling(points: &[(u64, u64)]) -> Option<String> {
 
 /// Runs the first cluster of this exercise or step once more, for its chart.
 pub(super) fn overload(lab: &Lab, folder: &'static Folder) -> Result<String> {
-    let (terms, Worlds { seeds, config, variety, .. }) = (folder.terms(), &folder.exercise.worlds);
-    let deployment = terms.stage(0).deployments.first().context("it has no deployment")?;
+    let Clusters { seeds, config, variety, deployments, .. } = &folder.exercise.clusters;
+    let deployment = deployments.first().context("it has no deployment")?;
     let recipe = draw_deployed(&Elsewhere(folder), deployment, *variety, config, seeds.start)?;
     let run = Desk::of(&lab.root)?.programs.join("overload.run");
     Rerun::new(lab, folder)?.rerun_in(&recipe, &run)?;

@@ -7,11 +7,12 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
-use splitbrain_lab::exercise::{Grades, Measured, Medal, Named, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
+use splitbrain_sim::measures::Reading;
 
 use super::{Lab, commit, sources};
-use crate::Folder;
 use crate::commands::snapshot::{Links, Snapshot, Version};
+use crate::folder::Folder;
 
 const FORMAT: &str = "splitbrain-report";
 const VERSION: u32 = 1;
@@ -43,17 +44,16 @@ pub(super) struct Claim {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) adopted: bool,
     pub(super) medals: Vec<Medal>,
-    /// The number of worlds that the node survived for the first medal.
+    /// The number of clusters that the node survived for the first medal.
     pub(super) worlds: u64,
     /// The digest of the runs: equal for equal nodes, on every machine.
     pub(super) digest: String,
-    pub(super) limits: Vec<Measured>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) named: Vec<Named>,
+    #[serde(flatten, with = "splitbrain_lab::grade::stored::readings")]
+    pub(super) readings: Vec<Reading>,
 }
 
 impl Claim {
-    pub(super) fn new(lab: &Lab, folder: &Folder, graded: &Grades) -> Result<Self> {
+    pub(super) fn new(lab: &Lab, folder: &Folder, graded: &Graded) -> Result<Self> {
         let won = |medal: &Medal| graded.standing(*medal) == Standing::Won;
         Ok(Self {
             exercise: folder.name.into(),
@@ -61,10 +61,9 @@ impl Claim {
             files: Some(Snapshot::of(&lab.root, folder, Links::Skip).version()),
             adopted: folder.stage().is_some_and(|stage| lab.is_ours(stage)),
             medals: Medal::ALL.into_iter().filter(won).collect(),
-            worlds: graded.worlds,
+            worlds: graded.clusters,
             digest: graded.digest.clone(),
-            limits: graded.limits.clone(),
-            named: graded.named.clone(),
+            readings: graded.readings.clone(),
         })
     }
 
@@ -137,8 +136,7 @@ mod tests {
             medals: vec![Medal::Correct],
             worlds: 200,
             digest: "1".into(),
-            limits: Vec::new(),
-            named: Vec::new(),
+            readings: Vec::new(),
         };
         let claims = Claims::new(Path::new("/"), vec![claim]);
         let page = format!("<pre id=\"claims\">{}</pre>", escaped(&claims.to_json()));
@@ -172,6 +170,9 @@ mod tests {
         let page = format!("<pre id=\"claims\">{}</pre>", escaped(FIRST_RELEASE));
         let claims = Claims::read(&page).unwrap();
         assert_eq!(claims.exercises[0].medals, Medal::ALL);
-        assert!(claims.exercises[0].limits.iter().all(Measured::holds));
+        assert_eq!(
+            claims.exercises[0].readings[0].to_string(),
+            "messages per operation 0, at most 0"
+        );
     }
 }

@@ -6,10 +6,11 @@ use std::fmt::Write as _;
 use splitbrain_judges::show::document;
 use splitbrain_judges::show::place::escaped;
 use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::exercise::{Measured, Medal, Named, Thousandths};
+use splitbrain_lab::grade::Medal;
+use splitbrain_sim::measures::{Amount, Reading};
 
 use super::claims::{Claim, Claims};
-use crate::{Folder, lessons};
+use crate::project::lessons;
 
 /// `text` is HTML.
 pub(super) fn page(title: &str, text: &str, claims: &Claims) -> String {
@@ -46,15 +47,9 @@ fn row(claim: &Claim) -> String {
             format!("<span class=\"{class}\">{name}</span> ")
         })
         .collect();
-    let costs: String = claim
-        .limits
-        .iter()
-        .map(|measured| {
-            let ours = folder.and_then(|folder| folder.costs(measured.limit.measure));
-            cost(measured, ours)
-        })
-        .chain(Named::worst_of_each(&claim.named).into_iter().map(|it| named_cost(it, folder)))
-        .collect();
+    let ours = |it: &Reading| folder.and_then(|folder| folder.cost(&it.limit.name));
+    let worst = Reading::worst_of_each(&claim.readings).into_iter();
+    let costs: String = worst.map(|reading| cost(reading, ours(reading))).collect();
     format!(
         "<tr><td><b>{}</b><br><span class=\"quiet\">{}, {}{}</span><td>{medals}<td>{costs}\n",
         escaped(name),
@@ -64,41 +59,19 @@ fn row(claim: &Claim) -> String {
     )
 }
 
-/// A measured cost as a bar: the full width is the limit, and a tick marks our solution.
-fn cost(measured: &Measured, ours: Option<Thousandths>) -> String {
-    let limit = measured.limit.at_most.0;
-    let percent = |part: Thousandths| match limit {
-        0 => 0,
-        limit => (part.0.saturating_mul(100) / limit).min(100),
-    };
-    let found = measured.measured.unwrap_or_default();
-    let tick = ours.map_or(String::new(), |ours| {
-        format!("<u style=\"left:{}%\" title=\"the course's: {ours}\"></u>", percent(ours))
+/// A measured value as a bar: the full width is the limit, and a tick marks our solution.
+fn cost(reading: &Reading, ours: Option<Amount>) -> String {
+    let percent = |value| (Reading::new(&reading.limit, value).share() / 10).min(100);
+    let words = |it: Amount| if reading.limit.is_cost() { it.brief() } else { it.to_string() };
+    let tick = ours.map_or(String::new(), |it| {
+        format!("<u style=\"left:{}%\" title=\"the course's: {}\"></u>", percent(ours), words(it))
     });
     format!(
-        "<div class=\"cost\"><span class=\"bar\"><i style=\"width:{}%\"></i>{tick}</span> {} {found}\
-         <span class=\"quiet\"> of {}{}</span></div>",
-        percent(found),
-        measured.limit.measure,
-        measured.limit.at_most,
-        ours.map_or(String::new(), |ours| format!("; the course's: {ours}"))
-    )
-}
-
-/// The same for a named limit. The bar shows how much of the limit is used.
-fn named_cost(named: &Named, folder: Option<&Folder>) -> String {
-    let ours = folder.and_then(|folder| folder.named_cost(&named.limit.name));
-    let percent = |named: &Named| (named.share() / 10).min(100);
-    let tick = ours.map_or(String::new(), |ours| {
-        let left = percent(&Named::new(&named.limit, Some(ours.thousandths())));
-        format!("<u style=\"left:{left}%\" title=\"the course's: {ours}\"></u>")
-    });
-    format!(
-        "<div class=\"cost named\"><span class=\"bar\"><i style=\"width:{}%\"></i>{tick}</span> \
+        "<div class=\"cost\"><span class=\"bar\"><i style=\"width:{}%\"></i>{tick}</span> \
          <span>{}<span class=\"quiet\">{}</span></span></div>",
-        percent(named),
-        escaped(&named.to_string()),
-        ours.map_or(String::new(), |ours| format!("; the course's: {ours}"))
+        percent(reading.value),
+        escaped(&reading.to_string()),
+        ours.map_or(String::new(), |ours| format!("; the course's: {}", words(ours)))
     )
 }
 
@@ -112,8 +85,7 @@ vertical-align:top}\
 .medal{display:inline-block;padding:1px 9px;border-radius:10px;font-size:13px;\
 background:var(--vote-reply);color:var(--page)}\
 .medal.open{background:none;color:var(--muted);box-shadow:inset 0 0 0 1px var(--rule)}\
-.cost{font-size:14px;white-space:nowrap}\
-.named{display:flex;align-items:baseline;white-space:normal}.named .bar{flex:none}\
+.cost{font-size:14px;display:flex;align-items:baseline}.cost .bar{flex:none}\
 .bar{display:inline-block;position:relative;width:120px;height:9px;margin-right:8px;\
 background:var(--grid);border-radius:2px}\
 .bar i{position:absolute;left:0;top:0;bottom:0;width:60%;background:var(--request);border-radius:2px}\

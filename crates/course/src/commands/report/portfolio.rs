@@ -7,15 +7,16 @@
 use std::fmt::Write as _;
 
 use splitbrain_judges::show::visible::{count, listed, plural};
-use splitbrain_lab::exercise::{Medal, Named};
+use splitbrain_lab::grade::Medal;
+use splitbrain_sim::measures::Reading;
 
 use super::authorship::Lines;
 use super::claims::{Claim, Claims};
 use super::markdown::{code, text};
 use super::{charts, design, repairs, survived};
-use crate::Folder;
 use crate::commands::lab::Lab;
 use crate::commands::places;
+use crate::folder::Folder;
 use crate::project::{Stage, project};
 
 pub(super) const SCALING: &str = "portfolio/throughput.svg";
@@ -186,7 +187,7 @@ impl<'a> Portfolio<'a> {
             );
         }
         if let Some((claim, folder)) = self.overload() {
-            let named = Named::worst_of_each(&claim.named);
+            let named = Reading::worst_of_each(&claim.readings);
             let missed: Vec<_> =
                 named.iter().filter(|it| !it.holds()).map(|it| &it.limit.name).collect();
             let result = match missed.is_empty() {

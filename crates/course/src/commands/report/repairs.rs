@@ -9,9 +9,9 @@ use splitbrain_judges::show::title;
 use splitbrain_judges::show::visible::plural;
 
 use super::markdown::{code, text};
-use crate::Folder;
 use crate::commands::foreign;
 use crate::commands::journal::{self, Repair};
+use crate::folder::Folder;
 
 const SHOWN: usize = 3;
 /// A larger change is a new feature rather than a repair.

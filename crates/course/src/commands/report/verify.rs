@@ -1,4 +1,4 @@
-//! `splitbrain verify`: checks the claims of a report by running its worlds again.
+//! `splitbrain verify`: checks the claims of a report by running its clusters again.
 //!
 //! RULES       The programs are copied into a lab folder of our own. So the report has no influence
 //!             on the library with which they are built, or on their requirements. There they are
@@ -12,18 +12,18 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::show::visible::{plural, shown};
-use splitbrain_lab::exercise::{Medal, Standing};
+use splitbrain_lab::grade::{Medal, Standing};
 use splitbrain_lab::{Session, write_out};
 
 use super::authorship::Lines;
 use super::claims::{Claim, Claims, fingerprint};
 use super::{PAGE, sources};
-use crate::Folder;
 use crate::commands::exam::Exam;
 use crate::commands::foreign::{self, Foreign, printable};
 use crate::commands::lab::{self, Lab};
 use crate::commands::snapshot::{Links, Snapshot};
 use crate::commands::{Meter, overview, real, text_and_status};
+use crate::folder::Folder;
 
 #[derive(Args, Debug)]
 pub struct Verify {
@@ -170,12 +170,11 @@ fn checked(exam: &mut Exam<'_>, lab: &Lab, claim: &Claim, same: bool) -> Result<
     }
     if same && !folder.is_real() {
         ensure!(graded.digest == claim.digest, "its runs differ from those of the report");
-        let is_same = graded.limits == claim.limits && graded.named == claim.named;
-        ensure!(is_same, "its costs differ from those in the report");
+        ensure!(graded.readings == claim.readings, "its costs differ from those in the report");
     }
     let medals: Vec<&str> =
         claim.medals.iter().map(|medal| folder.exercise.name_of(*medal)).collect();
-    let trials = plural(graded.worlds, crate::commands::function::trial(folder.name));
+    let trials = plural(graded.clusters, crate::commands::function::trial(folder.name));
     let runs = if folder.is_real() { "a fresh test" } else { &graded.digest };
     Ok(format!("{}; {trials}, {runs}{}", medals.join(", "), claim.whose()))
 }

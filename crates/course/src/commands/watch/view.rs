@@ -17,8 +17,9 @@ use super::steps::Steps;
 use crate::commands::fold::{first_words, fold};
 use crate::commands::lab::Lab;
 use crate::commands::overview;
+use crate::folder::Folder;
+use crate::project::lessons;
 use crate::tracks::Track;
-use crate::{Folder, lessons};
 
 /// A view that fills the screen.
 pub(super) enum View {

@@ -38,7 +38,7 @@ impl Evidence {
         for kind in &options.nemesis {
             let otherwise = match kind {
                 FaultKind::Partition => "a single node has no links to cut",
-                _ => "none began in this time; try a shorter --nemesis-interval",
+                _ => "none began in this time; try a shorter --fault-interval",
             };
             tally.expect(name(*kind), otherwise);
         }
@@ -121,7 +121,7 @@ impl<W: Workload> Hub<'_, W> {
     }
 }
 
-/// The name of a kind in the option `--nemesis`.
+/// The name of a kind in the option `--faults`.
 const fn name(kind: FaultKind) -> &'static str {
     match kind {
         FaultKind::Crash => "kill",

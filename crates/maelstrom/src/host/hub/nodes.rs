@@ -21,7 +21,7 @@ const STOP_GRACE: Duration = Duration::from_millis(500);
 impl<W: Workload> Hub<'_, W> {
     /// Starts a node's program and sends it `init`.
     pub(super) fn start(&mut self, node: NodeId, fault: Option<u32>) -> Result<(), HostError> {
-        let process = Process::spawn(&self.program, &mut self.watchdog)?;
+        let process = Process::spawn(&self.program)?;
         let machine = &mut self.machines[node.index()];
         machine.process = Some(process);
         machine.input.clear();
@@ -116,7 +116,6 @@ impl<W: Workload> Hub<'_, W> {
         let machine = &mut self.machines[node.index()];
         if let Some(mut process) = machine.process.take() {
             process.kill();
-            self.watchdog.release(process.group());
         }
         self.evidence.tally.end_pauses(node, self.now);
         machine.awaiting = None;
@@ -241,12 +240,10 @@ impl<W: Workload> Hub<'_, W> {
         }
         let stubborn = stop_all(&mut processes, STOP_GRACE);
         for (at, process) in processes {
-            let group = process.group();
             self.machines[at].process = Some(process);
             let node = NodeId(u16::try_from(at).unwrap_or(u16::MAX));
             self.read_stderr(node);
             self.machines[at].process = None;
-            self.watchdog.release(group);
         }
         stubborn.into_iter().map(|at| NodeId(u16::try_from(at).unwrap_or(u16::MAX))).collect()
     }

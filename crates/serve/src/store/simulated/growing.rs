@@ -9,11 +9,12 @@ use splitbrain_core::{Context, Effect, ErrorCode, Node, NodeId, RequestId};
 use splitbrain_judges::Judge;
 use splitbrain_sim::{Config, Detail, Hosted, Judging, Recipe, Run, run};
 
-use super::super::membership::{Change, Invitation};
+use super::super::membership::Invitation;
 use super::super::node::{Disk, Host, Limits, Message, Store, Timer};
 use super::super::{Answer, Request, Write};
 use super::{Registers, STARTED, of_register};
 use crate::Address;
+use crate::store::request::Change;
 
 /// The first three nodes found the cluster. The others have no data, and join later.
 const FOUNDERS: u16 = 3;
@@ -107,7 +108,7 @@ impl Host for Growing {
     }
 }
 
-/// Runs the store and its operator in a world with faults.
+/// Runs the store and its operator in a cluster with faults.
 pub(crate) fn world(seed: u64) -> Run {
     let judging = Judging { judge: |history, _| LinKv::judge(history), write: |_| String::new() };
     let store = Hosted::<Growing>::new("store", judging);

@@ -1,0 +1,43 @@
+//! The keys of those remarks of a [`Verdict`](crate::Verdict) that programs read, and their kinds.
+//!
+//! RULES       Whoever writes or reads such a remark names its key here. A key is compared as a
+//!             whole: its words mean nothing to a program.
+
+pub const WEAK: &str = "weak";
+pub const WEAK_BECAUSE: &str = "this check is weak because";
+pub const WEAKER_BECAUSE: &str = "this check is weaker because";
+pub const WEAK_EVIDENCE: &str = "weak evidence";
+pub const STRONGEST: &str = "strongest";
+pub const ASSUMED: &str = "assumed";
+pub const HINT: &str = "hint";
+pub const ORDER: &str = "order";
+pub const OTHERWISE: &str = "otherwise";
+pub const LADDER: &str = "ladder";
+pub const CONFIRMED: &str = "payments confirmed";
+pub const REVERSED: &str = "payments reversed";
+pub const FOUND: &str = "values found";
+pub const MISSED: &str = "values missed";
+pub const STRONGEST_KEPT: &str = "strongest model not violated";
+
+/// What a remark means for the reader of a verdict.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    /// The verdict says less than it seems to.
+    Weakness,
+    /// The strongest model, an assumption, or advice: always worth showing.
+    Notice,
+    /// A drawing of all models.
+    Ladder,
+    /// A figure or a detail.
+    Detail,
+}
+
+/// The kind of the remarks with this key.
+pub fn kind(key: &str) -> Kind {
+    match key {
+        WEAK | WEAK_BECAUSE | WEAKER_BECAUSE | WEAK_EVIDENCE => Kind::Weakness,
+        STRONGEST | STRONGEST_KEPT | ASSUMED | HINT | ORDER | OTHERWISE => Kind::Notice,
+        LADDER => Kind::Ladder,
+        _ => Kind::Detail,
+    }
+}

@@ -1,0 +1,151 @@
+//! An exercise, as its folder in `course/` describes it.
+
+use std::collections::BTreeSet;
+use std::sync::OnceLock;
+
+use splitbrain_builder::unmarked;
+use splitbrain_lab::grade::{Exercise, Medal};
+use splitbrain_sim::measures::Amount;
+
+use crate::measured::Measured;
+use crate::{Hint, Settings, SettingsError};
+
+/// An exercise from `course/`, or a step of the project.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Folder {
+    /// Its name: `broadcast`.
+    pub name: &'static str,
+    /// The description of the exercise: title, minutes, hints.
+    pub settings: Settings,
+    /// The requirements on a node.
+    pub exercise: Exercise,
+    /// The text of the exercise.
+    pub readme: &'static str,
+    /// The code that a learner begins with.
+    pub skeleton: &'static str,
+    /// A node that wins all medals.
+    pub solution: &'static str,
+    /// The digest and the costs of the solution, if they were measured.
+    pub(crate) measured: Option<Measured>,
+    /// Typical mistakes in this exercise.
+    pub bugs: &'static [Bug],
+}
+
+/// A planted bug.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Bug {
+    /// Its name: `no-retry`.
+    pub name: &'static str,
+    /// The mistake, in one line.
+    pub mistake: &'static str,
+    /// The findings or exceeded limits that reveal the bug; at least one of them must appear.
+    pub breaks: &'static [&'static str],
+}
+
+/// All exercises, in the order of the course.
+///
+/// # Panics
+/// If an exercise is incomplete or invalid. The tests of this crate check that none is.
+pub fn exercises() -> &'static [Folder] {
+    static ALL: OnceLock<Vec<Folder>> = OnceLock::new();
+    ALL.get_or_init(|| {
+        let name =
+            |path: &'static str| path.strip_prefix("course/")?.strip_suffix("/exercise.toml");
+        let names = splitbrain_sources::files().filter_map(|(path, _)| name(path));
+        let read = |name| Folder::read(name).unwrap_or_else(|why| panic!("course/{name}: {why}"));
+        let mut all: Vec<Folder> = names.map(read).collect();
+        all.sort_by_key(|folder| folder.settings.order);
+        all
+    })
+}
+
+/// The value of a header of a patch.
+pub(crate) fn header(patch: &'static str, key: &str) -> Result<&'static str, String> {
+    let mut lines = patch.lines().map_while(|line| line.strip_prefix("# "));
+    let value = lines.find_map(|line| line.strip_prefix(key)?.strip_prefix(": "));
+    value.map(str::trim).ok_or(format!("the header `# {key}: ...` is missing"))
+}
+
+impl Bug {
+    fn read(name: &'static str, patch: &'static str) -> Result<Self, String> {
+        let breaks: Vec<&str> = header(patch, "breaks")?.split_whitespace().collect();
+        Ok(Self { name, mistake: header(patch, "mistake")?, breaks: breaks.leak() })
+    }
+}
+
+impl Folder {
+    fn read(name: &'static str) -> Result<Self, SettingsError> {
+        let text = |file: &str| {
+            let text = splitbrain_sources::text(&format!("course/{name}/{file}"));
+            text.ok_or_else(|| SettingsError(format!("{file} is missing")))
+        };
+        let settings = Settings::parse(text("exercise.toml")?)?;
+        let bugs = format!("course/{name}/bugs/");
+        let bugs = splitbrain_sources::files().filter_map(|(path, text)| {
+            let bug = path.strip_prefix(&bugs)?.strip_suffix(".patch")?;
+            Some(Bug::read(bug, text).map_err(|why| SettingsError(format!("{path}: {why}"))))
+        });
+        let both = unmarked(text("solution.rs")?);
+        let both = both.map_err(|why| SettingsError(format!("solution.rs: {why}")))?;
+        Ok(Self {
+            name,
+            exercise: settings.exercise(name).map_err(SettingsError)?,
+            settings,
+            readme: text("README.md")?,
+            skeleton: both.skeleton.leak(),
+            solution: both.solution.leak(),
+            // A new exercise has no `measured.toml` until the gate has written one.
+            measured: Measured::parse(text("measured.toml").unwrap_or_default())?,
+            bugs: bugs.collect::<Result<Vec<Bug>, _>>()?.leak(),
+        })
+    }
+
+    /// The value of the solution for the limit with this name.
+    pub(crate) fn cost(&self, limit: &str) -> Option<Amount> {
+        self.measured.as_ref()?.value(limit)
+    }
+
+    /// What the learner has built, for people who do not know the course.
+    pub(crate) fn built(&self) -> &str {
+        self.settings.built.as_deref().unwrap_or(&self.settings.title)
+    }
+
+    /// Whether the learner writes a function, and not a node.
+    pub(crate) fn is_function(&self) -> bool {
+        self.exercise.is_function()
+    }
+
+    /// Whether it is graded with real servers, whose runs cannot be repeated.
+    pub fn is_real(&self) -> bool {
+        !self.settings.trials.is_empty()
+    }
+
+    pub(crate) fn is_step(&self) -> bool {
+        self.stage().is_some()
+    }
+
+    /// The medal with which it counts as done. Later steps rely on the limits of a step.
+    pub(crate) fn goal(&self) -> Medal {
+        if self.is_step() { Medal::Efficient } else { Medal::Correct }
+    }
+
+    /// Whether the program needs the library's feature `transactions`.
+    pub(crate) fn needs_transactions(&self) -> bool {
+        self.is_step() || self.settings.transactions
+    }
+
+    /// The three hints for a finding, if there are any.
+    pub fn hints(&self, finding: &str) -> Option<&Hint> {
+        self.settings.hints.iter().find(|hint| hint.on == finding)
+    }
+
+    /// The findings and limits that the skeleton and the planted bugs declare, each once.
+    pub fn declared(&self) -> Vec<&str> {
+        declared(&self.settings, self.bugs)
+    }
+}
+
+pub(crate) fn declared<'a>(settings: &'a Settings, bugs: &[Bug]) -> Vec<&'a str> {
+    let broken = bugs.iter().flat_map(|bug| bug.breaks.iter().copied());
+    Vec::from_iter(BTreeSet::from_iter(broken.chain([settings.skeleton.as_str()])))
+}

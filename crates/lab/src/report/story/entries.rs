@@ -1,0 +1,193 @@
+//! The way of a committed entry that is lost later.
+//!
+//! PROBLEM     The rule breaks when a node commits another entry, long after the mistake.
+//! IDEA        A committed entry survives because a majority has it, nobody drops it, and each new
+//!             leader hears from one of these nodes. The shapes of the logs tell which of the three
+//!             has failed, whatever the protocol.
+
+use std::collections::BTreeMap;
+
+use splitbrain_core::{EventId, EventKind};
+use splitbrain_judges::show::visible::listed;
+use splitbrain_sim::LEADS;
+
+use super::{StoryBuilder, weight};
+use crate::report::evidence::Flight;
+use crate::report::shapes::{Holds, LostEntry};
+
+impl<'a> StoryBuilder<'a> {
+    /// Adds the steps in which a lost entry was committed, dropped, overlooked and replaced.
+    pub(super) fn add_lost_entry(&mut self) {
+        let Some(entry) = LostEntry::find(self.evidence) else { return };
+        // The steps below say more than the messages that have completed the two commits.
+        for (weight, line) in self.lines.iter_mut().filter(|(weight, _)| *weight > weight::VALUE) {
+            *weight = match self.threads.kind(line.event) {
+                EventKind::Note { .. } => weight::SUSPECT + 1, // a lie that was believed
+                EventKind::Crash { .. } | EventKind::Start => *weight,
+                _ => weight::SILENCE,
+            };
+        }
+        let election = self.election_without(&entry);
+        let is_dropped = self.add_drop(&entry, election.map_or(entry.end, |(role, _)| role));
+        self.add_commit(&entry, is_dropped);
+        match election {
+            Some((role, handler)) => self.add_election(&entry, role, handler, is_dropped),
+            None => self.add_rival(&entry),
+        }
+    }
+
+    /// Adds the commit. It is the mistake if no majority has the entry, and nobody has dropped it.
+    fn add_commit(&mut self, entry: &LostEntry, is_dropped: bool) {
+        let (threads, index, commit) = (self.threads, entry.index, entry.commit);
+        let (copies, logs) = (entry.copies(commit), entry.logs());
+        let weight = match copies * 2 > logs || is_dropped {
+            false => weight::SUSPECT,
+            true if is_dropped && !self.citations.has_decided(commit) => weight::RARE,
+            true => weight::FORGETTING,
+        };
+        let sentence = format!(
+            "{} commits entry {index}, held by {copies} of {logs} nodes",
+            threads.name(threads.lane(commit))
+        );
+        self.add(weight, commit, &sentence, None);
+        let parts: Vec<String> =
+            [self.sentence(commit), self.changes.body(commit, "")].into_iter().flatten().collect();
+        self.detail((!parts.is_empty()).then(|| format!("when {}", parts.join(": "))));
+    }
+
+    /// Adds the first handler before `end` that takes the entry out of a log for good. Returns
+    /// whether there is one.
+    fn add_drop(&mut self, entry: &LostEntry, end: EventId) -> bool {
+        // A node may lose in a crash what it has never confirmed.
+        let is_harmless = |event: EventId| {
+            self.threads.kind(event) == EventKind::Start
+                && !entry.has(self.threads.lane(event), entry.commit)
+        };
+        let drops = entry.steps.iter().filter(|step| {
+            step.event <= end
+                && step.before == Holds::Entry
+                && !entry.has(step.lane, end)
+                && !is_harmless(step.event)
+        });
+        let Some(step) = drops.min_by_key(|step| step.event) else { return false };
+        let does = if step.after == Holds::Nothing { "drops" } else { "replaces" };
+        self.add_step(
+            weight::SUSPECT,
+            step.event,
+            &format!("{does} entry {} of its log", entry.index),
+        );
+        true
+    }
+
+    /// Adds the handler in which the node that contradicts the commit has got its own entry.
+    fn add_rival(&mut self, entry: &LostEntry) {
+        let lane = self.threads.lane(entry.end);
+        if let Some(step) =
+            entry.steps.iter().rfind(|it| it.lane == lane && it.after == Holds::Another)
+        {
+            self.add_step(
+                weight::BELIEVED,
+                step.event,
+                &format!("gets another entry {}", entry.index),
+            );
+            self.add_handler(weight::EVIDENCE, entry.end);
+        }
+    }
+
+    /// The role and the handler with which a node begins to lead without the entry: the first one
+    /// after the commit, or else the leader at that time, if it has not made the commit.
+    fn election_without(&self, entry: &LostEntry) -> Option<(EventId, EventId)> {
+        let threads = self.threads;
+        let leads = |id: &EventId| match threads.kind(*id) {
+            EventKind::Role { text } => LEADS.contains(&threads.trace.text(text)),
+            _ => false,
+        };
+        let lacks = |id: &EventId| !entry.has(threads.lane(*id), *id);
+        let earlier = (0..entry.commit.0)
+            .map(EventId)
+            .rfind(leads)
+            .filter(|id| !entry.has(threads.lane(*id), entry.commit));
+        let role =
+            (entry.commit.0..entry.end.0).map(EventId).filter(leads).find(lacks).or(earlier)?;
+        Some((role, self.handler_of_role(role)?))
+    }
+
+    /// Adds the election, and the vote of a node that has the entry.
+    fn add_election(
+        &mut self,
+        entry: &LostEntry,
+        role: EventId,
+        handler: EventId,
+        is_dropped: bool,
+    ) {
+        let threads = self.threads;
+        let (leader, index, votes) =
+            (threads.name(threads.lane(role)), entry.index, self.votes(handler));
+        let names: Vec<String> = votes.keys().map(|it| threads.name(*it)).collect();
+        let weight = if is_dropped { weight::EVIDENCE } else { weight::BELIEVED };
+        self.add(weight, role, &format!("{leader} leads without entry {index}"), None);
+        if let Some(last) = threads.flight(handler).filter(|_| !self.citations.has_decided(handler))
+        {
+            let body =
+                self.changes.body(handler, "").map_or_else(String::new, |it| format!(": {it}"));
+            self.detail([format!("after {} of {}{body}", threads.label(last), listed(&names))]);
+        }
+        if let Some(vote) =
+            votes.values().filter(|it| entry.has(it.from, it.send)).max_by_key(|it| it.arrival())
+        {
+            let (name, label) = (threads.name(vote.from), threads.label(vote));
+            self.add(
+                weight + 1,
+                vote.send,
+                &format!("{name} sends {label} to {leader}"),
+                vote.source,
+            );
+            let grounds = self.author(vote.send).and_then(|it| self.decided(it));
+            let body = self.changes.body(vote.send, "").unwrap_or(label);
+            self.detail([
+                grounds.unwrap_or_else(|| format!("{name} has entry {index}, and says {body}"))
+            ]);
+            return;
+        }
+        // A voter that takes the entry afterwards has broken its promise.
+        let broken = entry.steps.iter().find(|step| {
+            step.after == Holds::Entry
+                && step.event <= entry.commit
+                && votes.get(&step.lane).is_some_and(|vote| vote.send < step.event)
+        });
+        if let Some(step) = broken {
+            let label = threads.label(votes[&step.lane]);
+            self.add_step(
+                weight + 1,
+                step.event,
+                &format!("takes entry {index} after its {label} to {leader}"),
+            );
+        }
+    }
+
+    /// For each sender, the last message of the kind of this one that has changed its receiver
+    /// since it took its role.
+    fn votes(&self, last: EventId) -> BTreeMap<u16, &'a Flight> {
+        let threads = self.threads;
+        let kind = threads.flight(last).map(|it| threads.label(it));
+        let own =
+            (0..=last.0).rev().map(EventId).filter(|id| threads.lane(*id) == threads.lane(last));
+        let mut votes = BTreeMap::new();
+        for id in own.take_while(|id| {
+            !matches!(threads.kind(*id), EventKind::Role { .. } | EventKind::Start)
+        }) {
+            let flight = threads.flight(id).filter(|_| !self.changes.of(id).is_empty());
+            if let Some(flight) = flight.filter(|it| Some(threads.label(it)) == kind) {
+                votes.entry(flight.from).or_insert(flight);
+            }
+        }
+        votes
+    }
+
+    /// Adds a handler with what it does to the log, unless the node says that in its own words.
+    fn add_step(&mut self, weight: u32, handler: EventId, what: &str) {
+        let name = self.threads.name(self.threads.lane(handler));
+        let what = (!self.citations.has_decided(handler)).then(|| format!("{name} {what}"));
+        self.add_remarked(weight, handler, what);
+    }
+}

@@ -1,0 +1,379 @@
+//! A search: the same program in many clusters, until it fails in one of them.
+//!
+//! PROBLEM     Two threads must give the same verdict as one thread, and the same verdict every
+//!             time.
+//! IDEA        Clusters are numbered by their seeds. Each thread takes a small chunk of them
+//!             at a time. The verdict is the failure with the lowest seed, even if another thread
+//!             found a later failure first.
+//! RULES       The report counts only the clusters up to the first failure. The first cluster runs
+//!             twice, and the two runs are compared event by event: see unfit.rs.
+//! READ NEXT   campaign/chunks.rs → budget.rs → needs.rs
+
+use std::ops::Range;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use splitbrain_core::{Finding, Validity, Verdict};
+use splitbrain_sim::measures::Pool;
+use splitbrain_sim::{
+    Config, Detail, Effort, Metrics, Recipe, RecipeError, Run, Shrunk, Subject, Variety,
+    draw_world, run, shrink_until,
+};
+
+mod budget;
+mod chunks;
+mod claim;
+mod describe;
+mod difference;
+mod each_seed;
+mod needs;
+mod tracing;
+mod unfit;
+
+pub use budget::Budget;
+use chunks::{Sum, Work};
+#[doc(hidden)]
+pub(crate) use claim::claim;
+pub use describe::describe;
+pub use difference::first_difference;
+pub(crate) use each_seed::each_seed;
+pub(crate) use tracing::{for_a_story, is_under_load, traced};
+use unfit::{First, NODE_NONDET, confirmed, nondeterminism, try_first};
+
+/// The settings of a search.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Plan {
+    /// The clusters: one for each seed.
+    pub seeds: Range<u64>,
+    /// The settings of the clusters.
+    pub config: Config,
+    /// How the clusters differ from one another.
+    pub variety: Variety,
+    /// The number of threads; the result does not depend on it.
+    pub threads: usize,
+    /// The maximum number of runs for shrinking; 0 leaves the failure as it is.
+    pub shrink_budget: u32,
+    /// Whether shrinking may reduce a `LIVE-*` failure to a single node: see [`Effort::alone`].
+    pub alone: bool,
+}
+
+impl Plan {
+    /// 200 clusters on this number of threads. Each cluster has its own mix of difficulties, such
+    /// as a slow network or short timeouts: see [`Config::tempered`].
+    pub fn standard(threads: usize) -> Self {
+        Self {
+            seeds: 0..200,
+            config: Config::standard(),
+            variety: Variety::Temper,
+            threads,
+            shrink_budget: 5_000,
+            alone: true,
+        }
+    }
+
+    /// The effort that shrinking a failure may take.
+    pub const fn effort(&self) -> Effort {
+        Effort { runs: self.shrink_budget, threads: self.threads, alone: self.alone }
+    }
+
+    const fn worlds(&self) -> u64 {
+        self.seeds.end.saturating_sub(self.seeds.start)
+    }
+
+    /// The recipe of the cluster with this seed.
+    pub fn recipe(&self, subject: &dyn Subject, seed: u64) -> Recipe {
+        let drawn = draw_world(subject, self.variety, &self.config, seed).unwrap_or_else(|_| {
+            // The program cannot run in this cluster. The error is reported when the cluster is
+            // run.
+            let config = self.variety.settings(self.config.clone(), seed);
+            Recipe::draw(subject.name(), subject.workload(), config, seed)
+        });
+        drawn.with_duties(subject.duties())
+    }
+}
+
+/// The progress of a search.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Progress {
+    /// The number of clusters that have run.
+    pub done: u64,
+    /// The number of clusters in the search. With a [`Budget`], it is an estimate.
+    pub worlds: u64,
+    /// The time since the search began; zero while runs are explored.
+    pub elapsed: Duration,
+    /// Whether a failure is being shrunk.
+    pub shrinking: bool,
+    /// Whether every run of a small cluster is tried. Then the two numbers are those of states.
+    pub exploring: bool,
+}
+
+impl Progress {
+    pub(crate) const fn of(done: u64, worlds: u64, elapsed: Duration, shrinking: bool) -> Self {
+        Self { done, worlds, elapsed, shrinking, exploring: false }
+    }
+}
+
+/// Lets the caller watch and stop a search.
+#[derive(Clone, Copy)]
+pub struct Control<'a> {
+    /// Called from time to time, from any thread.
+    pub progress: &'a (dyn Fn(Progress) + Sync),
+    /// Set this to end the search early; its report then covers the clusters that have run.
+    pub stop: &'a AtomicBool,
+}
+
+/// The result of a search.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Report {
+    /// The program.
+    pub program: String,
+    /// Its workload.
+    pub workload: String,
+    /// The number of clusters that ran to their end, up to the first failure.
+    pub worlds: u64,
+    /// The number of clusters that the search was asked to run. A [`Budget`] may add more.
+    pub wanted: u64,
+    /// The number of clusters that could not be judged, and the reason for the first of them.
+    pub undecided: (u64, Option<String>),
+    /// The summed cost of the clusters up to the first failure.
+    pub metrics: Metrics,
+    /// A hash of the runs: equal searchs have equal digests.
+    pub digest: u64,
+    /// The first cluster that failed.
+    pub failure: Option<Failure>,
+    /// The duration of the search.
+    pub elapsed: Duration,
+}
+
+/// A cluster in which the program failed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Failure {
+    /// Its seed.
+    pub seed: u64,
+    /// The error in the smallest run.
+    pub finding: Finding,
+    /// The recipe as it was drawn.
+    pub recipe: Recipe,
+    /// The run of that recipe. If there is no smaller run, this run has a trace and a history.
+    pub run: Run,
+    /// The smallest recipe that still has the finding; `None` if it was not shrunk.
+    pub shrunk: Option<Shrunk>,
+}
+
+impl Report {
+    /// The report of a single run, without its failure.
+    pub(crate) fn of(subject: &dyn Subject, run: &Run, elapsed: Duration) -> Self {
+        let is_undecided = run.verdict.validity() == Validity::Unknown;
+        Self {
+            program: subject.name().into(),
+            workload: subject.workload().into(),
+            worlds: 1,
+            wanted: 1,
+            undecided: (is_undecided.into(), run.verdict.undecided.first().cloned()),
+            metrics: run.metrics.clone(),
+            digest: run.digest,
+            failure: None,
+            elapsed,
+        }
+    }
+
+    /// Invalid if a cluster failed. Unknown if no cluster could be judged, or if the search was
+    /// stopped before its last cluster. Otherwise valid.
+    pub const fn validity(&self) -> Validity {
+        if self.failure.is_some() {
+            Validity::Invalid
+        } else if self.worlds < self.wanted || self.undecided.0 == self.worlds {
+            Validity::Unknown
+        } else {
+            Validity::Valid
+        }
+    }
+}
+
+/// Runs the search.
+///
+/// # Errors
+/// When the program cannot run in these clusters.
+pub fn campaign(
+    subject: &dyn Subject,
+    plan: &Plan,
+    control: Control<'_>,
+) -> Result<Report, RecipeError> {
+    campaign_measured(subject, plan, control).map(|(report, _)| report)
+}
+
+/// Runs the search. Also returns the measures for each of the program's
+/// [deployments](Subject::deployments), in their order.
+///
+/// # Errors
+/// When the program cannot run in these clusters, or one of its deployments is wrong.
+pub fn campaign_measured(
+    subject: &dyn Subject,
+    plan: &Plan,
+    control: Control<'_>,
+) -> Result<(Report, Vec<Pool>), RecipeError> {
+    run_all(subject, plan, Budget::Seeds, control, &|seed| plan.recipe(subject, seed))
+}
+
+/// Runs the search; each cluster ends with a [health check](Recipe::health_check).
+///
+/// # Errors
+/// When the program cannot run in these clusters.
+pub fn campaign_with_health_check(
+    subject: &dyn Subject,
+    plan: &Plan,
+    control: Control<'_>,
+) -> Result<Report, RecipeError> {
+    campaign_within(subject, plan, Budget::Seeds, control).map(|(report, _)| report)
+}
+
+/// Runs the search with health checks, and goes on until the budget is spent.
+pub(crate) fn campaign_within(
+    subject: &dyn Subject,
+    plan: &Plan,
+    budget: Budget,
+    control: Control<'_>,
+) -> Result<(Report, Vec<Pool>), RecipeError> {
+    run_all(subject, plan, budget, control, &|seed| plan.recipe(subject, seed).with_health_check())
+}
+
+/// A function that returns the time since this call.
+#[expect(clippy::disallowed_methods, reason = "the elapsed time changes no run")]
+pub(crate) fn stopwatch() -> impl Fn() -> Duration {
+    let begun = Instant::now();
+    move || begun.elapsed()
+}
+
+/// Makes the recipe of a cluster from its seed.
+type Draw<'a> = &'a (dyn Fn(u64) -> Recipe + Sync);
+
+fn run_all(
+    subject: &dyn Subject,
+    plan: &Plan,
+    budget: Budget,
+    control: Control<'_>,
+    draw: Draw<'_>,
+) -> Result<(Report, Vec<Pool>), RecipeError> {
+    let elapsed = &stopwatch();
+    let turns = 0..subject.deployments().len() as u64;
+    for turn in turns.clone() {
+        draw_world(subject, plan.variety, &plan.config, turn)?;
+    }
+    let worlds = plan.worlds();
+    let reuses = subject.reuses_processes();
+    let first = if reuses { try_first(subject, plan.seeds.start, draw)? } else { First::Passed };
+    let (unfit, sum) = match first {
+        First::Passed => (None, Work { subject, plan, budget, control, draw, elapsed }.run()?),
+        First::Failed(run) => (None, Sum::of(plan.seeds.start, *run)),
+        First::Unfit(failure) => (Some(*failure), Sum::default()),
+    };
+    let (digest, mut total) = (sum.digest(), sum.total);
+    // Before the first cluster has run twice, the search is not complete.
+    let is_unchecked = !reuses && control.is_stopped() && total.worlds <= worlds;
+    let unfit = match unfit {
+        None if !reuses && !is_unchecked => nondeterminism(subject, plan, draw)?,
+        unfit => unfit,
+    };
+    let failure = match (unfit, total.failed) {
+        (Some(failure), _) => Some(failure),
+        (None, Some((seed, run))) => {
+            let done = seed - plan.seeds.start;
+            (control.progress)(Progress::of(done, worlds.max(done), elapsed(), true));
+            let failure = shrink_failure(subject, draw(seed), run, plan.effort(), control.stop)?;
+            Some(needs::with_needs(subject, plan, confirmed(subject, failure)?))
+        }
+        (None, None) => None,
+    };
+    let report = Report {
+        program: subject.name().into(),
+        workload: subject.workload().into(),
+        worlds: if is_unchecked { total.worlds.min(worlds - 1) } else { total.worlds },
+        wanted: worlds,
+        undecided: (total.undecided, total.why_undecided),
+        metrics: total.metrics,
+        digest,
+        failure,
+        elapsed: elapsed(),
+    };
+    Ok((report, turns.map(|turn| total.pools.remove(&turn).unwrap_or_default()).collect()))
+}
+
+impl Control<'_> {
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
+    }
+}
+
+/// Locks the mutex, even if a thread panicked while it held the lock: that panic ends the
+/// search anyway.
+fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}
+
+/// Runs a recipe that fails, and shrinks it with this effort. [`Effort::NONE`] skips the shrinking.
+///
+/// # Errors
+/// When the recipe cannot be run.
+pub fn examine(
+    subject: &dyn Subject,
+    recipe: Recipe,
+    effort: Effort,
+) -> Result<Failure, RecipeError> {
+    let run = run(subject, &recipe, Detail::Verdict)?;
+    shrink_failure(subject, recipe, run, effort, &AtomicBool::new(false))
+}
+
+/// Shrinks a recipe whose run failed, until `stop` is set. If the recipe cannot be shrunk, the
+/// failure contains the complete run. If this run has no trace, the recipe runs again to record
+/// one.
+pub(crate) fn shrink_failure(
+    subject: &dyn Subject,
+    recipe: Recipe,
+    failed: Run,
+    effort: Effort,
+    stop: &AtomicBool,
+) -> Result<Failure, RecipeError> {
+    let seed = recipe.seed;
+    let id = worst(&failed.verdict).id;
+    let effort = if subject.is_slow_to_fail(&id) { Effort::NONE } else { effort };
+    if let Some(shrunk) = shrunk(subject, &recipe, &id, effort, stop)? {
+        let finding = shrunk.finding.clone();
+        return Ok(Failure { seed, finding, recipe, run: failed, shrunk: Some(shrunk) });
+    }
+    let run = if failed.trace.is_some() { failed } else { traced(subject, &recipe, failed)? };
+    Ok(Failure { seed, finding: worst(&run.verdict), recipe, run, shrunk: None })
+}
+
+/// The smallest recipe with the finding, with every request written out. `None` if the effort
+/// allows no runs, or if the finding does not appear again.
+fn shrunk(
+    subject: &dyn Subject,
+    recipe: &Recipe,
+    id: &str,
+    effort: Effort,
+    stop: &AtomicBool,
+) -> Result<Option<Shrunk>, RecipeError> {
+    let shrunk =
+        if effort.runs > 0 { shrink_until(subject, recipe, id, effort, stop) } else { None };
+    let spelled_out =
+        |shrunk: Shrunk| Ok(Shrunk { recipe: shrunk.recipe.spelled_out(subject)?, ..shrunk });
+    shrunk.map(spelled_out).transpose()
+}
+
+/// The worst finding of the verdict. If there is none, the cluster failed in its first run and
+/// passed in the second. This difference is then the finding.
+fn worst(verdict: &Verdict) -> Finding {
+    verdict.findings.first().cloned().unwrap_or_else(|| {
+        Finding::new(NODE_NONDET, "this run failed once, and passed when it was repeated")
+    })
+}
+
+impl Failure {
+    /// The smallest recipe that fails, and its run.
+    pub fn smallest(&self) -> (&Recipe, &Run) {
+        self.shrunk
+            .as_ref()
+            .map_or((&self.recipe, &self.run), |shrunk| (&shrunk.recipe, &shrunk.run))
+    }
+}

@@ -1,0 +1,63 @@
+//! How long a search goes on after the seeds of its plan.
+
+use std::time::Duration;
+
+use splitbrain_sim::Metrics;
+
+/// The work of a search. The seeds of its plan run in any case; the following ones run until the
+/// budget is spent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Budget {
+    /// No further seeds run.
+    Seeds,
+    /// This number of events. The same clusters run on every machine.
+    Events(u64),
+    /// This time.
+    Time(Duration),
+}
+
+/// So many bytes of messages count as one event, and an operation as so many events. Large messages
+/// and the judge take time, too.
+const BYTES_PER_EVENT: u64 = 128;
+const EVENTS_PER_OPERATION: u64 = 4;
+/// Setting up a cluster counts as so many events.
+const EVENTS_PER_WORLD: u64 = 100;
+
+impl Budget {
+    /// The events that an optimised build handles in about five seconds on two cores.
+    pub const EVENTS: u64 = 8_000_000;
+
+    /// The default: about five seconds. A debug build is slower, so it gets a tenth of the events.
+    pub const STANDARD: Self =
+        Self::Events(if cfg!(debug_assertions) { Self::EVENTS / 10 } else { Self::EVENTS });
+
+    /// The events that runs with these metrics take from a budget.
+    #[doc(hidden)]
+    pub const fn events_of(metrics: &Metrics) -> u64 {
+        metrics.events
+            + metrics.bytes / BYTES_PER_EVENT
+            + metrics.operations * EVENTS_PER_OPERATION
+            + metrics.worlds * EVENTS_PER_WORLD
+    }
+
+    pub(super) fn is_spent(self, metrics: &Metrics, elapsed: Duration) -> bool {
+        let (spent, all) = self.share(metrics, elapsed);
+        spent >= all
+    }
+
+    /// The number of clusters that the budget will last for, if the others are like these.
+    pub(super) fn expected_worlds(self, metrics: &Metrics, elapsed: Duration) -> u64 {
+        let (spent, all) = self.share(metrics, elapsed);
+        let worlds = u128::from(metrics.worlds).saturating_mul(all) / spent.max(1);
+        u64::try_from(worlds).unwrap_or(u64::MAX)
+    }
+
+    fn share(self, metrics: &Metrics, elapsed: Duration) -> (u128, u128) {
+        match self {
+            Self::Seeds => (0, 0),
+            Self::Events(all) => (Self::events_of(metrics).into(), all.into()),
+            Self::Time(all) => (elapsed.as_micros(), all.as_micros()),
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! The screen of a run under load: the chart takes the place of the story.
+
+use std::time::Duration;
+
+use splitbrain_core::Validity;
+use splitbrain_judges::show::visible::{count, plural, shown, span, wrapped};
+use splitbrain_sim::measures::{Amount, Measure, Reading, Tally};
+
+use super::{Measured, Shown, caption, takes_time, value};
+use crate::report::screen::{Step, next_lines};
+use crate::report::style::{COLUMNS, Ink, Line};
+
+/// The height of a screen, and the fewest lines that the chart gets.
+const ROWS: usize = 23;
+const CHART_MIN: usize = 9;
+
+impl Measured {
+    /// The lines of the screen. `next` are the commands that the user can type next.
+    pub(crate) fn lines(&self, next: &[Step]) -> Vec<Line> {
+        let (Some(cluster), Some(chart)) = (&self.shown, self.chart()) else { return Vec::new() };
+        let (mut above, next) = (self.head(), next_lines(next));
+        above.push(Line::indented(2).then(Ink::Dim, shown(&caption(&cluster.recipe), COLUMNS - 2)));
+        let mut below = self.figures(cluster);
+        let used = above.len() + below.len() + next.len();
+        // A failure is about one limit, and its chart gets the room first.
+        let chart_min = if self.report.failure.is_some() { 12 } else { CHART_MIN };
+        below.extend(self.limits(ROWS.saturating_sub(used + chart_min)));
+        let chart = chart.lines(ROWS.saturating_sub(above.len() + below.len() + next.len()));
+        [above, chart, below, next].concat()
+    }
+
+    /// At most so many lines with the limits. Each name has one line, for its worst value.
+    pub(crate) fn limits(&self, most: usize) -> Vec<Line> {
+        let mut worst: Vec<Reading> = Vec::new();
+        for reading in self.readings() {
+            match worst.iter_mut().find(|known| known.limit.name == reading.limit.name) {
+                Some(known) if badness(&reading) > badness(known) => *known = reading,
+                Some(_) => {}
+                None => worst.push(reading),
+            }
+        }
+        let told = self.shown.as_ref().and_then(|shown| shown.missed.as_ref());
+        worst.retain(|reading| told.is_none_or(|told| told.name != reading.limit.name));
+        let (kept, missed): (Vec<_>, Vec<_>) = worst.iter().partition(|reading| reading.holds());
+        let mut lines: Vec<Line> = missed.into_iter().chain(kept).map(limit).collect();
+        if lines.len() > most {
+            let more = (lines.len() + 1 - most) as u64;
+            lines.truncate(most.saturating_sub(1));
+            let more = format!("and {}: see --json", plural(more, "more limit"));
+            lines.extend((most > 0).then(|| Line::indented(2).then(Ink::Dim, more)));
+        }
+        lines
+    }
+
+    fn head(&self) -> Vec<Line> {
+        let (report, clusters) = (&self.report, plural(self.report.worlds, "cluster"));
+        let (ink, mark, says, sentence) = match (&report.failure, report.validity()) {
+            (Some(failure), _) => {
+                (Ink::Bad, '✗', failure.finding.id.to_string(), failure.finding.sentence.clone())
+            }
+            (None, validity) => {
+                let why = report.undecided.1.as_ref().map(|why| {
+                    let undecided = count(report.undecided.0);
+                    format!("the answers in {undecided} of {clusters} are not judged: {why}")
+                });
+                let (ink, mark, says) = match validity {
+                    Validity::Valid => (Ink::Good, '✓', format!("no error in {clusters}")),
+                    _ => (Ink::Strong, '?', "not decided".into()),
+                };
+                (ink, mark, says, why.unwrap_or_default())
+            }
+        };
+        let tried = if mark == '✓' { String::new() } else { format!("{clusters} · ") };
+        let head = Line::default()
+            .then(ink, format!("{mark} "))
+            .then(Ink::Strong, shown(&report.program, 40))
+            .then(if mark == '✓' { Ink::Plain } else { ink }, format!("  {says}"))
+            .flush_right(Ink::Dim, tried + &span(report.elapsed));
+        let sentence = wrapped(&sentence, COLUMNS - 2, 2).into_iter().filter(|it| !it.is_empty());
+        let sentence = sentence.map(|text| Line::indented(2).then(Ink::Plain, text));
+        [head].into_iter().chain(sentence).collect()
+    }
+
+    /// What has happened to the users: in the cluster that has failed, or else in all clusters.
+    fn figures(&self, cluster: &Shown) -> Vec<Line> {
+        let has_failed = self.report.failure.is_some();
+        let tally = if has_failed { cluster.measures.tally(None) } else { self.tally() };
+        let percent = |measure| share(value(&tally, measure));
+        let served =
+            format!("{} of {}", percent(Measure::ServedPercent), plural(tally.users, "user"));
+        let goodput = value(&tally, Measure::Goodput).unwrap_or_default().thousandths();
+        let goodput = count((goodput + 500) / 1_000);
+        let mut lines = vec![row("served", &format!("{served}; goodput {goodput} per second"))];
+        lines.extend(latency(&tally).map(|text| row("latency", &text)));
+        if !has_failed && tally.refused + tally.timed_out > 0 {
+            let (refused, late) =
+                (percent(Measure::RefusedPercent), percent(Measure::TimedOutPercent));
+            let tries = count(tally.tries);
+            lines.push(row("tries", &format!("{tries}: {refused} refused, {late} timed out")));
+        }
+        let is_unlimited = !has_failed && self.readings().is_empty();
+        if is_unlimited && tally.timed_out > tally.tries / 100 {
+            let text = "slow and missing answers are no error: only a --deployment has limits";
+            lines.push(Line::indented(2).then(Ink::Dim, text));
+        }
+        if !takes_time(&tally) {
+            let text = "handlers take no time, so no load is too high: try --handler-time 1000";
+            lines.push(Line::indented(2).then(Ink::Dim, text));
+        }
+        lines
+    }
+}
+
+/// The latency, and the users whom it leaves out; `None` if nobody was served.
+fn latency(tally: &Tally) -> Option<String> {
+    let at = |part| Some(span(Duration::from_nanos(tally.latency.quantile(part, 1_000)?)));
+    let text = format!("p50 {}  p99 {}  p99.9 {}", at(500)?, at(990)?, at(999)?);
+    Some(match tally.users.saturating_sub(tally.latency.count()) {
+        0 => text,
+        others => format!("{text}, without {} not served", count(others)),
+    })
+}
+
+/// `99.5 %`. Only none and all are shown as 0 and 100.
+pub(crate) fn share(percent: Option<Amount>) -> String {
+    let percent = percent.unwrap_or_default().thousandths();
+    if (1..100).contains(&percent) {
+        return "under 0.1 %".into();
+    }
+    format!("{}.{} %", percent / 1_000, percent / 100 % 10).replace(".0 ", " ")
+}
+
+fn row(name: &str, text: &str) -> Line {
+    Line::indented(2).then(Ink::Dim, name).up_to(11).then(Ink::Plain, text)
+}
+
+/// The bounds come before the unit, which may be long.
+fn limit(reading: &Reading) -> Line {
+    let (ink, mark) = if reading.holds() { (Ink::Good, "✓ ") } else { (Ink::Bad, "✗ ") };
+    let value = reading.value.map_or("nothing".into(), |value| value.to_string());
+    let line = Line::indented(2).then(ink, mark).then(Ink::Plain, shown(&reading.limit.name, 20));
+    let line = line.up_to(19).then(Ink::Plain, format!("{value} ({})", reading.limit.bounds()));
+    line.then(Ink::Dim, format!(" {}", shown(&reading.limit.unit(), COLUMNS)))
+}
+
+/// Greater for the worse of two readings of limits with the same name.
+fn badness(reading: &Reading) -> (bool, u64) {
+    let value = reading.value.unwrap_or_default().thousandths();
+    (!reading.holds(), if reading.limit.at_most.is_some() { value } else { u64::MAX - value })
+}

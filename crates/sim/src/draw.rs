@@ -1,0 +1,44 @@
+//! Draws the cluster of a seed, in one of the varieties.
+//!
+//! READ NEXT   draw/variety.rs → operations.rs → nemesis.rs → traits.rs → two_values.rs;
+//!             deployed.rs for deployments; choice.rs for changes by hand
+
+pub(crate) mod choice;
+pub(crate) mod deployed;
+pub mod nemesis;
+mod operations;
+pub(crate) mod traits;
+mod two_values;
+mod variety;
+
+use crate::{Config, FaultPlan, Recipe, RecipeError, Subject, Variety, draw_deployed, provoked};
+
+/// Draws the cluster `seed` for this program.
+///
+/// # Errors
+/// When an adversary is wanted and the program cannot run the recipe, or when its deployment
+/// is wrong.
+pub fn draw_world(
+    subject: &dyn Subject,
+    variety: Variety,
+    config: &Config,
+    seed: u64,
+) -> Result<Recipe, RecipeError> {
+    let deployments = subject.deployments();
+    if let Some(turn) = seed.checked_rem(deployments.len() as u64) {
+        let deployment = &deployments[usize::try_from(turn).unwrap_or(0)];
+        return draw_deployed(subject, deployment, variety, config, seed);
+    }
+    let plain = || {
+        let settings = variety.settings(traits::with_own_size(subject, config), seed);
+        Recipe::draw(subject.name(), subject.workload(), settings, seed)
+    };
+    if config.fault_plan == Some(FaultPlan::TwoValues) {
+        return two_values::draw(subject, plain());
+    }
+    match variety {
+        Variety::Adversary => provoked(subject, &plain()),
+        Variety::Mixed => Ok(traits::draw(subject, config, seed)),
+        Variety::None | Variety::Temper | Variety::Swarm => Ok(plain()),
+    }
+}

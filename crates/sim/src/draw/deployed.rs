@@ -1,0 +1,195 @@
+//! The recipes of a program that has deployments.
+
+use std::any::Any;
+
+use splitbrain_core::{Fault, Key, NodeId, SharedSort, Target, Time, ms};
+
+use crate::draw::traits::with_own_size;
+use crate::recipe::deployment::Deployment;
+use crate::recipe::stream;
+use crate::{Cluster, Config, Duty, Planned, Recipe, RecipeError, Subject, Tolerance, Variety};
+
+/// A program with other deployments than its own.
+#[derive(Clone, Copy)]
+#[expect(missing_debug_implementations, reason = "`dyn Subject` has no `Debug`")]
+pub struct Deployed<'a> {
+    subject: &'a dyn Subject,
+    deployments: &'a [Deployment],
+    duties: &'a [Duty],
+}
+
+impl<'a> Deployed<'a> {
+    /// The program in these deployments. The seeds take turns among them.
+    pub const fn new(subject: &'a dyn Subject, deployments: &'a [Deployment]) -> Self {
+        Self { subject, deployments, duties: &[] }
+    }
+
+    /// The same program with these duties.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn owing(self, duties: &'a [Duty]) -> Self {
+        Self { duties, ..self }
+    }
+}
+
+impl Subject for Deployed<'_> {
+    fn name(&self) -> &str {
+        self.subject.name()
+    }
+
+    fn workload(&self) -> &'static str {
+        self.subject.workload()
+    }
+
+    fn cluster(&self, recipe: &Recipe) -> Result<Box<dyn Cluster>, RecipeError> {
+        self.subject.cluster(recipe)
+    }
+
+    fn around(&self, recipe: &Recipe, run: &mut (dyn FnMut() + Send)) {
+        self.subject.around(recipe, run);
+    }
+
+    fn assumptions(&self) -> Option<crate::Assumptions> {
+        self.subject.assumptions()
+    }
+
+    fn likely_source(&self, difference: &str) -> Option<&'static str> {
+        self.subject.likely_source(difference)
+    }
+
+    fn tolerance(&self) -> Tolerance {
+        let mut tolerance = self.subject.tolerance();
+        tolerance.minority_gone |= self.duties.contains(&Duty::OutliveMinority);
+        tolerance
+    }
+
+    fn duties(&self) -> &[Duty] {
+        self.duties
+    }
+
+    fn usual(&self) -> Config {
+        self.subject.usual()
+    }
+
+    fn sizes(&self) -> Option<std::ops::RangeInclusive<u16>> {
+        self.subject.sizes()
+    }
+
+    fn deployments(&self) -> &[Deployment] {
+        self.deployments
+    }
+
+    fn estimates_sizes(&self) -> bool {
+        self.subject.estimates_sizes()
+    }
+
+    fn reuses_processes(&self) -> bool {
+        self.subject.reuses_processes()
+    }
+
+    fn fresh_cluster(&self, recipe: &Recipe) -> Result<Box<dyn Cluster>, RecipeError> {
+        self.subject.fresh_cluster(recipe)
+    }
+
+    fn is_slow_to_fail(&self, id: &str) -> bool {
+        self.subject.is_slow_to_fail(id)
+    }
+
+    fn shrinking_events(&self) -> u64 {
+        self.subject.shrinking_events()
+    }
+
+    fn read_request(&self, text: &str) -> Result<serde_json::Value, RecipeError> {
+        self.subject.read_request(text)
+    }
+
+    fn start_function(&self) -> Option<&dyn Any> {
+        self.subject.start_function()
+    }
+}
+
+/// Draws the cluster `seed` of a deployment. A load and its limits are made for certain settings,
+/// so under a load, only [`Variety::Temper`] changes them.
+///
+/// # Errors
+/// When the deployment is wrong, or the workload does not know the request of an order.
+pub fn draw_deployed(
+    subject: &dyn Subject,
+    deployment: &Deployment,
+    variety: Variety,
+    config: &Config,
+    seed: u64,
+) -> Result<Recipe, RecipeError> {
+    let config = &with_own_size(subject, config);
+    let is_tempered =
+        variety == Variety::Temper || (variety != Variety::None && deployment.load.is_none());
+    let config = match (deployment.calm, is_tempered) {
+        (true, _) => config.clone().calm(),
+        (false, true) => config.clone().tempered(seed),
+        (false, false) => config.clone(),
+    };
+    let config = settings(deployment, config).map_err(RecipeError::Config)?;
+    let mut recipe = Recipe::draw(subject.name(), subject.workload(), config, seed);
+    let Config { nodes, duration, .. } = recipe.config;
+    let asked = deployment.asked(nodes);
+    for planned in &mut recipe.operations {
+        planned.node = asked[usize::from(planned.client) % asked.len()];
+    }
+    let parts = deployment.parts.iter().filter(|part| part.reliable);
+    let reliable: Vec<_> = parts.flat_map(|part| deployment.nodes_of(&part.name, nodes)).collect();
+    recipe.faults.retain(|it| machine(&it.fault).is_none_or(|node| !reliable.contains(&node)));
+    for (number, incident) in (0..).zip(&deployment.incidents) {
+        let part = incident.part.as_ref().map(|part| deployment.nodes_of(part, nodes));
+        let hit = part.unwrap_or_else(|| NodeId::all(nodes).collect());
+        let mut rng = Key::new(seed).derive(stream::INCIDENTS).derive(number).rng();
+        recipe.faults.extend(incident.faults(hit, duration, &mut rng));
+    }
+    recipe.faults.shared_sort_by_key(|fault| fault.at);
+    let client = recipe.operations.iter().map(|planned| planned.client + 1).max().unwrap_or(0);
+    for (index, order) in (Planned::FIRST_ORDER..).zip(&deployment.orders) {
+        let (at, request) = (Time::ZERO + ms(order.at_ms), subject.read_request(&order.request)?);
+        let (node, request) = (order.to, Some(request));
+        recipe.operations.push(Planned { at, client, node, index, last: false, request });
+    }
+    let mut deployment = deployment.clone();
+    deployment.incidents.clear();
+    recipe.deployment = Some(Box::new(deployment));
+    Ok(recipe)
+}
+
+/// The settings of a cluster with this deployment.
+fn settings(deployment: &Deployment, mut config: Config) -> Result<Config, String> {
+    /// The events that one try may cause: so many, and so many more for each node.
+    const EVENTS: (u64, u64) = (40, 10);
+    let usual =
+        if config.nodes == Config::ANY_SIZE { Config::standard().nodes } else { config.nodes };
+    config.nodes = deployment.nodes().unwrap_or(usual);
+    config.check().map_err(|why| why.to_string())?;
+    deployment.check(config.nodes)?;
+    config.links.base = deployment.distances(config.nodes)?.or(config.links.base);
+    if config.consistency_models.is_empty() {
+        config.consistency_models.clone_from(&deployment.consistency_models);
+    }
+    if let Some(load) = &deployment.load {
+        (config.operations, config.clients) = (0, 0);
+        (config.duration, config.timeout) = (load.duration(), ms(load.timeout_ms));
+        let nodes = u64::from(config.nodes);
+        let idle = config.duration.as_secs().saturating_mul(nodes * nodes * 100);
+        let busy = load.tries_max() * (EVENTS.0 + EVENTS.1 * nodes);
+        config.events_max = config.events_max.saturating_add(idle).saturating_add(busy);
+    }
+    Ok(config)
+}
+
+/// The node whose machine a fault hits.
+const fn machine(fault: &Fault) -> Option<NodeId> {
+    match fault {
+        Fault::Crash { target: Target::Node(node), .. }
+        | Fault::Pause { target: Target::Node(node) }
+        | Fault::Slow { target: Target::Node(node), .. }
+        | Fault::Disk { target: Target::Node(node), .. }
+        | Fault::Clock { target: Target::Node(node), .. }
+        | Fault::Lie { target: Target::Node(node), .. } => Some(*node),
+        _ => None,
+    }
+}

@@ -1,0 +1,26 @@
+//! The `main` function of an exercise that limits the bytes of messages.
+
+use std::process::ExitCode;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use splitbrain_core::{Node, Request, Response};
+use splitbrain_explore::Shareable;
+use splitbrain_judges::Judge;
+use splitbrain_sim::Hosted;
+
+use crate::course::exercise::exercise_of;
+use crate::test::{Test, judging};
+
+/// The same as [`exercise`](crate::exercise()), for a node whose messages are encoded to count
+/// their bytes: see [`Test::encoded`].
+pub fn exercise<N>() -> ExitCode
+where
+    N: Shareable + Node<Api: Judge, Message: Serialize + DeserializeOwned>,
+    Request<N>: Send + Sync,
+    Response<N>: Send,
+{
+    exercise_of(Test::<N>::new().encoded(), |name| {
+        Box::new(Hosted::<N>::new(name, judging()).knowing_faults(N::Api::judge_faults).encoded())
+    })
+}

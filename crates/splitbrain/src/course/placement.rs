@@ -1,0 +1,99 @@
+//! The exercise `placement`: each key has an owner, and few keys move when the members change.
+//!
+//! PROBLEM     Each client must find the owner of a key by itself. All must find the same one, no
+//!             member may get much more than its share, and a key that moves must be copied.
+//! IDEA        The function places the same keys twice: before and after a change of the list of
+//!             members. The judge compares the two results.
+//! RULES       Costs are counted only with ten members and 100,000 keys, where chance changes a
+//!             member's share by about 1 %. All other inputs are small, so that a verdict is quick.
+//! READ NEXT   placement/change.rs → placement/rules.rs → placement/bars.rs
+
+mod bars;
+mod change;
+mod rules;
+
+use std::process::ExitCode;
+
+use splitbrain_core::{Finding, Fingerprint, Key};
+use splitbrain_lab::task::{Draw, Task, Thousandths};
+
+use change::Change;
+use rules::Owners;
+
+/// Says which member of a cluster owns a key.
+pub trait Placement {
+    /// The placement for these members. There is at least one, and their names differ.
+    fn new(members: &[String]) -> Self
+    where
+        Self: Sized;
+
+    /// The name of the member that owns this key.
+    fn owner(&self, key: &str) -> &str;
+}
+
+/// A number that looks random, and is the same for the same text on every machine.
+pub fn hash(text: &str) -> u64 {
+    mix(Fingerprint::of(text).0, 0)
+}
+
+/// A hash of two numbers.
+pub const fn mix(one: u64, other: u64) -> u64 {
+    Key::new(one).derive(other).at(0)
+}
+
+/// The `main` function of the exercise: grades the placement `P`.
+pub fn exercise<P: Placement + 'static>() -> ExitCode {
+    Placing(|members| Box::new(P::new(members))).main()
+}
+
+/// The task. It has no type parameter, so it is not compiled again after each save.
+struct Placing(fn(&[String]) -> Box<dyn Placement>);
+
+impl Placing {
+    fn main(&self) -> ExitCode {
+        super::function::main(self)
+    }
+}
+
+impl Task for Placing {
+    type Input = Change;
+    type Output = Owners;
+
+    fn name(&self) -> &str {
+        "placement"
+    }
+
+    fn draw(&self, draw: Draw) -> Change {
+        Change::draw(draw)
+    }
+
+    fn call(&self, change: &Change) -> Owners {
+        let (before, after) = (self.0(&change.before), self.0(&change.after));
+        let mut owners = Owners::new(change);
+        for key in change.keys() {
+            owners.before.push(owners.names.number(before.owner(key)));
+        }
+        // Another client meets the keys in another order.
+        for key in change.keys().iter().rev() {
+            owners.after.push(owners.names.number(after.owner(key)));
+        }
+        owners.after.reverse();
+        owners
+    }
+
+    fn check(&self, change: &Change, owners: &Owners) -> Option<Finding> {
+        rules::check(change, owners)
+    }
+
+    fn smaller(&self, change: &Change) -> Vec<Change> {
+        change.smaller()
+    }
+
+    fn describe(&self, change: &Change, owners: Option<&Owners>, columns: usize) -> Vec<String> {
+        bars::lines(change, owners, columns)
+    }
+
+    fn costs(&self, change: &Change, owners: &Owners) -> Vec<(&'static str, Thousandths)> {
+        rules::costs(change, owners)
+    }
+}

@@ -1,0 +1,52 @@
+//! The `main` function of a learner's store.
+
+use std::process::ExitCode;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use splitbrain_core::Node;
+use splitbrain_lab::task::Task;
+use splitbrain_runner::Program;
+use splitbrain_sim::{Hosted, Subject};
+
+use super::Store;
+use super::storage::{Storage, WriteAheadLog};
+use crate::course::exercise::{Examinee, Wanted, main_of};
+use crate::test::judging;
+
+/// A store has large handlers, so these events take several seconds.
+const SHRINKING_EVENTS: u64 = 600_000;
+
+/// Grades the log `L` for `splitbrain` if the step is one of storage. Otherwise it grades or reruns
+/// the node `N`, whose messages are encoded to count their bytes.
+///
+/// It has no explorer, which would only make each build longer.
+pub fn main<L, N>() -> ExitCode
+where
+    L: WriteAheadLog + 'static,
+    N: Node<Api = Store, Message: Serialize + DeserializeOwned>,
+{
+    if let Some(status) = grade_storage(&Storage::steps::<L>()) {
+        return status;
+    }
+    let node = Examinee { type_name: std::any::type_name::<N>(), host: host::<N>, prover: None };
+    main_of(&node, |typed| {
+        let program = Program { subject: Some(host::<N>("store")), ..Program::new(typed) };
+        splitbrain_runner::main(Ok(program), None)
+    })
+}
+
+fn host<N>(name: &str) -> Box<dyn Subject>
+where
+    N: Node<Api = Store, Message: Serialize + DeserializeOwned>,
+{
+    Box::new(Hosted::<N>::new(name, judging()).encoded().shrunk_within(SHRINKING_EVENTS))
+}
+
+/// Grades one of these steps, if the arguments ask for it. `main_of` reports bad arguments.
+fn grade_storage(steps: &[Storage]) -> Option<ExitCode> {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let (_, rest) = arguments.split_first().filter(|(first, _)| *first == "grade")?;
+    let name = Wanted::parse(rest).ok()?.exercise().ok()?.name;
+    steps.iter().find(|step| step.name() == name).map(crate::course::function::main)
+}

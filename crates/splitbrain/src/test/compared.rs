@@ -1,0 +1,89 @@
+//! A node beside its baseline, or beside another node, as a function for tests.
+
+use std::path::Path;
+use std::{fmt, fs};
+
+use splitbrain_core::Validity;
+use splitbrain_lab::comparison::{Baseline, Comparison, TOLERANCE_PERCENT};
+use splitbrain_lab::{Plan, Style};
+use splitbrain_runner::read_baseline;
+use splitbrain_sim::Subject;
+
+use crate::test::simulated::UNWATCHED;
+
+/// The result of [`Test::compare`](crate::Test::compare). Printing it shows both nodes' figures.
+#[derive(Clone, Debug)]
+pub struct Compared {
+    is_valid: bool,
+    is_worse: bool,
+    screen: String,
+}
+
+impl Compared {
+    /// Whether the node passes all clusters, and is no worse.
+    pub const fn is_valid(&self) -> bool {
+        self.is_valid
+    }
+
+    /// Whether the node is worse in some measure.
+    pub const fn is_worse(&self) -> bool {
+        self.is_worse
+    }
+
+    /// Fails the test unless the result is valid.
+    ///
+    /// # Panics
+    /// If the result is not [valid](Self::is_valid). The message has the figures.
+    #[track_caller]
+    pub fn assert_valid(&self) {
+        assert!(self.is_valid, "\n{self}");
+    }
+}
+
+impl fmt::Display for Compared {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.screen)
+    }
+}
+
+/// A node with its clusters.
+pub(crate) struct Contender {
+    pub(crate) subject: Box<dyn Subject>,
+    pub(crate) plan: Plan,
+}
+
+impl Contender {
+    pub(crate) fn measure(&self) -> Baseline {
+        Baseline::measure(&*self.subject, &self.plan, 0, UNWATCHED)
+            .unwrap_or_else(|why| panic!("{} cannot be simulated: {why}", self.subject.name()))
+    }
+
+    pub(crate) fn against(&self, old: &Baseline) -> Compared {
+        let comparison = Comparison::of(old, &self.measure(), TOLERANCE_PERCENT)
+            .unwrap_or_else(|why| panic!("{why}"));
+        let faults = |seed| Baseline::recipe(&*self.subject, &self.plan, 0, seed).faults;
+        let faults = comparison.worst_seed().map(faults).unwrap_or_default();
+        Compared {
+            is_valid: comparison.validity() == Validity::Valid,
+            is_worse: comparison.is_worse(),
+            screen: comparison.screen(Style::PLAIN, &faults, &[]),
+        }
+    }
+
+    pub(crate) fn against_file(&self, file: &Path) -> Compared {
+        let name = file.display();
+        if file.exists() {
+            let old = read_baseline(file).unwrap_or_else(|why| panic!("{why}"));
+            let mut compared = self.against(&old);
+            if compared.is_worse {
+                compared.screen += &format!("\n  To accept this, delete {name}, and test again.\n");
+            }
+            return compared;
+        }
+        let folder = file.parent().map_or(Ok(()), fs::create_dir_all);
+        let written = folder.and_then(|()| fs::write(file, self.measure().to_json()));
+        written.unwrap_or_else(|why| panic!("{name} cannot be written: {why}"));
+        let screen = format!("? There was no baseline, so {name} is new. Commit it.\n");
+        Compared { is_valid: false, is_worse: false, screen }
+    }
+}

@@ -1,0 +1,169 @@
+//! Tests a node in many simulated clusters, for an ordinary `#[test]`.
+
+use std::fmt;
+use std::sync::atomic::AtomicBool;
+
+use splitbrain_core::{Validity, Verdict};
+use splitbrain_lab::{Budget, Control, Coverage, Measured, Plan, Session, Style, write_err};
+use splitbrain_sim::measures::{Amount, Measures, Reading, Tally};
+use splitbrain_sim::{Effort, Recipe, Subject};
+
+/// The result of a node in simulated clusters. Printing it shows the verdict and the smallest
+/// failing run.
+#[derive(Clone, Debug)]
+pub struct Simulated {
+    measured: Measured,
+    screen: String,
+}
+
+/// Nobody sees the progress of a test, and nobody stops it.
+pub(crate) const UNWATCHED: Control<'_> = Control { progress: &|_| (), stop: &NEVER };
+static NEVER: AtomicBool = AtomicBool::new(false);
+
+fn session() -> Session {
+    Session { style: Style::PLAIN, progress: false, ..Session::here(false) }
+}
+
+impl Simulated {
+    pub(crate) fn of(name: &str, measured: Result<Measured, impl fmt::Display>) -> Self {
+        let measured = measured.unwrap_or_else(|why| panic!("{name} cannot be simulated: {why}"));
+        Self { screen: session().measured_screen(&measured, None), measured }
+    }
+
+    pub(crate) fn within(subject: &dyn Subject, plan: &Plan, budget: Budget) -> Self {
+        Self::of(subject.name(), Measured::campaign_within(subject, plan, budget, UNWATCHED))
+    }
+
+    /// Adds what the clusters up to the first failure have reached.
+    pub(crate) fn with_coverage(mut self, subject: &dyn Subject, plan: &Plan) -> Self {
+        let seeds = plan.seeds.start..plan.seeds.start + self.measured.report().worlds;
+        let coverage = Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, UNWATCHED);
+        self.screen += &coverage.expect("these clusters have run before").table(Style::PLAIN);
+        self
+    }
+
+    /// Repeats a run. `subject` makes the node, from the name in the recipe.
+    pub(crate) fn replay(recipe: &str, subject: &dyn Fn(&str) -> Box<dyn Subject>) -> Self {
+        let recipe = Recipe::from_json(recipe).unwrap_or_else(|why| panic!("{why}"));
+        let subject = subject(&recipe.program);
+        Self::of(subject.name(), Measured::replay(&*subject, recipe, Effort::NONE))
+    }
+
+    /// Whether the node passed: no cluster failed, and at least one cluster could be judged.
+    pub fn is_valid(&self) -> bool {
+        self.measured.report().validity() == Validity::Valid
+    }
+
+    /// The verdict on the smallest failing run, or an empty verdict if no run failed.
+    pub fn verdict(&self) -> Verdict {
+        let failure = self.measured.report().failure.as_ref();
+        failure.map_or_else(Verdict::default, |failure| failure.smallest().1.verdict.clone())
+    }
+
+    /// What was measured over time in a [deployment](crate::Test::deployment): in the cluster that
+    /// has failed, or else in the first one.
+    pub fn measures(&self) -> Option<&Measures> {
+        self.measured.measures()
+    }
+
+    /// The sums of all clusters with a deployment: users, tries, latencies and counters.
+    pub fn tally(&self) -> Tally {
+        self.measured.tally()
+    }
+
+    /// The value of the limit with this name in the first deployment that has it; `None` if there
+    /// is no such limit, or nothing to measure.
+    pub fn reading(&self, limit: &str) -> Option<Amount> {
+        let is_it = |reading: &Reading| reading.limit.name == limit;
+        self.measured.readings().into_iter().find(is_it)?.value
+    }
+
+    /// Fails the test unless the result is valid.
+    ///
+    /// # Panics
+    /// If the result is not [valid](Self::is_valid). The message is the complete story.
+    #[track_caller]
+    pub fn assert_valid(&self) {
+        assert!(self.is_valid(), "\n{self}");
+        let report = self.measured.report();
+        if let (undecided @ 1.., Some(why)) = &report.undecided {
+            // A test that passes hides what `eprintln!` writes.
+            let (name, all) = (&report.program, report.worlds);
+            _ = write_err(&format!(
+                "note: {name}: no verdict in {undecided} of {all} clusters: {why}\n"
+            ));
+        }
+    }
+}
+
+impl fmt::Display for Simulated {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.screen)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_algorithms::primary_backup::PrimaryBackup;
+
+    use super::*;
+    use crate::{Config, Test, ms};
+
+    /// One cluster without faults, with this number of operations in so many seconds.
+    fn calm(operations: u32, seconds: u64) -> Test<PrimaryBackup> {
+        let test = Test::new().nodes(3).seeds(0..1).config(|config| config.events_max = 10_000);
+        test.config(|config| {
+            *config = Config { operations, duration: ms(seconds * 1_000), ..config.clone().calm() };
+        })
+    }
+
+    #[test]
+    fn operations_that_were_never_sent_are_counted() {
+        let simulated = calm(20_000, 2).nodes(1).run();
+        let metrics = &simulated.measured.report().metrics;
+        assert_eq!(metrics.operations + metrics.unsent(), 20_000);
+        let unsent = splitbrain_judges::show::visible::count(metrics.unsent());
+        let (screen, said) = (&simulated.screen, format!("{unsent} planned operations were never"));
+        assert!(screen.contains(&said) && screen.contains("--rate"), "{screen}");
+        let verdict = splitbrain_lab::describe(simulated.measured.report());
+        assert_eq!(verdict["operations_unsent"], metrics.unsent());
+    }
+
+    #[test]
+    fn a_latency_says_which_share_it_covers() {
+        let Simulated { measured, screen } = calm(100, 5).run();
+        let report = measured.report();
+        let share = report.metrics.latency.count() * 100 / report.metrics.operations;
+        assert!(
+            share < 100 && screen.contains(&format!("latency of the {share} % ok")),
+            "{screen}"
+        );
+    }
+
+    #[test]
+    fn a_long_run_is_no_runaway() {
+        let simulated = calm(5_000, 100).run();
+        simulated.assert_valid();
+        assert!(simulated.measured.report().metrics.events > 10_000);
+    }
+
+    #[test]
+    fn encoding_changes_the_bytes_and_not_the_run() {
+        let [plain, encoded] =
+            [calm(100, 5), calm(100, 5).encoded()].map(|it| it.run().measured.into_report());
+        assert_eq!((encoded.failure, encoded.digest), (None, plain.digest));
+        assert_ne!(encoded.metrics.bytes, plain.metrics.bytes);
+    }
+
+    #[test]
+    fn a_wrong_node_panics_with_its_story() {
+        let simulated = Test::<PrimaryBackup>::new().seeds(0..20).run();
+        assert!(!simulated.is_valid());
+        let id = simulated.verdict().findings[0].id.to_string();
+        let said = splitbrain_core::caught(|| simulated.assert_valid()).unwrap_err();
+        assert!(said.contains(&id) && said.contains("why it could happen"), "{said}");
+        let failure = simulated.measured.report().failure.as_ref().unwrap();
+        let again = Test::<PrimaryBackup>::new().replay(&failure.smallest().0.to_json());
+        assert_eq!(again.verdict(), simulated.verdict());
+    }
+}
