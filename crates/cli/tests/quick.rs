@@ -2,4 +2,5 @@
 
 mod bad_input;
 mod histories;
+mod released;
 mod trace_files;
