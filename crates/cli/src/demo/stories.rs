@@ -21,7 +21,7 @@ use crate::nodes::{self, Job};
 pub(super) const EXTENSION: &str = ".txt";
 
 /// The stories in reading order. A scenario that is missing here comes after them.
-const ORDER: [&str; 20] = [
+const ORDER: [&str; 25] = [
     "stale-read",
     "clock-skew",
     "lamport-clock",
@@ -34,6 +34,11 @@ const ORDER: [&str; 20] = [
     "figure-7",
     "figure-8",
     "one-server-at-a-time",
+    "late-heartbeat",
+    "repeated-request",
+    "removed-leader",
+    "removed-server",
+    "snapshot-crash",
     "longest-log",
     "siblings",
     "merge",
