@@ -228,10 +228,9 @@ pub(super) static PARTS: [Part; 15] = [
         ],
         samples: &["150 of 1,500 random models of the explorer"],
         steps: |tree, _| {
-            // With `trials`, the packages have the features that they have in the whole workspace.
-            let packages = ["check", "judges", "trials"].map(|it| format!("-psplitbrain-{it}"));
-            let mut examples = tree.cargo(&["test", "--doc", "--profile=dev"]);
-            examples.args(packages);
+            // With fewer packages, their features would differ, and they would be compiled again.
+            let mut examples = tree.cargo(&["test", "--doc", "--profile=dev", "--workspace"]);
+            examples.args(["--", "crates/check/", "crates/judges/"]);
             let remedy = "An example in the documentation does not do what it says.";
             vec![tests(tree, "searches", "all()"), Step::run("examples", examples, remedy)]
         },

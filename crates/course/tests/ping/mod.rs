@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 
 use splitbrain_builder::{BUG_LINES_MAX, Patch};
 use splitbrain_course::commands::{TAP, pinged_program};
-use splitbrain_course::exercises;
+use splitbrain_course::folder::exercises;
 
 use crate::built::{LIBRARY, Tested, check_each, text};
 

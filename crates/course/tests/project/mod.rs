@@ -9,7 +9,7 @@ use std::path::Path;
 
 use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
-use splitbrain_lab::grade::{FUNCTION, Medal, Standing};
+use splitbrain_lab::grade::{Medal, Standing};
 
 use crate::built::{COURSE, LIBRARY, Tested, check_each, is_slow, note_sample};
 use crate::exercises::{ONE_THREAD, TWO_THREADS, lacks_in_text, salted, salts};

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use splitbrain_course::exercises;
+use splitbrain_course::folder::exercises;
 
 use super::programs;
 use crate::built::COURSE;

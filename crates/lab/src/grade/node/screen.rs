@@ -131,8 +131,9 @@ fn limits(graded: &Graded, columns: usize) -> Vec<Line> {
             _ => Standing::Open,
         };
         let name = if lines.is_empty() { "efficient" } else { "" };
-        let room = if limit.is_cost() { usize::MAX } else { columns - 18 };
-        let mut texts = wrapped(&reading.to_string(), room, 2).into_iter();
+        let text = reading.to_string();
+        let room = if limit.is_cost() { text.len() } else { columns - 18 };
+        let mut texts = wrapped(&text, room, 2).into_iter();
         lines.push(row(name, standing, &texts.next().unwrap_or_default()));
         lines.extend(texts.map(|text| Line::indented(18).then(Ink::Plain, text)));
         if limit.measure == Measure::BytesPerMessage && value.is_none() {
