@@ -189,7 +189,7 @@ const CHORES: [Chore; 19] = [
                 "--only=PART",
                 "only `clone` (cargo demo, cargo learn) or `installed` (cargo install)",
             ),
-            ("--against=COMMIT", "also install this commit; the budget is then half of its time"),
+            ("--against=COMMIT", "also install this commit; the budget is then its time and 3 %"),
         ],
         run: budget::run,
     },

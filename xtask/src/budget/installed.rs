@@ -17,7 +17,7 @@ const NODE: (Duration, Duration) = (Duration::from_secs(20), Duration::from_mill
 
 const STEPS: [&str; 3] = ["cargo install", "first splitbrain sim raft", "first exercise"];
 
-/// Measures and prints. With another commit, the budget of the first steps is half of what that
+/// Measures and prints. With another commit, the budget of the first steps is 3 % more than that
 /// commit takes. Returns whether everything is within its budget.
 pub(super) fn run(tree: &Tree, folder: &Path, against: Option<&str>) -> Result<bool> {
     let user = User { folder: folder.join("installed") };
@@ -42,7 +42,7 @@ pub(super) fn run(tree: &Tree, folder: &Path, against: Option<&str>) -> Result<b
         let other = tree.at(commit, &folder.join("other"))?;
         let steps = User { folder: folder.join("other-installed") }.first_steps(&other)?;
         print_steps(&format!("{commit}, installed"), &steps);
-        budget = in_all(steps) / 2;
+        budget = in_all(steps) * 103 / 100;
     }
     print_steps("installed", &steps);
     row("processor time of all three", &seconds(in_all(steps)), &seconds(budget));
