@@ -18,6 +18,8 @@ struct Mistake {
 
 /// The line that is replaced.
 const ANSWER: &str = "        cx.reply(id, Response::EchoOk { echo });\n";
+/// Stands for the file and the number of that line.
+const PLACE: &str = "echo.rs:LINE";
 /// The maximum number of lines of a verdict, which must fit a terminal.
 const LINES: usize = 24;
 
@@ -26,14 +28,14 @@ const MISTAKES: [Mistake; 10] = [
         name: "does not compile",
         code: "cx.reply(id, Response::EchoOk { echo: 7 });",
         status: 3,
-        says: &["mismatched types", "echo.rs:22"],
+        says: &["mismatched types", PLACE],
     },
     Mistake {
         name: "panics",
         code: "let last = echo.chars().nth(500).unwrap();\n\
                cx.reply(id, Response::EchoOk { echo: last.into() });",
         status: 1,
-        says: &["NODE-PANIC", "echo.rs:22"],
+        says: &["NODE-PANIC", PLACE],
     },
     Mistake {
         name: "loops forever",
@@ -74,7 +76,7 @@ const MISTAKES: [Mistake; 10] = [
         code: "cx.reply(id, Response::EchoOk { echo: echo.clone() });\n\
                cx.reply(id, Response::EchoOk { echo });",
         status: 1,
-        says: &["NODE-REPLY-TWICE", "echo.rs:22"],
+        says: &["NODE-REPLY-TWICE", PLACE],
     },
     Mistake {
         name: "answers an unknown request",
@@ -94,12 +96,13 @@ const MISTAKES: [Mistake; 10] = [
 
 /// Makes each mistake, and checks the result.
 pub(super) fn check(learner: &Learner, solution: &str) -> Result<()> {
-    ensure!(solution.contains(ANSWER), "the echo has another answer than {ANSWER:?}");
+    let (before, _) = solution.split_once(ANSWER).context("the echo has another answer")?;
+    let place = format!("echo.rs:{}", before.lines().count() + 1);
     for Mistake { name, code, status, says } in MISTAKES {
         fs::write(learner.lab.join(SOURCE), solution.replace(ANSWER, &format!("{code}\n")))
             .with_context(|| format!("write {SOURCE}"))?;
         let (said, took) = learner.check("check", status).with_context(|| name.to_owned())?;
-        for part in says {
+        for part in says.iter().map(|part| if *part == PLACE { &place } else { *part }) {
             ensure!(said.contains(part), "{name}: the message should contain {part:?}:\n{said}");
         }
         let lines = said.lines().count();
