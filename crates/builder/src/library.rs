@@ -116,7 +116,7 @@ impl Library {
 
     /// Lets the file that a compiler gets use these packages. If the library lacks one of them, the
     /// compiler says so.
-    pub fn link(&self, rustc: &mut Command, packages: &[&str]) {
+    pub fn pass_to(&self, rustc: &mut Command, packages: &[&str]) {
         for folder in &self.folders {
             rustc.arg("-L").arg(format!("dependency={}", folder.display()));
         }
@@ -142,7 +142,7 @@ impl Library {
         // An error that points to a line comes before the linker, so nobody waits for that.
         let made = if errors.contains("--> ") { "--emit=metadata" } else { "--emit=link" };
         rustc.args(["-", "--edition=2024", "--crate-name=probe", made, "--out-dir"]);
-        self.link(rustc.arg(folder), packages);
+        self.pass_to(rustc.arg(folder), packages);
         let used = packages.iter().map(|name| format!("use {} as _;", name.replace('-', "_")));
         rustc.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         rustc.spawn().is_ok_and(|mut child| {

@@ -280,7 +280,7 @@ impl Program {
         let shown = self.write(folder)?;
         rustc.current_dir(folder).arg(folder.join("main.rs"));
         rustc.args(["--edition=2024", "--crate-name=node", &shown]);
-        library.link(rustc, &self.linked());
+        library.pass_to(rustc, &self.linked());
         Ok(())
     }
 

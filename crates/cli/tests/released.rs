@@ -36,7 +36,8 @@ mod moved {
     use splitbrain_core::{Api, Data, Described};
     use splitbrain_lab::exercise::{Ask, PROGRESS, Prover, SHRINK, Without, prover, what_if};
     use splitbrain_lab::{chart, comparison, runs, task, trace_file};
-    use splitbrain_sim::{FaultPlan, Subject, Tolerance, deployment, draw_world, nemesis};
+    use splitbrain_sim::nemesis::FaultPlan;
+    use splitbrain_sim::{Subject, Tolerance, deployment, draw_world, nemesis};
 }
 
 /// Lists all fields of a struct, with their types.

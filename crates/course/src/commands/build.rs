@@ -149,7 +149,7 @@ impl Build<'_> {
         rustc.args((level < 2).then_some("-Clto=off"));
         rustc.arg(format!("-Cincremental={}.incremental", program.display()));
         let packages = [manifest::given(self.folder), &more].concat();
-        library.link(&mut rustc, &packages);
+        library.pass_to(&mut rustc, &packages);
         let built = self.compile("the compiler", &mut rustc, program)?;
         let errors = match &built {
             Err(Outcome::Refused(refused)) => refused.errors.concat(),

@@ -89,7 +89,7 @@ fn compile(folder: &Path, program: &Program) -> io::Result<()> {
     let mut rustc = LIBRARY.rustc();
     rustc.current_dir(folder).args(["store/src/main.rs", "--edition=2024", "--crate-name=store"]);
     rustc.args(["-Cincremental=cache", "-Cstrip=symbols", "--cap-lints=allow", "-o", "program"]);
-    LIBRARY.link(&mut rustc, &["serde", "serde_json", "splitbrain"]);
+    LIBRARY.pass_to(&mut rustc, &["serde", "serde_json", "splitbrain"]);
     let output = rustc.output()?;
     let why = || io::Error::other(String::from_utf8_lossy(&output.stderr));
     output.status.success().then_some(()).ok_or_else(why)
