@@ -29,6 +29,11 @@ use crate::{nodes, processes};
 
 /// Tests a program.
 pub(crate) fn test(options: &Test) -> Result<u8> {
+    if let [only] = &options.node_names()[..]
+        && only.parse::<u64>().is_ok()
+    {
+        bail!("--nodes takes a number from 1 to 200, or names; not {only}");
+    }
     let has_victims = options.nemesis.iter().any(|kind| *kind != FaultKind::Partition);
     if !options.nemesis_targets.is_empty() && !has_victims {
         bail!("--fault-targets chooses the nodes for kill and pause: add one to --faults");
