@@ -9,7 +9,8 @@ use std::{fs, io};
 const ROOT: &str = "../..";
 
 /// The packages that are built elsewhere. Their tests and examples are left out.
-const LIBRARY: [&str; 7] = ["core", "explore", "judges", "lab", "runner", "sim", "splitbrain"];
+const LIBRARY: [&str; 8] =
+    ["core", "explore", "judges", "lab", "runner", "runtime", "sim", "splitbrain"];
 /// The packages with which some nodes are linked, too.
 const LINKED: [&str; 4] = ["interrupt", "maelstrom", "process", "queue"];
 /// The packages of single topics, and the one whose Raft is given in an exercise.

@@ -34,7 +34,7 @@ pub mod workspace;
 pub use catalog::{Kind, Node, all, current_name, find};
 pub use exercise::node_type;
 pub use library::{Library, Progress, Speed, progress_of};
-pub use marks::{Unmarked, at_stage, unmarked};
+pub use marks::{Unmarked, at_stage, at_step, unmarked};
 pub use patch::{BUG_LINES_MAX, Patch};
 pub use plant::{Planted, plant};
 pub use program::{Optimisation, Program};

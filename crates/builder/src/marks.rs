@@ -5,6 +5,7 @@
 //!             solution. A line `//| text` is only in the skeleton, as `text`.
 //!             In the solution of the project, the same marks have the number of a stage, and may
 //!             be nested: `//<4` for lines from stage 4 on, and `//|4 text` for a line before it.
+//!             With the name of a step, they mark the lines that a learner writes in it.
 
 /// The two texts in a `solution.rs`, without marks.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -51,13 +52,26 @@ pub fn unmarked(text: &str) -> Result<Unmarked, String> {
 /// # Errors
 /// When a mark lacks its partner or its number.
 pub fn at_stage(text: &str, stage: usize) -> Result<String, String> {
+    at_step(text, stage, &|step| step.starts_with(char::is_lowercase).then_some(true))
+}
+
+/// The same with only some steps solved. `is_solved` returns `None` for a name that is no step.
+///
+/// # Errors
+/// When a mark lacks its partner, or names neither a stage nor a step.
+#[doc(hidden)]
+pub fn at_step(
+    text: &str,
+    stage: usize,
+    is_solved: &dyn Fn(&str) -> Option<bool>,
+) -> Result<String, String> {
     let mut lines: Vec<String> = Vec::new();
     // The line of each open mark, and whether its stage is reached.
     let mut open: Vec<(usize, bool)> = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         let is_reached = |mark: &str| match mark.parse::<usize>() {
             Ok(first) => Ok(first <= stage),
-            Err(_) => Err(format!("line {number}: {mark:?} is not the number of a stage")),
+            Err(_) => is_solved(mark).ok_or_else(|| format!("line {number}: no step {mark:?}")),
         };
         let (indent, code) = line.split_at(line.len() - line.trim_start().len());
         let own = if code == "//>" {

@@ -30,6 +30,11 @@ pub fn last_panic() -> Option<(u32, String)> {
     CATCHING.get().then(|| (CALLS.get(), MESSAGE.take()))
 }
 
+/// Whether this thread is in a handler of an engine.
+pub(crate) fn is_catching() -> bool {
+    CATCHING.get()
+}
+
 /// The file of a line of code, for messages. Only the file name remains of an absolute path,
 /// because its folders describe the machine and not the code.
 pub fn file_of<'a>(at: &'a Location<'_>) -> &'a str {

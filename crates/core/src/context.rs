@@ -8,6 +8,7 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::consensus::Status;
 use crate::fixed_point::exponential;
 use crate::opaque::{OpaqueDisk, OpaqueNode, Response};
 use crate::place::{Layout, Meters, Place};
@@ -143,6 +144,7 @@ pub struct Context<N: OpaqueNode> {
     /// How many times as long work takes.
     slowdown: u32,
     place: Option<Box<Place>>,
+    statuses: Vec<Status>,
 }
 
 impl<N: OpaqueNode> Context<N> {
@@ -457,6 +459,7 @@ impl<N: OpaqueNode> Context<N> {
             syncing: 0,
             slowdown: 1,
             place: None,
+            statuses: Vec::new(),
         }
     }
 
@@ -477,6 +480,7 @@ impl<N: OpaqueNode> Context<N> {
             syncing: self.syncing,
             slowdown: self.slowdown,
             place: self.place.take(),
+            statuses: Vec::new(),
         }
     }
 
@@ -492,6 +496,7 @@ impl<N: OpaqueNode> Context<N> {
         self.written = other.written;
         self.syncing = other.syncing;
         self.place = other.place.take();
+        self.statuses.append(&mut other.statuses);
         self.effects.extend(effects);
     }
 
@@ -507,6 +512,7 @@ impl<N: OpaqueNode> Context<N> {
         self.written = self.disk.unsynced_writes();
         self.syncing = 0;
         self.effects.clear();
+        self.statuses.clear();
     }
 
     /// After [`wind`](Self::wind): so many of the unsynced writes need no further sync, because one
@@ -527,6 +533,12 @@ impl<N: OpaqueNode> Context<N> {
     pub fn ask(&mut self, effect: Effect<N>) {
         self.note_writes();
         self.effects.push(effect);
+    }
+
+    /// What the handler has reported about its replicas.
+    #[doc(hidden)]
+    pub const fn statuses(&mut self) -> &mut Vec<Status> {
+        &mut self.statuses
     }
 
     /// Adds an [`Effect::Write`] for the disk writes since the last effect.
@@ -556,6 +568,7 @@ impl<N: Node> Clone for Context<N> {
             choices: self.choices.clone(),
             effects: self.effects.clone(),
             place: self.place.clone(),
+            statuses: self.statuses.clone(),
             ..*self
         }
     }

@@ -27,6 +27,11 @@ pub trait Disk: Clone + Eq + Hash + Debug + Default + 'static {
     fn crash(&mut self, kept: u32, torn: bool);
     /// Damages one durable record, chosen by `pick`. Returns whether there was a record to damage.
     fn rot(&mut self, pick: u64) -> bool;
+    /// Whether an unsynced write removes the beginning of a log.
+    #[doc(hidden)]
+    fn is_compacting(&self) -> bool {
+        false
+    }
 }
 
 /// No disk: a crash loses everything.
@@ -188,6 +193,23 @@ where
 {
     fn unsynced(&self) -> u32 {
         u32::try_from(self.undo.len()).unwrap_or(u32::MAX)
+    }
+
+    fn is_compacting(&self) -> bool {
+        // A log may also be emptied, and written again.
+        let mut length = self.log.len();
+        self.undo.iter().rev().any(|undo| match undo {
+            Undo::Set(_) => false,
+            Undo::Append => {
+                length -= 1;
+                false
+            }
+            Undo::Truncate(tail) => {
+                length += tail.len();
+                length == tail.len()
+            }
+            Undo::Discard(_) => true,
+        })
     }
 
     fn sync(&mut self, writes: u32) {

@@ -19,9 +19,13 @@ mod both;
 mod caught;
 #[doc(hidden)]
 pub mod collections;
+#[doc(hidden)]
+pub mod consensus;
 mod context;
 mod digest;
 mod disk;
+#[doc(hidden)]
+pub mod encoding;
 mod erased;
 mod error_code;
 mod fault;

@@ -137,6 +137,11 @@ pub trait OpaqueDisk: Debug + Default + 'static {
     fn lose_writes(&mut self, kept: u32, torn: bool);
     /// See [`Disk::rot`].
     fn damage_record(&mut self, pick: u64) -> bool;
+    /// Whether an unsynced write removes the beginning of a log.
+    #[doc(hidden)]
+    fn compacts_log(&self) -> bool {
+        false
+    }
 }
 
 #[diagnostic::do_not_recommend]
@@ -153,6 +158,9 @@ impl<D: Disk> OpaqueDisk for D {
     }
     fn damage_record(&mut self, pick: u64) -> bool {
         self.rot(pick)
+    }
+    fn compacts_log(&self) -> bool {
+        self.is_compacting()
     }
 }
 

@@ -11,7 +11,7 @@ use std::cell::{Cell, RefCell};
 use std::fmt::Debug;
 use std::panic::Location;
 
-use crate::caught::short_path;
+use crate::caught::{is_catching, short_path};
 use crate::{NodeId, file_of};
 
 // A node cannot read these variables, so they do not affect a run.
@@ -71,11 +71,28 @@ pub fn logged(file: &str, line: u32, words: String) {
     }
 }
 
+/// What `println!` and its relatives do in a learner's program. In the simulator, the words become
+/// part of the run that is shown. Returns `false` outside of it, where they must be printed.
+#[doc(hidden)]
+#[track_caller]
+pub fn printed(words: std::fmt::Arguments<'_>) -> bool {
+    report(Deed::Print, || words.to_string());
+    is_catching()
+}
+
+/// The words that a function prints.
+#[doc(hidden)]
+pub fn prints_of(function: impl FnOnce()) -> Vec<String> {
+    let heard = listening(function).1.into_iter();
+    heard.filter(|it| it.deed == Deed::Print).map(|it| it.words).collect()
+}
+
 /// What a line of code has done.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Deed {
     Decision,
     Log,
+    Print,
     Queued(NodeId),
     Write,
     Assertion,

@@ -27,6 +27,8 @@ pub mod pn_counter;
 pub mod service;
 pub mod sharded_kv;
 mod spelling;
+#[doc(hidden)] // `splitbrain::store` has its public names
+pub mod store;
 mod topology;
 mod transaction;
 pub mod txn_list_append;

@@ -445,6 +445,14 @@ fn pay(amounts: &mut BTreeMap<u64, u64>, from: u64, to: u64, amount: u64) {
 
 const ESCROWS: [u64; 2] = [Contracts::ESCROW, Contracts::OLD_ESCROW];
 
+/// The gas of a transaction with one inner call, at the least.
+const ONE_CALL: u64 = 40;
+
+/// Whether it calls the thief as an escrow does. An escrow is tested only if the thief attacks.
+fn is_bait(it: &Transaction) -> bool {
+    it.to == Contracts::THIEF && word(it, 0) == 0 && it.gas >= Contracts::ENOUGH_GAS
+}
+
 fn word(transaction: &Transaction, nth: usize) -> u64 {
     transaction.input.get(nth).copied().unwrap_or(0)
 }
@@ -488,6 +496,9 @@ impl Promised {
         if !is_paid {
             let (name, limit) = (outcome.name(), it.gas);
             Some(("CONTRACT-GAS", format!("it was {name}, and paid {gas} of {limit} gas")))
+        } else if outcome == Outcome::Done && is_bait(it) && gas < ONE_CALL {
+            let sentence = format!("the thief is paid, and must call back, but used {gas} gas");
+            Some(("CONTRACT-WRONG", sentence))
         } else if outcome == expected || is_short && outcome == Outcome::OutOfGas {
             None
         } else if expected == Outcome::OutOfGas {

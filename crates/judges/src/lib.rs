@@ -53,6 +53,9 @@ pub mod list_append;
 #[cfg(feature = "transactions")]
 pub mod memory;
 #[cfg(feature = "transactions")]
+#[doc(hidden)]
+pub mod raft;
+#[cfg(feature = "transactions")]
 pub mod rw_register;
 mod sequential;
 mod service;
@@ -61,6 +64,8 @@ pub mod set_full;
 mod sharded_kv;
 pub mod show;
 pub mod spec;
+#[cfg(feature = "transactions")]
+mod store;
 #[doc(hidden)]
 pub mod table;
 #[cfg(feature = "transactions")]

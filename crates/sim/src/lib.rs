@@ -48,10 +48,8 @@ pub use run::clients::{Answer, Clients, JudgeFaults, Judging};
 pub use run::cluster::{
     Act, AnswerKind, Ask, Clocks, Cluster, Failure, Input, Operations, SIGNAL, Signal, Slot,
 };
-#[doc(hidden)] // for real servers of the store
-pub use run::encoding::bytes;
 #[doc(hidden)]
-pub use run::hosted::{Added, Goal};
+pub use run::hosted::{Added, Goal, Pulse};
 pub use run::hosted::{Hosted, Isolation, Rule, View};
 #[doc(hidden)]
 pub use run::kinds::Kinds;
@@ -69,3 +67,5 @@ pub use run::world::{
 #[doc(hidden)]
 pub use run::world::{DEGRADED, GROWS, Observed, run_observed};
 pub use shrink::{Effort, Shrunk, shrink, shrink_until, without_node};
+#[doc(hidden)]
+pub use splitbrain_core::encoding as bytes;

@@ -17,7 +17,7 @@ mod pool;
 mod reading;
 mod tally;
 
-use splitbrain_core::{Injection, NodeId, Time};
+use splitbrain_core::{Injection, NodeId, Time, ms};
 
 pub use amount::Amount;
 pub use durations::Durations;
@@ -81,7 +81,7 @@ impl Measures {
         phases.max_by_key(|tally| limit.value(tally, &self.parts)).unwrap_or_default()
     }
 
-    /// The moment at which things went wrong: the beginning of the longest time in which the limit
+    /// The moment at which things went wrong: the beginning of the worst time in which the limit
     /// is missed in every second, among those times that reach into its phase.
     pub fn trouble_begins(&self, limit: &Limit) -> Option<Time> {
         const SECOND: u64 = 1_000_000_000;
@@ -94,15 +94,38 @@ impl Measures {
         };
         let is_missed =
             |tally: &Tally| limit.value(tally, &self.parts).is_some_and(|it| !limit.allows(it));
-        let missed: Vec<(usize, bool)> =
-            (0..self.rows.len()).map(|at| (at, is_missed(&window(at)))).collect();
+        let windows: Vec<Tally> = (0..self.rows.len()).map(window).collect();
+        let missed: Vec<(usize, bool)> = windows.iter().map(is_missed).enumerate().collect();
+        // A spike counts for less than a lasting excess.
+        let excess = |(at, _): &(usize, bool)| {
+            Reading::new(limit, limit.value(&windows[*at], &self.parts)).share().min(4_000)
+        };
         let is_in_phase =
             |at: usize| limit.phase.as_ref().is_none_or(|it| *it == self.rows[at].phase);
         let times = missed.chunk_by(|one, other| one.1 == other.1);
         let times = times.filter(|time| time[0].1 && time.iter().any(|(at, _)| is_in_phase(*at)));
-        let longest = times.rev().max_by_key(|time| time.len())?;
+        let longest = times.rev().max_by_key(|time| time.iter().map(excess).sum::<u64>())?;
         // The first second may miss the limit only because of its last rows.
         let first = longest.iter().find(|(at, _)| is_missed(&self.rows[*at].tally));
         Some(self.rows[first.unwrap_or(&longest[0]).0].at)
+    }
+
+    /// The last change before this moment that may explain trouble, with its time: a fault that
+    /// still lasts or has just ended, or a phase with more users.
+    #[doc(hidden)]
+    pub fn cause_of(&self, trouble: Time) -> Option<(Time, String)> {
+        // A user's latency counts at the arrival, which may be before the fault.
+        let (early, late) = (ms(250), ms(1_000));
+        let faults = self.faults.iter().filter(|it| trouble <= it.ends() + late);
+        let faults = faults.map(|it| (it.at, it.fault.to_string()));
+        let faults = faults.map(|(at, name)| (at, name.split(',').next().unwrap_or("").into()));
+        let phases = Vec::from_iter(self.rows.chunk_by(|one, other| one.phase == other.phase));
+        let rate = |rows: &[Row]| {
+            let tally: Tally = rows.iter().map(|row| &row.tally).collect();
+            u128::from(tally.users) * 1_000_000_000 / u128::from(tally.ns.max(1))
+        };
+        let rises = phases.windows(2).filter(|pair| 4 * rate(pair[1]) > 5 * rate(pair[0]));
+        let rises = rises.map(|pair| (pair[1][0].at, "the load rises".into()));
+        rises.chain(faults).filter(|(at, _)| *at <= trouble + early).max_by_key(|(at, _)| *at)
     }
 }

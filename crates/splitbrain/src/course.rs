@@ -12,3 +12,4 @@ pub mod placement;
 pub mod sessions;
 #[cfg(feature = "transactions")]
 pub mod store;
+mod watchdog;

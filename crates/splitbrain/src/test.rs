@@ -25,12 +25,14 @@ use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::{Clusters, Code, Program, Settings, Tolerates, Typed};
 use splitbrain_sim::deployment::{Deployment, Load};
 use splitbrain_sim::{
-    Asking, Assumptions, Config, Declared, Delivery, Goal, Hosted, Judging, Rule, Subject, Variety,
-    View,
+    Asking, Assumptions, Config, Declared, Delivery, Goal, Hosted, Judging, Pulse, Recipe, Rule,
+    Subject, Variety, View,
 };
 
 use crate::test::compared::{Compared, Contender};
 use crate::test::simulated::Simulated;
+
+type NewPulse = fn(&Recipe) -> Box<dyn Pulse>;
 
 /// The test of the node `N`, with its settings. It runs the same clusters as `splitbrain sim`, and
 /// ends each with a health check: after the last fault, the nodes must answer again.
@@ -69,6 +71,7 @@ pub struct Test<N> {
     queue: Option<Queue>,
     /// `None` in an exercise, whose network the learner cannot choose.
     pub(crate) assumptions: Option<Assumptions>,
+    pub(crate) pulse: Option<NewPulse>,
     /// Each is a `Rule<N>`, a type that only a node `N` can name.
     rules: AssertUnwindSafe<Vec<Box<dyn Any + Send + Sync>>>,
     goals: AssertUnwindSafe<Vec<Box<dyn Any + Send + Sync>>>,
@@ -96,6 +99,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
             has_coverage: false,
             queue: None,
             assumptions: Some(Assumptions::default()),
+            pulse: None,
             rules: AssertUnwindSafe(Vec::new()),
             goals: AssertUnwindSafe(Vec::new()),
             observers: AssertUnwindSafe(Vec::new()),
@@ -383,6 +387,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
         let hosted = hosted.also_aiming_at(observers.cloned().collect()).declaring(declared);
         #[cfg(feature = "own")]
         let hosted = hosted.isolated(splitbrain_own::ISOLATION);
+        let hosted = self.pulse.into_iter().fold(hosted, Hosted::with_pulse);
         self.assumptions.into_iter().fold(hosted, Hosted::assuming)
     }
 
@@ -441,6 +446,10 @@ impl<N> fmt::Debug for Test<N> {
 
 /// The node `N` as a program for the simulator, with the judge of its workload.
 pub fn subject<N: Node<Api: Judge>>(name: &str) -> impl Subject + use<N> {
+    plain::<N>(name)
+}
+
+pub(crate) fn plain<N: Node<Api: Judge>>(name: &str) -> Hosted<N> {
     Hosted::<N>::new(name, judging()).knowing_faults(N::Api::judge_faults)
 }
 

@@ -137,7 +137,7 @@ fn root(Module { engine, sources, nodes, .. }: &Module) -> String {
 
 /// The `lib.rs` of the package `engine`, with a function for each workload and engine.
 fn engine(wanted: &BTreeSet<(String, &str)>) -> String {
-    let mut text = String::from(include_str!("../engine/lib.rs"));
+    let mut text = String::from(include_str!("../../../crates/viewer/engine/lib.rs"));
     for (workload, engine) in wanted {
         let capital = |word: &str| word[..1].to_uppercase() + &word[1..];
         let api: String = workload.split('_').map(capital).collect();

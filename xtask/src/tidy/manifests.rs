@@ -10,7 +10,7 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/internals/architecture.md): each crate, and our crates that it
 /// may depend on.
-const ARROWS: [(&str, &[&str]); 38] = [
+const ARROWS: [(&str, &[&str]); 39] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("judges", &["core"]),
@@ -20,7 +20,8 @@ const ARROWS: [(&str, &[&str]); 38] = [
     ("explore", &["core"]),
     ("lab", &["core", "sim", "explore", "judges"]),
     ("runner", &["core", "sim", "explore", "judges", "lab"]),
-    ("splitbrain", &["core", "sim", "explore", "judges", "lab", "runner", "own"]),
+    ("splitbrain", &["core", "sim", "explore", "judges", "lab", "runner", "runtime", "own"]),
+    ("runtime", &["core"]),
     ("own", &["core", "judges", "lab", "seeded", "sim"]),
     ("computing", TOPIC),
     ("network", TOPIC),
@@ -137,7 +138,8 @@ const TEST_ARROWS: [(&str, &[&str]); 10] = [
 
 /// The crates that learners link to their programs, and the only foreign packages that these crates
 /// may use.
-const LIGHT: [&str; 12] = [
+const LIGHT: [&str; 13] = [
+    "runtime",
     "computing",
     "network",
     "replicas",

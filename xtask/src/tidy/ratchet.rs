@@ -40,9 +40,9 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     ),
     ("crates/lab/src/search/campaign/each_seed.rs", &["std::thread"], "the same"),
     (
-        "crates/splitbrain/src/course/store/host.rs",
-        &["Instant", "SystemTime"],
-        "a real server's clocks",
+        "crates/splitbrain/src/course/watchdog.rs",
+        &["std::thread", "std::process", "env::"],
+        "only time shows that a handler never returns; a run that ends is not affected",
     ),
     ("crates/network/src/framing.rs", &["std::process"], "the exit status of a `main` function"),
     ("crates/network/src/tap.rs", &["std::process"], "the same"),

@@ -29,11 +29,12 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 22] = [
+const IO_CRATES: [&str; 23] = [
     "crates/machine/",
     "crates/stack/",
     "demos/",
     "crates/maelstrom/",
+    "crates/runtime/",
     "crates/cli/",
     "crates/confine/",
     "crates/first/",

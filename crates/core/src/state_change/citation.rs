@@ -36,6 +36,8 @@ pub enum Cited<'a> {
     Decision(&'a str),
     /// It has written these words to the log of a library.
     Log(&'a str),
+    /// It has printed these words.
+    Print(&'a str),
     /// It has queued the message that is sent with this event.
     Queued(EventId),
     /// It has written to the disk.
@@ -59,6 +61,7 @@ impl Trace {
             let cited = match kind {
                 "decision" => Cited::Decision(words),
                 "log" => Cited::Log(words),
+                "print" => Cited::Print(words),
                 "queued" => Cited::Queued(event(words).filter(|send| handler < *send)?),
                 "write" => Cited::Write,
                 "assertion" => Cited::Assertion(words),
@@ -89,12 +92,13 @@ impl CitationLog {
                 }
                 Deed::Decision => "decision",
                 Deed::Log => "log",
+                Deed::Print => "print",
                 Deed::Write => "write",
                 Deed::Assertion => "assertion",
                 Deed::Remark => "remark",
             };
             let text = text(handler, kind, &heard, &heard.words);
-            if self.texts.last() != Some(&text) {
+            if heard.deed == Deed::Print || self.texts.last() != Some(&text) {
                 self.texts.push(text);
             }
         }

@@ -9,6 +9,7 @@
 
 mod causes;
 mod faults;
+mod printed;
 mod requests;
 mod room;
 
@@ -202,6 +203,7 @@ impl Screen<'_> {
         }));
         let advice = self.verdict.remarks.iter().filter(|(name, _)| name == ADVICE);
         faults.extend(advice.flat_map(|(_, text)| indented(text, columns, 2)));
+        faults.extend(self.printed(columns).into_iter().filter(|_| rows.is_some()));
         let mut metrics = Vec::from_iter(self.metrics_in_brief(requests));
         metrics.extend(self.refusals(columns));
         let (shapes, next) = (Snapshot::decisive(&self.evidence), self.next());

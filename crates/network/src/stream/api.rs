@@ -85,6 +85,11 @@ impl Workload for Stream {
         Request::Write
     }
 
+    /// In a load with keys, the users of key 1 ask for a report.
+    fn for_key(request: Request, key: u64) -> Request {
+        if key == 1 { Request::Finish } else { request }
+    }
+
     fn last(_: Draw) -> Option<Request> {
         Some(Request::Finish)
     }

@@ -54,6 +54,9 @@ impl Judge for Membership {
             verdict.undecided.push("all lists were shown too soon after a fault".into());
         }
         verdict.remarks.push(("lists judged".into(), judged.to_string()));
+        let listed = history.operations.iter().filter_map(list).flatten();
+        let highest = listed.map(|node| node.index() + 1).max().unwrap_or(0);
+        verdict.remarks.push(("highest-listed".into(), highest.to_string()));
         let detection = detection(history, &truth).map(|mean| mean.as_millis().to_string());
         verdict.remarks.extend(detection.map(|mean| ("detection-ms".into(), mean)));
         verdict

@@ -43,6 +43,9 @@ pub struct Limit {
     /// The reason for its value.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub why: String,
+    /// The measured value in a sentence, with `{}` in its place: `a crash is noticed after {} ms`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub says: String,
 }
 
 impl Limit {
@@ -60,6 +63,7 @@ impl Limit {
             each: false,
             required: false,
             why: String::new(),
+            says: String::new(),
         }
     }
 
@@ -181,10 +185,23 @@ impl Limit {
                 None => format!("{unit}: not measured, at most {most}"),
             };
         }
-        match value {
-            Some(value) if self.allows(value) => format!("{name}: {value} {unit}, {bounds}"),
-            Some(value) => format!("{name}: {value} {unit}, but the limit is {bounds}"),
+        match value.map(|it| (self.allows(it), self.in_words(&it.to_string()))) {
+            Some((true, said)) if !self.says.is_empty() => format!("{said} ({})", grouped(&bounds)),
+            Some((false, said)) if !self.says.is_empty() => {
+                format!("{name}: {said}, but the limit is {}", grouped(&bounds))
+            }
+            Some((true, said)) => format!("{name}: {said}, {bounds}"),
+            Some((false, said)) => format!("{name}: {said}, but the limit is {bounds}"),
             None => format!("{name}: no {unit} could be measured; the limit is {bounds}"),
+        }
+    }
+
+    /// A value or the bounds, with what they measure.
+    #[doc(hidden)]
+    pub fn in_words(&self, value: &str) -> String {
+        match self.says.split_once("{}") {
+            Some((before, after)) => format!("{before}{}{after}", grouped(value)),
+            None => format!("{value} {}", self.unit()),
         }
     }
 
@@ -199,8 +216,21 @@ impl Limit {
                 "has `busiest`, which only a counter can have"
             }
             Self { part: Some(_), .. } if !is_of_nodes => "has a `part`, but measures the users",
+            _ if !self.says.is_empty() && !self.says.contains("{}") => "lacks `{}` in `says`",
             _ => return Ok(()),
         };
         Err(format!("the limit {:?} {why}", self.name))
     }
+}
+
+/// The text with commas in its long numbers.
+fn grouped(text: &str) -> String {
+    let word = |word: &str| {
+        let mut word = word.to_owned();
+        if word.len() > 4 && word.bytes().all(|it| it.is_ascii_digit()) {
+            (1..word.len()).rev().skip(2).step_by(3).for_each(|at| word.insert(at, ','));
+        }
+        word
+    };
+    Vec::from_iter(text.split(' ').map(word)).join(" ")
 }

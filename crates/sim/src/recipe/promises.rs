@@ -8,9 +8,12 @@
 //! READ NEXT   ../run/world/mandates.rs, ../run/hosted/forger.rs
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::{FaultKind, Time};
+use splitbrain_core::{
+    DiskLoss, Fault, FaultKind, Injection, Moment, NodeId, SharedSort, Target, Time, ms,
+};
 
 use crate::Recipe;
+use crate::recipe::stream;
 
 /// Something that a node must do, although its workload does not require it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -23,6 +26,14 @@ pub enum Duty {
     CheckBlocks,
     /// The cluster answers while a minority is down for ever, as in some mixed clusters.
     OutliveMinority,
+    /// A node survives a crash after any write of a compaction, and any threshold for it: the
+    /// parameter `entries`.
+    CompactSafely,
+    /// A node does not go back behind a term that it has synced, and a leader ignores older terms.
+    /// The terms are read from the messages.
+    KeepTerms,
+    /// No client asks anything, not even at the end: the nodes need only elect a leader.
+    OnlyElect,
 }
 
 /// One in so many clusters with an election begins with its partition.
@@ -43,7 +54,41 @@ impl Recipe {
             self.faults[first].at = Time::ZERO;
             self.faults[..=first].rotate_right(1);
         }
+        if duties.contains(&Duty::OnlyElect) {
+            self.operations.clear();
+            self.health_check.clear();
+        }
+        let is_rough = self.config.faults.contains(&FaultKind::Crash) && !self.is_under_load();
+        if duties.contains(&Duty::CompactSafely) && is_rough {
+            self.aim_at_compactions();
+        }
         self
+    }
+
+    /// Draws a small threshold for most clusters. In a third of all, each node crashes in its next
+    /// compaction, again and again: see `World::sync`.
+    fn aim_at_compactions(&mut self) {
+        const THRESHOLD: &str = "entries";
+        let rng = &mut self.key().derive(stream::PARAMETERS).derive(0).rng();
+        let is_set = self.deployment.iter().any(|it| it.parameters.contains_key(THRESHOLD));
+        if rng.below(3) > 0 && !is_set {
+            self.parameters.insert(THRESHOLD.into(), *rng.pick(&[1, 2, 3, 5, 8, 13]));
+        }
+        if rng.below(3) > 0 {
+            return;
+        }
+        self.faults.retain(|it| it.fault.kind() != FaultKind::Crash);
+        let mut at = Time::ZERO + ms(rng.between(100, 600));
+        while at < Time::ZERO + self.config.duration {
+            let lasts = ms(rng.between(200, 500));
+            for target in NodeId::all(self.config.nodes).map(Target::Node) {
+                let disk = DiskLoss::KeepPrefix(u32::try_from(rng.below(60)).unwrap_or(0));
+                let fault = Fault::Crash { target, moment: Moment::Unsynced, disk };
+                self.faults.push(Injection { at, lasts, fault });
+            }
+            at += lasts + ms(rng.between(500, 1_000));
+        }
+        self.faults.shared_sort_by_key(|it| it.at);
     }
 }
 

@@ -8,6 +8,7 @@ use std::fmt;
 use std::panic::Location;
 
 use splitbrain_core::account::Errors;
+use splitbrain_core::consensus::{Observer, Status};
 use splitbrain_core::place::Meters;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::Fact;
@@ -212,6 +213,26 @@ pub trait Cluster {
 
     /// Tells the cluster that the run has no trace, so its remarks on lies need no text.
     fn omit_remarks(&mut self) {}
+
+    /// The judge of the statuses that the nodes report, if there is one.
+    #[doc(hidden)]
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        None
+    }
+
+    /// The statuses that the last handler of this node has reported.
+    #[doc(hidden)]
+    fn statuses(&mut self, node: NodeId) -> Vec<Status> {
+        let _ = node;
+        Vec::new()
+    }
+
+    /// Whether an unsynced write of this node removes the beginning of its log.
+    #[doc(hidden)]
+    fn is_compacting(&self, node: NodeId) -> bool {
+        let _ = node;
+        false
+    }
 
     /// Whether the run must end after the failure of a handler, because no other handler can run.
     fn is_over(&self) -> bool {

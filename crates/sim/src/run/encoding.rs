@@ -5,28 +5,16 @@
 //! IDEA        Encode every message with serde, and count the bytes. Decode a sample, compare it
 //!             with the original, and deliver the decoded copy. What the bytes lack is then missing
 //!             at the receiver, whatever `PartialEq` says.
-//! RULES       Each value begins with one byte for its kind. A number has the width of its type.
-//!             The names of fields and variants are not sent, unless a message cannot be decoded
-//!             without them, as with `#[serde(untagged)]`.
-//! CAVEATS     Types that only JSON can carry, such as `RawValue`, cannot be decoded.
-//! READ NEXT   encoding/encoder.rs → encoding/decoder.rs
-
-pub mod bytes;
-mod decoder;
-mod encoder;
-mod format;
 
 use std::fmt::Debug;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use splitbrain_core::encoding::{Decoder, Encoder, Error};
 use splitbrain_core::{Data, Fingerprint, caught};
 
 use crate::run::cluster::{Act, Failure};
 use crate::run::slab::Slab;
-use decoder::Decoder;
-use encoder::Encoder;
-use format::Error;
 
 /// The id of the finding for a message that does not survive its encoding.
 const ENCODING: &str = "NODE-ENCODING";

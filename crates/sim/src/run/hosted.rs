@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use splitbrain_core::consensus::{Observer, Status};
 use splitbrain_core::opaque::{OpaqueDisk, OpaqueNode, Request, message_text, source};
 use splitbrain_core::place::Meters;
 use splitbrain_core::workload::{Topology, Workload, read_request};
@@ -91,6 +92,20 @@ pub struct Hosted<N: OpaqueNode<Api: Workload>> {
     declared: Option<Declared>,
     isolation: Option<Isolation>,
     shrinking_events: u64,
+    observer: Option<NewObserver>,
+    pulse: Option<NewPulse>,
+}
+
+type NewObserver = fn() -> Box<dyn Observer>;
+type NewPulse = fn(&Recipe) -> Box<dyn Pulse>;
+
+/// Is told of each handler in one run, so that another thread can notice one that never returns.
+#[doc(hidden)]
+pub trait Pulse {
+    /// A handler is about to run. A failure takes its place, and ends the run.
+    fn begin(&mut self) -> Result<(), Failure>;
+    /// It has returned.
+    fn end(&mut self);
 }
 
 impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
@@ -114,6 +129,8 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
             declared: None,
             isolation: None,
             shrinking_events: u64::MAX,
+            observer: None,
+            pulse: None,
         }
     }
 
@@ -223,6 +240,22 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
         self
     }
 
+    /// The same program, whose statuses get such a judge in each run.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn observed_by(mut self, observer: NewObserver) -> Self {
+        self.observer = Some(observer);
+        self
+    }
+
+    /// The same program, with such a pulse in each run.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_pulse(mut self, pulse: NewPulse) -> Self {
+        self.pulse = Some(pulse);
+        self
+    }
+
     /// Returns the same node with runs that are isolated in this way, unless it is a value.
     #[doc(hidden)]
     #[must_use]
@@ -279,6 +312,7 @@ impl<N: OpaqueNode<Api: Workload>> Subject for Hosted<N> {
         nodes.rules.clone_from(&self.rules);
         nodes.goals.clone_from(&self.goals);
         nodes.isolation = self.isolation;
+        (nodes.observer, nodes.pulse) = (self.observer, self.pulse.map(|new| new(recipe)));
         nodes.kinds = self.declared.as_ref().map(|it| (Kinds::default(), !it.messages.is_empty()));
         if recipe.deployment.is_some() || !recipe.parameters.is_empty() {
             let layout = recipe.deployment.as_ref().map(|it| it.layout(recipe.config.nodes));
@@ -370,6 +404,9 @@ struct Nodes<N: OpaqueNode<Api: Workload>> {
     /// The kinds so far if anybody wants them, and whether those of messages are wanted.
     kinds: Option<(Kinds, bool)>,
     isolation: Option<Isolation>,
+    observer: Option<NewObserver>,
+    pulse: Option<Box<dyn Pulse>>,
+    is_over: bool,
 }
 
 impl<N: OpaqueNode<Api: Workload>> Nodes<N> {
@@ -418,6 +455,9 @@ impl<N: OpaqueNode<Api: Workload>> Nodes<N> {
             added: None,
             kinds: None,
             isolation: None,
+            observer: None,
+            pulse: None,
+            is_over: false,
         })
     }
 
@@ -552,15 +592,20 @@ impl<N: OpaqueNode<Api: Workload>> Cluster for Nodes<N> {
             self.isolation.inspect(|it| (it.wind)(clocks.now.as_nanos(), clocks.wall.as_nanos()));
         }
         let unsynced = hosted.cx.disk.unsynced_writes();
-        if !self.trusted
+        if let Some(pulse) = &mut self.pulse {
+            pulse.begin().inspect_err(|_| self.is_over = true)?;
+        }
+        let done = if !self.trusted
             && is_guarded(self.handled, self.last_guarded, unsynced, self.requests)
             && let Some(copies) = &self.copies
         {
             self.last_guarded = self.handled;
-            (copies.run_twice)(&call, &mut hosted.state, &mut hosted.cx)?;
+            (copies.run_twice)(&call, &mut hosted.state, &mut hosted.cx)
         } else {
-            catch(|| call.run(&mut hosted.state, &mut hosted.cx))?;
-        }
+            catch(|| call.run(&mut hosted.state, &mut hosted.cx))
+        };
+        self.pulse.iter_mut().for_each(|pulse| pulse.end());
+        done?;
         let first = acts.len();
         self.note_kinds(node);
         self.translate(node, acts);
@@ -570,6 +615,22 @@ impl<N: OpaqueNode<Api: Workload>> Cluster for Nodes<N> {
 
     fn trust_handlers(&mut self) {
         self.trusted = true;
+    }
+
+    fn is_over(&self) -> bool {
+        self.is_over
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer>> {
+        self.observer.map(|new| new())
+    }
+
+    fn statuses(&mut self, node: NodeId) -> Vec<Status> {
+        std::mem::take(self.nodes[node.index()].cx.statuses())
+    }
+
+    fn is_compacting(&self, node: NodeId) -> bool {
+        self.nodes[node.index()].cx.disk.compacts_log()
     }
 
     fn omit_remarks(&mut self) {

@@ -50,12 +50,14 @@ mod nodes;
 mod observed;
 mod operator;
 mod progress;
+mod protocol;
 mod recorded;
 mod seek;
 mod stage;
 mod standstill;
 mod states;
 mod tcp;
+mod terms;
 mod timeline;
 mod timers;
 mod truth;
@@ -83,6 +85,7 @@ use messages::Envelope;
 use meter::Meter;
 use nodes::Host;
 pub use observed::Observed;
+use protocol::Protocol;
 pub use recorded::{ClockError, Recorded};
 pub use seek::alike;
 pub(crate) use seek::{Found, TargetFinding, lost_and_duplicated, seek, without_load};
@@ -313,6 +316,7 @@ pub(crate) struct World<'a> {
     standstill: Standstill,
     endings: Option<Endings>,
     mandates: Option<Box<Mandates>>,
+    protocol: Option<Box<Protocol>>,
     /// Watches the run and adds faults to it. Only `provoked_by` sets it.
     adversary: Option<Box<Adversary>>,
     /// The only finding that the caller looks for, if there is one. The run ends as soon as it is
@@ -362,6 +366,7 @@ impl<'a> World<'a> {
             is_tcp: links == Delivery::Tcp,
             finds_leader: asking == Asking::FindLeader,
             has_rules: cluster.has_rules(),
+            protocol: Protocol::new(recipe, &*cluster),
             standstill: Standstill::new(recipe, cluster.is_opaque()),
             cluster,
             now: 0,
@@ -445,6 +450,7 @@ impl<'a> World<'a> {
         self.report_failed_health_check();
         self.report_unanswered_requests();
         self.report_unfinished();
+        self.report_broken_protocol();
     }
 
     /// Handles the events until all faults have ended.
@@ -541,6 +547,9 @@ impl<'a> World<'a> {
 
     /// The verdict of the workload's judges on the run so far.
     fn judge(&self) -> Verdict {
+        if let Some(verdict) = self.verdict_without_clients() {
+            return verdict;
+        }
         let mut verdict = self.cluster.operations().judge();
         verdict.merge(self.cluster.operations().judge_faults(&self.true_faults()));
         verdict
@@ -586,7 +595,7 @@ impl<'a> World<'a> {
         let measures = self.read_meter(&mut verdict);
         verdict.remarks.extend(self.headline(&verdict));
         verdict.remarks.extend(self.parts(&verdict));
-        let advice = self.cluster.advice().into_iter();
+        let advice = self.cluster.advice().into_iter().chain(self.why_it_stands_still(&verdict));
         verdict.remarks.extend(advice.map(|text| (remark::ADVICE.into(), text)));
         self.metrics.take_from(&verdict);
         let wrong = verdict.findings.first().filter(|_| self.users.is_none());

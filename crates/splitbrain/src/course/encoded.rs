@@ -7,10 +7,10 @@ use serde::de::DeserializeOwned;
 use splitbrain_core::{Node, Request, Response};
 use splitbrain_explore::Shareable;
 use splitbrain_judges::Judge;
-use splitbrain_sim::Hosted;
 
 use crate::course::exercise::exercise_of;
-use crate::test::{Test, judging};
+use crate::course::watchdog;
+use crate::test::{Test, plain};
 
 /// The same as [`exercise`](crate::exercise()), for a node whose messages are encoded to count
 /// their bytes: see [`Test::encoded`].
@@ -21,6 +21,6 @@ where
     Response<N>: Send,
 {
     exercise_of(Test::<N>::new().encoded(), |name| {
-        Box::new(Hosted::<N>::new(name, judging()).knowing_faults(N::Api::judge_faults).encoded())
+        Box::new(plain::<N>(name).encoded().with_pulse(watchdog::pulse))
     })
 }

@@ -23,7 +23,8 @@ use splitbrain_runner::{Typed, cores};
 use splitbrain_sim::measures::Measure;
 use splitbrain_sim::{Recipe, Subject};
 
-use crate::test::{Test, subject};
+use super::watchdog;
+use crate::test::{Test, plain};
 
 /// Grades or reruns the node `N` for `splitbrain check` and `splitbrain watch`. The arguments are
 /// `grade EXERCISE.json REPORT.json`, `what-if RECIPE.json REPORT.json` or `rerun RECIPE.json
@@ -34,7 +35,7 @@ where
     Request<N>: Send + Sync,
     Response<N>: Send,
 {
-    exercise_of(Test::<N>::new(), |name| Box::new(subject::<N>(name)))
+    exercise_of(Test::<N>::new(), |name| Box::new(plain::<N>(name).with_pulse(watchdog::pulse)))
 }
 
 /// Makes the node for the simulator, from the name of the exercise.
@@ -47,6 +48,7 @@ where
     Response<N>: Send,
 {
     test.assumptions = None;
+    test.pulse = Some(watchdog::pulse);
     let node =
         Examinee { type_name: std::any::type_name::<N>(), host, prover: Some(prover::<N>()) };
     main_of(&node, |typed| test.main_typed(typed))
@@ -63,6 +65,7 @@ pub(crate) struct Examinee {
 pub(crate) fn main_of(node: &Examinee, usual: impl FnOnce(Typed) -> ExitCode) -> ExitCode {
     let host = node.host;
     let arguments: Vec<String> = std::env::args().skip(1).collect();
+    watchdog::start(arguments.first().is_some_and(|first| first == "grade"));
     let done = match arguments.split_first() {
         Some((first, rest)) if first == "grade" => {
             Wanted::parse(rest).and_then(|wanted| wanted.run(node))
@@ -181,6 +184,9 @@ impl Wanted {
                 "--ascii" => style.glyphs = Glyphs::Ascii,
                 file => files.push(PathBuf::from(file)),
             }
+        }
+        if watchdog::has_barked() {
+            (shrink, threads) = (0, 1);
         }
         match <[PathBuf; 2]>::try_from(files) {
             Ok([exercise, report]) => {

@@ -1,56 +1,14 @@
-//! `store`: the requests to a sharded, replicated, transactional store, and their judge. The last
-//! project of the course builds such a store.
-//!
-//! PROBLEM     One program grows from a single machine to transactions across shards. Its requests
-//!             must not change on the way, and must not dictate its design.
-//! IDEA        Keys and values are texts, and every request of a client is a transaction. Until a
-//!             deployment sets `transaction_length`, each has one operation.
-//! READ NEXT   store/op.rs → generate.rs → judge.rs
+//! What the course's last project is given: the requests of a sharded, replicated, transactional
+//! store, the judge of its log, and a host for its real servers.
 
-mod generate;
-pub mod host;
-mod judge;
-mod op;
 mod program;
 pub mod storage;
 
-use serde::{Deserialize, Serialize};
-use splitbrain_core::{Api, NodeId};
-
-pub use op::{Executed, Op, Value, execute};
 pub use program::main;
-
-/// Clients send transactions, and an operator adds and removes machines.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Store;
-
-/// A request of a client or of the operator. Any machine in service may get it.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-pub enum Request {
-    /// Execute these operations in their order, all at one instant, or execute none of them.
-    Txn(Vec<Op>),
-    /// Let this machine take its share of the data. The request may be repeated.
-    Join(NodeId),
-    /// Move all data away from this machine. The request may be repeated.
-    Leave(NodeId),
-}
-
-/// A response of the store.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-pub enum Response {
-    /// The transaction was executed, with this result of each operation.
-    TxnOk(Vec<Value>),
-    /// The machine is a member. Its data may still be on its way.
-    JoinOk,
-    /// Nothing depends on the machine any more: it may vanish with its disk.
-    LeaveOk,
-}
-
-impl Api for Store {
-    type Request = Request;
-    type Response = Response;
-}
+#[doc(hidden)]
+pub use program::staged;
+pub use splitbrain_core::consensus::Status;
+pub use splitbrain_core::workload::store::{
+    Executed, Op, Request, Response, Store, Value, execute,
+};
+pub use splitbrain_runtime::store::host;

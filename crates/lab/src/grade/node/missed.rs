@@ -102,7 +102,7 @@ impl Missed {
 
     /// The limit, the cluster and the moment at which things went wrong, for hints.
     pub(super) fn story(&self) -> Vec<String> {
-        let moment = self.chart.moment().map(|at| format!("it goes wrong at {at}"));
+        let moment = self.chart.moment().map(|at| format!("it begins at {at}"));
         [self.reading.to_string(), self.place()].into_iter().chain(moment).collect()
     }
 

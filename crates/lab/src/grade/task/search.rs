@@ -2,12 +2,14 @@
 
 use std::hash::Hasher as _;
 
-use splitbrain_core::{Finding, Fingerprint, caught, side_by_side};
+use splitbrain_core::{Finding, Fingerprint, caught, side_by_side, story};
 
 use super::{Draw, Task, Thousandths};
 
 /// The number of inputs that each thread tries between two reports of progress.
 const BATCH: usize = 2;
+/// The number of lines that are shown of those that the function prints for the smallest input.
+const PRINTED_MAX: usize = 12;
 
 /// The result of trying inputs up to the first one that fails.
 #[derive(Default)]
@@ -51,7 +53,12 @@ impl<T: Task> Case<T> {
 
     pub(super) fn picture(&self, task: &T, columns: usize) -> Vec<String> {
         // The screen indents the picture.
-        task.describe(&self.input, self.output.as_ref().ok(), columns - 2)
+        let mut lines = task.describe(&self.input, self.output.as_ref().ok(), columns - 2);
+        let printed = story::prints_of(|| _ = caught(|| task.call(&self.input)));
+        let (earlier, last) = printed.split_at(printed.len().saturating_sub(PRINTED_MAX));
+        lines.extend((!earlier.is_empty()).then(|| format!("printed  {} before:", earlier.len())));
+        lines.extend(last.iter().map(|words| format!("printed  {}", words.trim_end())));
+        lines
     }
 
     /// Goes on to a smaller input as long as one is still wanted, with at most `calls` calls.

@@ -23,7 +23,7 @@ struct Steps<'a> {
 
 impl Chart {
     /// The chart of a run. For a limit that it has `missed`, the chart also has that measure, its
-    /// bound, and the moment at which things went wrong.
+    /// bound, and the fault or the load with which things went wrong.
     pub fn of(measures: &Measures, missed: Option<&Limit>) -> Self {
         Self::limited(measures, missed, &[])
     }
@@ -56,10 +56,11 @@ impl Chart {
             chart.phases.clear();
         }
         let chart = chart.with_faults(&measures.faults);
-        match missed.and_then(|limit| measures.trouble_begins(limit)) {
-            Some(Time::ZERO) => chart.mark(Time::ZERO, "it is wrong from the start"),
-            Some(at) => chart.mark(at, &format!("it goes wrong at {}", seconds(at))),
-            None => chart,
+        let Some(trouble) = missed.and_then(|it| measures.trouble_begins(it)) else { return chart };
+        match measures.cause_of(trouble) {
+            Some((at, cause)) => chart.mark(at, &format!("{}: {cause}", seconds(at))),
+            None if trouble == Time::ZERO => chart.mark(trouble, "it is wrong from the start"),
+            None => chart.mark(trouble, &format!("it goes wrong at {}", seconds(trouble))),
         }
     }
 }

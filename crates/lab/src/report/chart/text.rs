@@ -9,6 +9,8 @@ use crate::report::style::{COLUMNS, Ink, Line, Style, write};
 const LINES: usize = 12;
 /// The width of the names and the scales, left of the axis: usually, and at most.
 const GUTTER: (usize, usize) = (19, 27);
+/// With more panels, none is high enough to be read.
+const PANELS_MAX: usize = 3;
 /// The maximum number of lines for the faults.
 const STRIPS_MAX: usize = 2;
 
@@ -59,7 +61,7 @@ impl Chart {
 
 /// The heights of the panels that fit into so many lines: two to five, the first one highest.
 fn heights(panels: usize, lines: usize) -> Vec<usize> {
-    let panels = panels.min((lines.saturating_sub(1) / 2).max(1));
+    let panels = panels.min((lines.saturating_sub(1) / 2).clamp(1, PANELS_MAX));
     let height = |at: usize| (lines / panels + usize::from(at < lines % panels)).min(5);
     (0..panels).map(height).collect()
 }

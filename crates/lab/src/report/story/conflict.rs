@@ -18,7 +18,9 @@ impl StoryBuilder<'_> {
         let is_known = |id: &EventId| id.index() < threads.trace.events.len();
         let named: Vec<EventId> = named.iter().copied().filter(is_known).collect();
         let Some(broken) = named.last().and_then(|last| self.violation(*last)) else {
-            return named.into_iter().for_each(|id| self.add_handler(Bearing::Flow, id));
+            return named
+                .into_iter()
+                .for_each(|id| self.add_handler(Bearing::Flow, self.decider(id)));
         };
         let cause = threads.cause(broken);
         if let Some(lie) = cause.and_then(|cause| self.believed_lie(broken, cause)) {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_core::{DropReason, End, EventId, EventKind, Fault, Finding, OperationId};
+use splitbrain_core::{
+    Cited, DropReason, End, EventId, EventKind, Fault, Finding, OperationId, SharedSort,
+};
 
 use crate::report::evidence::{Evidence, Fate, Flight, Threads, in_brief};
 use crate::report::style::{COLUMNS, Ink, Line, Style, write};
@@ -286,13 +288,28 @@ fn write_items(evidence: &Evidence<'_>, events: usize, lines: usize, style: Styl
         let columns = Line::default().then(Ink::Dim, format!("{:>9}  event", "time"));
         out.push(columns.flush_right(Ink::Dim, "arrival".into()));
     }
-    out.extend(items.iter().flat_map(|item| told(&threads, item, lines)));
+    let mut all = Vec::from_iter(items.iter().map(|it| (it.event, told(&threads, it, lines))));
+    all.extend(printed(&threads, events));
+    all.shared_sort_by_key(|(event, _)| *event);
+    out.extend(all.into_iter().flat_map(|(_, lines)| lines));
     if left_out > 0 {
         let note =
             format!("{:>9}  {} not shown", "…", plural(left_out as u64, "less important event"));
         out.push(Line::default().then(Ink::Dim, note));
     }
     write(out, style)
+}
+
+/// The last `count` lines that nodes have printed, each with its handler.
+fn printed(threads: &Threads<'_>, count: usize) -> Vec<(EventId, Vec<Line>)> {
+    let all = threads.trace.citations().filter_map(|it| {
+        let Cited::Print(words) = it.cited else { return None };
+        let (what, why) = (shown(words, SAID), it.source.rsplit('/').next()?.into());
+        let kind = ItemKind::Mark { mark: '>', ink: Ink::Strong, what, why };
+        Some((it.handler, told(threads, &Item { event: it.handler, rank: Rank::Named, kind }, 1)))
+    });
+    let mut all: Vec<_> = all.collect();
+    all.split_off(all.len().saturating_sub(count))
 }
 
 /// The text of an item: one line, or at most `lines` lines for a long message.

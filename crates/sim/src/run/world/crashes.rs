@@ -11,6 +11,7 @@ use super::event_heap::Due;
 use super::nodes::{Host, PlannedCrash};
 use super::truth::Outage;
 use super::{NONDET, PANIC, World};
+use crate::Duty;
 use crate::run::cluster::{Act, Failure};
 use crate::run::recorder::{Cause, Mark, NO_EVENT, event_id};
 
@@ -62,6 +63,27 @@ impl World<'_> {
         }
     }
 
+    /// Crashes a node that is about to sync a compaction, if it must survive that, and a crash
+    /// waits for unsynced writes. Each number of surviving writes is about equally likely.
+    #[cold]
+    pub(super) fn crashes_in_compaction(&mut self, node: NodeId, writes: u32) -> bool {
+        let Some((fault, Moment::Unsynced)) = self.hosts[node.index()].planned_crash.awaited else {
+            return false;
+        };
+        let Fault::Crash { disk: DiskLoss::KeepPrefix(drawn), .. } = self.fault(fault) else {
+            return false;
+        };
+        if !self.recipe.duties.contains(&Duty::CompactSafely) || !self.cluster.is_compacting(node) {
+            return false;
+        }
+        self.hosts[node.index()].down_by.insert(fault);
+        self.faults[fault as usize].has_hit = true;
+        let (kept, cause) =
+            (DiskLoss::KeepPrefix(drawn % (writes + 1)), self.faults[fault as usize].event);
+        self.crash(node, "killed in a compaction", kept, cause);
+        true
+    }
+
     pub(super) fn on_failure(&mut self, node: NodeId, failure: &Failure, cause: Cause) {
         let at = self.time();
         let finding = match failure {
@@ -111,6 +133,9 @@ impl World<'_> {
         let text = self.recorder.text(why);
         let kind = EventKind::Crash { why: text, lost };
         let event = self.recorder.event(self.now, node.0, cause, kind);
+        if self.protocol.is_some() {
+            self.observe_crash(node, event);
+        }
         let host = &mut self.hosts[node.index()];
         host.up = false;
         host.busy = false;

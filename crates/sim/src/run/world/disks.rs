@@ -107,6 +107,11 @@ impl World<'_> {
     /// Makes writes durable. Returns whether the node can go on at once.
     pub(super) fn sync(&mut self, node: NodeId, writes: u32, cause: Cause) -> bool {
         let event = self.recorder.event(self.now, node.0, cause, EventKind::Sync { writes });
+        if self.hosts[node.index()].planned_crash.is_waiting()
+            && self.crashes_in_compaction(node, writes)
+        {
+            return false;
+        }
         let host = &mut self.hosts[node.index()];
         host.has_unsynced = false;
         host.disk.syncs += 1;

@@ -171,6 +171,9 @@ impl World<'_> {
         let event = self.record_input(node, input, cause);
         let clocks = self.hosts[node.index()].clock.read(self.now);
         let cost = if self.queues.is_some() { self.cost(node, input) } else { 0 };
+        if self.protocol.is_some() {
+            self.observe_input(node, input);
+        }
         let mut acts = std::mem::take(&mut self.acts);
         let outcome = match self.states {
             None => self.cluster.handle(node, input, clocks, &mut acts),
@@ -184,6 +187,9 @@ impl World<'_> {
         }
         if self.states.is_some() {
             self.observe_state(node, input, event);
+        }
+        if self.protocol.is_some() {
+            self.observe_handler(node, &acts, event);
         }
         if self.asked.is_some() {
             self.ask_copies(event);
@@ -279,6 +285,9 @@ impl World<'_> {
             self.crash_by_fault(node, fault, self.faults[fault as usize].event);
         } else if self.has_rules {
             self.check_rules(node, event);
+        }
+        if self.protocol.is_some() {
+            self.observe_end_of_handler(node);
         }
     }
 

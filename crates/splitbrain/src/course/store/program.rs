@@ -6,12 +6,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use splitbrain_core::Node;
 use splitbrain_lab::task::Task;
-use splitbrain_runner::Program;
+use splitbrain_runner::{Program, Typed};
 use splitbrain_sim::{Hosted, Subject};
 
 use super::Store;
 use super::storage::{Storage, WriteAheadLog};
 use crate::course::exercise::{Examinee, Wanted, main_of};
+use crate::course::watchdog;
 use crate::test::judging;
 
 /// A store has large handlers, so these events take several seconds.
@@ -36,11 +37,22 @@ where
     })
 }
 
+/// The store as the stage plays it, in a browser.
+#[doc(hidden)]
+pub fn staged<N>(name: &str) -> Program
+where
+    N: Node<Api = Store, Message: Serialize + DeserializeOwned>,
+{
+    let hosted = Hosted::<N>::new(name, judging()).observed_by(splitbrain_judges::raft::observer);
+    Program { subject: Some(Box::new(hosted)), ..Program::new(Typed::alone(name)) }
+}
+
 fn host<N>(name: &str) -> Box<dyn Subject>
 where
     N: Node<Api = Store, Message: Serialize + DeserializeOwned>,
 {
-    Box::new(Hosted::<N>::new(name, judging()).encoded().shrunk_within(SHRINKING_EVENTS))
+    let hosted = Hosted::<N>::new(name, judging()).encoded().shrunk_within(SHRINKING_EVENTS);
+    Box::new(hosted.observed_by(splitbrain_judges::raft::observer).with_pulse(watchdog::pulse))
 }
 
 /// Grades one of these steps, if the arguments ask for it. `main_of` reports bad arguments.

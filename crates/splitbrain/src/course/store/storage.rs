@@ -6,10 +6,8 @@
 //!             folder, notes the state before each file operation, and opens the log again on what
 //!             a crash may leave of each state. A server gives the same log real files.
 //! RULES       The judge knows no file format. It only compares records with what was promised.
-//! READ NEXT   storage/api.rs → disk.rs → crash.rs → promise.rs → life.rs → search.rs
+//! READ NEXT   storage/disk.rs → crash.rs → promise.rs → life.rs → search.rs
 
-mod api;
-mod checksum;
 mod costs;
 mod crash;
 mod disk;
@@ -20,8 +18,7 @@ mod script;
 mod search;
 mod task;
 
-pub use api::{Folder, WriteAheadLog};
-pub use checksum::checksum;
+pub use splitbrain_runtime::store::storage::{Folder, WriteAheadLog, checksum};
 pub(super) use task::Storage;
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::api::Folder;
+use super::Folder;
 
 /// No test needs a longer file, so a wrong length cannot use up the real memory.
 const LONGEST: usize = 1 << 24;

@@ -5,10 +5,10 @@ use std::rc::Rc;
 
 use splitbrain_core::caught;
 
-use super::api::{Folder, WriteAheadLog};
 use super::disk::{Disk, Effect, Operation, Simulated};
 use super::promise::{Breach, Promise};
 use super::script::Call;
+use super::{Folder, WriteAheadLog};
 
 /// Opens the learner's log.
 pub(super) type Open = fn(Box<dyn Folder>) -> io::Result<(Box<dyn WriteAheadLog>, Vec<Vec<u8>>)>;

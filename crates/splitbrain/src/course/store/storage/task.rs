@@ -3,7 +3,7 @@
 use splitbrain_core::Finding;
 use splitbrain_lab::task::{Draw, Task, Thousandths};
 
-use super::api::WriteAheadLog;
+use super::WriteAheadLog;
 use super::costs::Costs;
 use super::life::Open;
 use super::picture;

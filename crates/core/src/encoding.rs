@@ -1,10 +1,21 @@
-//! The same encoding for real sockets and files, whose bytes may be anything.
+//! Messages and records as bytes: to count them in the simulator, and for real sockets and files.
+//!
+//! RULES       Each value begins with one byte for its kind. A number has the width of its type.
+//!             The names of fields and variants are not written, unless a value cannot be decoded
+//!             without them, as with `#[serde(untagged)]`.
+//! CAVEATS     Types that only JSON can carry, such as `RawValue`, cannot be decoded.
+//! READ NEXT   encoding/encoder.rs → encoding/decoder.rs
+
+mod decoder;
+mod encoder;
+mod format;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::decoder::Decoder;
-use super::encoder::Encoder;
+pub use decoder::Decoder;
+pub use encoder::Encoder;
+pub use format::Error;
 
 /// The deepest nesting of values that is decoded.
 const DEPTH_MAX: u32 = 200;

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_core::ErrorCode;
+
+use crate::ErrorCode;
 
 /// The value of a key, or the result of an operation; `None` if there is none.
 pub type Value = Option<String>;
 
 /// The result of an operation that replaces a value.
-pub(super) const OK: &str = "OK";
+pub const OK: &str = "OK";
 
 /// An operation on one key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -76,8 +77,7 @@ pub struct Executed {
 /// Computes a transaction, and changes nothing. `read` returns the value of a key before it.
 ///
 /// ```
-/// use splitbrain::store::{Op, execute};
-///
+/// # use splitbrain_core::workload::store::{Op, execute};
 /// let add = Op::Add { key: "x".into(), amount: -2, floor: Some(0) };
 /// let done = execute(&[add.clone(), add.clone()], |_| Some("5".into())).unwrap();
 /// assert_eq!(done.writes["x"].as_deref(), Some("1"));

@@ -8,12 +8,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::workload::key_name;
+use splitbrain_core::workload::store::Store;
 use splitbrain_core::workload::txn_list_append::{Op, Response, TxnListAppend};
 use splitbrain_core::{Finding, Operation, Outcome};
-use splitbrain_judges::cases::operation_id;
 
 use super::Seen;
-use crate::course::store::Store;
+use crate::cases::operation_id;
 
 /// The first such read, if there is one.
 pub(super) fn first(

@@ -1,6 +1,10 @@
-//! The two traits: the files that a log may use, and the calls that it must answer.
+//! A write-ahead log: the files that it may use, and the calls that it must answer.
+
+mod checksum;
 
 use std::io;
+
+pub use checksum::checksum;
 
 /// A folder of files, with no more guarantees than POSIX gives.
 ///

@@ -14,15 +14,15 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::workload::Workload;
 use splitbrain_core::workload::lin_kv::{self, LinKv};
+use splitbrain_core::workload::store::{
+    OK, Op, Request, Response, Store, Value, elements, key_number, number,
+};
 use splitbrain_core::workload::txn_list_append::{self as lists, TxnListAppend};
 use splitbrain_core::{Api, ErrorCode, History, Operation, Outcome, Verdict};
-use splitbrain_judges::Judge;
-use splitbrain_judges::cases::Cases;
-use splitbrain_judges::isolation::NOTHING_SHOWN;
 
-use super::generate::{elements, key_number, number};
-use super::op::OK;
-use super::{Op, Request, Response, Store, Value};
+use crate::Judge;
+use crate::cases::Cases;
+use crate::isolation::NOTHING_SHOWN;
 
 /// A request and its outcome, in the terms of another workload.
 type Seen<A> = (<A as Api>::Request, Outcome<<A as Api>::Response>);
@@ -84,7 +84,7 @@ fn of_register(operation: &Operation<Store>) -> Option<Seen<LinKv>> {
         Op::Read { .. } => Read { key },
         Op::Write { value, .. } => Write { key, value: number(value)? },
         Op::Cas { from, to, .. } => Cas { key, from: number(from)?, to: number(to)? },
-        Op::Delete { .. } | Op::Append { .. } | Op::Add { .. } => return None,
+        _ => return None,
     };
     let outcome = outcome(operation, |results| match (&request, &results[0]) {
         (Read { .. }, None) => Some(failed(ErrorCode::KEY_DOES_NOT_EXIST)),
@@ -176,7 +176,7 @@ fn fits(operation: &Operation<Store>, written: &BTreeSet<&str>) -> bool {
         },
         (Request::Join(_), Outcome::Ok(response)) => *response == Response::JoinOk,
         (Request::Leave(_), Outcome::Ok(response)) => *response == Response::LeaveOk,
-        (Request::Txn(_), Outcome::Ok(_)) => results(operation)
+        (_, Outcome::Ok(_)) => results(operation)
             .is_some_and(|all| ops.zip(all).all(|(op, it)| is_result(op, it.as_deref(), written))),
     }
 }
@@ -190,17 +190,6 @@ fn is_result(op: &Op, result: Option<&str>, written: &BTreeSet<&str>) -> bool {
         },
         (Op::Read { .. } | Op::Delete { .. }, _) => true,
         (Op::Write { .. } | Op::Cas { .. }, _) => result == Some(OK),
-        (Op::Append { .. } | Op::Add { .. }, _) => {
-            result.is_some_and(|it| it.parse::<i64>().is_ok())
-        }
-    }
-}
-
-impl Request {
-    fn ops(&self) -> &[Op] {
-        match self {
-            Self::Txn(ops) => ops,
-            Self::Join(_) | Self::Leave(_) => &[],
-        }
+        _ => result.is_some_and(|it| it.parse::<i64>().is_ok()),
     }
 }

@@ -22,7 +22,8 @@ static REMAINDERS: [u32; 256] = {
 /// The CRC-32C of these bytes. A flipped bit always changes it. That of no bytes is 0.
 ///
 /// ```
-/// assert_eq!(splitbrain::store::storage::checksum(b"123456789"), 0xE306_9283);
+/// # use splitbrain_runtime::store::storage::checksum;
+/// assert_eq!(checksum(b"123456789"), 0xE306_9283);
 /// ```
 pub const fn checksum(mut bytes: &[u8]) -> u32 {
     let mut sum = u32::MAX;

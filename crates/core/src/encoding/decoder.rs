@@ -10,7 +10,9 @@ use super::format::{
     BYTES, END, Error, FALSE, LIST, MAP, NONE, SIGNED, SOME, TEXT, TRUE, UNIT, UNSIGNED, VARIANT,
 };
 
-pub(super) struct Decoder<'de> {
+/// Reads values from bytes.
+#[derive(Debug)]
+pub struct Decoder<'de> {
     rest: &'de [u8],
     /// How many more values may be nested in the present one.
     depth_left: u32,
@@ -44,7 +46,8 @@ macro_rules! nested {
 }
 
 impl<'de> Decoder<'de> {
-    pub(super) const fn new(bytes: &'de [u8]) -> Self {
+    /// A decoder for bytes that an [`Encoder`](super::Encoder) has written.
+    pub const fn new(bytes: &'de [u8]) -> Self {
         Self::within(bytes, u32::MAX)
     }
 

@@ -15,12 +15,12 @@ use std::time::{Duration, Instant, SystemTime};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use splitbrain_core::encoding::{decode, encode};
+use splitbrain_core::workload::store::{Request, Response, Store};
 use splitbrain_core::{
     Change, Choices, Context, Disk, Effect, ErrorCode, Key, Node, NodeId, RequestId, Rng, Time, Wal,
 };
-use splitbrain_sim::bytes::{decode, encode};
 
-use super::{Request, Response, Store};
 use clients::Clients;
 pub use place::Place;
 

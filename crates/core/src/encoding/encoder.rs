@@ -14,11 +14,13 @@ use super::format::{
 
 type Done = Result<(), Error>;
 
-#[derive(Default)]
-pub(super) struct Encoder {
-    pub(super) bytes: Vec<u8>,
+/// Writes values as bytes.
+#[derive(Default, Debug)]
+pub struct Encoder {
+    /// The bytes so far.
+    pub bytes: Vec<u8>,
     /// Whether fields and variants are written with their names.
-    pub(super) has_names: bool,
+    pub has_names: bool,
 }
 
 impl Encoder {

@@ -3,6 +3,7 @@
 use std::{fmt, io};
 
 use splitbrain_core::NodeId;
+use splitbrain_core::consensus::JUDGED;
 use splitbrain_core::place::Layout;
 
 pub(super) const MACHINES_MAX: u16 = 256;
@@ -44,7 +45,7 @@ impl Place {
         Layout {
             parts: vec![("machine".into(), all.clone().collect())],
             spare: all.filter(|node| !self.members.contains(node)).collect(),
-            parameters: [("shards".into(), SHARDS)].into(),
+            parameters: [("shards".into(), SHARDS), (JUDGED.into(), 0)].into(),
         }
     }
 }

@@ -4,13 +4,13 @@
 //!             value. A list of numbers (y, k3, k5, …) shows a write that is lost or executed
 //!             twice, and the order of transactions. Accounts (a0 to a5) show half a transaction.
 
-use splitbrain_core::NodeId;
-use splitbrain_core::workload::{Draw, Fact, Spelling, Workload, key_name};
-
 use super::op::OK;
 use super::{Op, Request, Response, Store, Value};
+use crate::NodeId;
+use crate::workload::{Draw, Fact, Spelling, Workload, key_name};
 
-pub(super) const ACCOUNTS: [&str; 6] = ["a0", "a1", "a2", "a3", "a4", "a5"];
+/// The keys of the accounts.
+pub const ACCOUNTS: [&str; 6] = ["a0", "a1", "a2", "a3", "a4", "a5"];
 /// Each account begins at 0, and has this much credit.
 const FLOOR: i64 = -30;
 /// New keys replace the old ones after so many requests, so that lists stay short.
@@ -143,7 +143,7 @@ fn fact(op: &Op, result: Option<&str>) -> Option<Fact> {
 }
 
 /// The number of a register or a list.
-pub(super) fn key_number(key: &str) -> Option<u64> {
+pub fn key_number(key: &str) -> Option<u64> {
     let number = match key {
         "x" => 0,
         "y" => 1,
@@ -154,12 +154,12 @@ pub(super) fn key_number(key: &str) -> Option<u64> {
 }
 
 /// The number in a register, or in an append.
-pub(super) fn number(value: &str) -> Option<u64> {
+pub fn number(value: &str) -> Option<u64> {
     value.split(' ').next()?.parse().ok()
 }
 
 /// The numbers in a list.
-pub(super) fn elements(list: &str) -> Option<Vec<u64>> {
+pub fn elements(list: &str) -> Option<Vec<u64>> {
     list.strip_suffix(' ')?.split(' ').map(|element| element.parse().ok()).collect()
 }
 

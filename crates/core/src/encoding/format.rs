@@ -26,7 +26,7 @@ pub(super) const END: u8 = 255;
 
 /// The reason why a value cannot be encoded or decoded.
 #[derive(Debug)]
-pub(super) struct Error(String);
+pub struct Error(String);
 
 impl Error {
     pub(super) fn new(why: &str) -> Self {

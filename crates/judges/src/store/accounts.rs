@@ -9,12 +9,11 @@
 use std::ops::RangeInclusive;
 
 use splitbrain_core::workload::Workload;
+use splitbrain_core::workload::store::{ACCOUNTS, Op, Store, Value};
 use splitbrain_core::{End, ErrorCode, Operation, Outcome, Verdict};
-use splitbrain_judges::cases::Cases;
 
 use super::results;
-use crate::course::store::generate::ACCOUNTS;
-use crate::course::store::{Op, Store, Value};
+use crate::cases::Cases;
 
 /// Whether these operations are a transfer, a read of all accounts, or nothing.
 pub(super) fn is_known(ops: &[Op]) -> bool {

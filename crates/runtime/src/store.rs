@@ -1,0 +1,13 @@
+//! The requests of a store, the traits of its log, and the host of its node.
+
+mod bench;
+pub mod host;
+mod launcher;
+mod servers;
+pub mod storage;
+
+pub use launcher::main;
+pub use splitbrain_core::consensus::Status;
+pub use splitbrain_core::workload::store::{
+    Executed, Op, Request, Response, Store, Value, execute,
+};

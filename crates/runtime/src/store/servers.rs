@@ -1,0 +1,108 @@
+//! Three servers of a store on this machine. Each is this program, with the argument `serve`.
+
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::thread::sleep;
+
+use splitbrain_core::ms;
+
+/// How often a cluster is asked before it counts as broken, with a tenth of a second in between.
+const TRIES: u32 = 300;
+
+pub(super) struct Servers {
+    /// For each server, its address for clients and that for peers.
+    pub(super) addresses: [[SocketAddr; 2]; 3],
+    pub(super) data: PathBuf,
+    pub(super) is_quiet: bool,
+    pub(super) children: Vec<Child>,
+}
+
+/// A client that speaks the protocol of Redis.
+pub(super) struct Client(BufReader<TcpStream>);
+
+impl Servers {
+    /// Starts all servers, and waits until each one answers.
+    #[expect(clippy::disallowed_methods, reason = "real servers run in real time")]
+    pub(super) fn start(&mut self) -> io::Result<()> {
+        for at in 0..self.addresses.len() {
+            let child = self.spawn(at)?;
+            self.children.push(child);
+        }
+        for [address, _] in self.addresses {
+            let answers = || Client::connect(address)?.ask("GET ready");
+            for left in (0..TRIES).rev() {
+                let answer = answers();
+                if let Some(at) = self.ended()? {
+                    return Err(io::Error::other(format!("n{} has ended at its start", at + 1)));
+                }
+                match answer {
+                    Ok(true) => break,
+                    _ if left == 0 => return Err(io::Error::other(format!("{address} is silent"))),
+                    _ => sleep(ms(100)),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn spawn(&self, at: usize) -> io::Result<Child> {
+        let name = |at: usize| format!("n{}", at + 1);
+        let peer =
+            |(at, [_, address]): (usize, &[SocketAddr; 2])| format!("{}={address}", name(at));
+        let peers = Vec::from_iter(self.addresses.iter().enumerate().map(peer)).join(",");
+        let [listen, peer_listen] = self.addresses[at].map(|address| address.to_string());
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["serve", "--id", &name(at), "--listen", &listen]);
+        command.args(["--peer-listen", &peer_listen, "--peers", &peers]);
+        command.arg("--data").arg(self.data.join(name(at))).stdin(Stdio::null());
+        if self.is_quiet {
+            command.stdout(Stdio::null()).stderr(Stdio::null());
+        }
+        command.spawn()
+    }
+
+    /// The first server that has ended, if one has.
+    pub(super) fn ended(&mut self) -> io::Result<Option<usize>> {
+        for (at, child) in self.children.iter_mut().enumerate() {
+            if child.try_wait()?.is_some() {
+                return Ok(Some(at));
+            }
+        }
+        Ok(None)
+    }
+}
+
+impl Drop for Servers {
+    fn drop(&mut self) {
+        for child in &mut self.children {
+            _ = child.kill();
+            _ = child.wait();
+        }
+    }
+}
+
+impl Client {
+    pub(super) fn connect(address: SocketAddr) -> io::Result<Self> {
+        let stream = TcpStream::connect(address)?;
+        stream.set_nodelay(true)?;
+        stream.set_read_timeout(Some(ms(15_000)))?;
+        Ok(Self(BufReader::new(stream)))
+    }
+
+    /// Sends a command whose reply has no line break in it. Returns whether it has succeeded.
+    pub(super) fn ask(&mut self, command: &str) -> io::Result<bool> {
+        let words = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len()));
+        let words: Vec<String> = words.collect();
+        self.0.get_mut().write_all(format!("*{}\r\n{}", words.len(), words.concat()).as_bytes())?;
+        let mut line = String::new();
+        if self.0.read_line(&mut line)? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        if line.starts_with('$') && !line.starts_with("$-") {
+            self.0.read_line(&mut line)?;
+        }
+        Ok(!line.starts_with('-'))
+    }
+}
