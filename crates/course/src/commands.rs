@@ -12,6 +12,7 @@
 mod adopt;
 mod blank;
 mod build;
+mod carried;
 mod check;
 mod confine;
 mod desk;
@@ -26,14 +27,17 @@ mod function;
 mod grade;
 mod ignored;
 mod init;
+mod interface;
 mod journal;
 mod judge;
 mod lab;
 mod manifest;
+mod merge;
 mod outcome;
 mod overview;
 mod pages;
 mod places;
+mod prints;
 mod real;
 mod report;
 mod rerun;
@@ -70,6 +74,8 @@ use outcome::{Outcome, Step};
 use rerun::Rerun;
 
 pub use adopt::{Adopt, adopt};
+#[doc(hidden)] // for the gate
+pub use carried::node as carried_node;
 pub use check::check;
 pub use dev::{Dev, dev};
 pub use grade::{Grade, grade};

@@ -133,6 +133,12 @@ impl Folder {
         self.stage().is_some()
     }
 
+    /// Whether it is a step that only leads up to a later one. No other medal depends on it, and no
+    /// report claims it.
+    pub const fn is_optional(&self) -> bool {
+        self.settings.optional
+    }
+
     /// The medal with which it counts as done. Later steps rely on the limits of a step.
     pub(crate) fn goal(&self) -> Medal {
         if self.is_step() { Medal::Efficient } else { Medal::Correct }

@@ -2,14 +2,16 @@
 //!
 //! IDEA        A step is a [`Folder`] like an exercise, so every command can take it. All steps
 //!             share one program, and the steps of a stage share a text.
-//! FILES       `course/store/`: `project.toml`, `README.md`, `stages/<stage>.md`,
+//!             Marks in our solution say which step writes which lines. Without these lines, it is
+//!             the interface of its stage.
+//! FILES       `course/store/`: `project.toml`, `README.md`, `stages/<stage>.md` and `.svg`,
 //!             `steps/<step>.toml`, `skeleton/`, `solution/src/`, `second/src/`, `wrong/*.patch`
 
 use std::path::Path;
 use std::sync::OnceLock;
 
 use serde::Deserialize;
-use splitbrain_builder::at_stage;
+use splitbrain_builder::at_step;
 
 pub use crate::folder::Files;
 use crate::folder::{Folder, exercises, header};
@@ -87,6 +89,11 @@ impl Project {
         self.stages.iter().flat_map(|stage| &stage.steps)
     }
 
+    /// The steps that every design must pass.
+    pub fn required(&self) -> impl Iterator<Item = &Folder> + Clone {
+        self.stages.iter().flat_map(Stage::required)
+    }
+
     /// The files with which a learner begins.
     pub fn skeleton(&self) -> Files {
         below("skeleton").map(|(path, text)| (path.into(), text.into())).collect()
@@ -97,8 +104,21 @@ impl Project {
     /// # Panics
     /// If a mark is wrong. The tests of this crate check that none is.
     pub fn solution(&self, stage: usize) -> Files {
+        self.version(stage, self.stages[..stage].iter().map(|stage| stage.steps.len()).sum())
+    }
+
+    /// The interface of a stage, in which so many steps of the whole project are solved.
+    ///
+    /// # Panics
+    /// If a mark is wrong. The tests of this crate check that none is.
+    pub fn version(&self, stage: usize, solved: usize) -> Files {
+        let is_solved = |mark: &str| {
+            let is_it = |step: &Folder| step.name.strip_prefix("store-") == Some(mark);
+            self.steps().position(is_it).map(|at| at < solved)
+        };
         let unmarked = |(path, text): (&str, &str)| {
-            (path.into(), at_stage(text, stage).unwrap_or_else(|why| panic!("{path}: {why}")))
+            let text = at_step(text, stage, &is_solved);
+            (path.into(), text.unwrap_or_else(|why| panic!("{path}: {why}")))
         };
         below("solution").map(unmarked).filter(|(_, text)| !text.is_empty()).collect()
     }
@@ -129,6 +149,23 @@ impl Stage {
         let mut files = project().solution(self.number);
         files.retain(|file, _| self.owns(file.as_ref()));
         files
+    }
+
+    /// The types and the empty functions of its modules, with those of the earlier stages.
+    pub fn interface(&self) -> Files {
+        let mut files = project().version(self.number, 0);
+        files.retain(|file, _| self.owns(file.as_ref()));
+        files
+    }
+
+    /// Its steps that every design must pass.
+    pub fn required(&self) -> impl Iterator<Item = &Folder> + Clone {
+        self.steps.iter().filter(|step| !step.is_optional())
+    }
+
+    /// The picture in its text, as SVG.
+    pub fn figure(&self) -> &'static str {
+        text(&format!("stages/{}.svg", self.name)).unwrap_or_default()
     }
 
     /// Whether both stages change the same module.
@@ -194,5 +231,11 @@ impl Folder {
     pub fn stage(&self) -> Option<&'static Stage> {
         let mut stages = project().stages.iter();
         stages.find(|stage| stage.steps.iter().any(|step| step.name == self.name))
+    }
+
+    /// The required step to which this optional one leads.
+    pub(crate) fn leads_to(&self) -> Option<&'static Self> {
+        let mut later = project().steps().skip_while(|step| step.name != self.name);
+        later.find(|step| !step.is_optional()).filter(|_| self.is_optional())
     }
 }

@@ -37,6 +37,11 @@ pub struct Settings {
     /// The exercise that this one continues: a learner may begin with their solution of that
     /// exercise.
     pub continues: Option<String>,
+    /// For a step of the project: the name of its test.
+    pub(crate) test: Option<String>,
+    /// Whether it is a step that only leads up to a later one. Another design may skip it.
+    #[serde(default)]
+    pub(crate) optional: bool,
     /// The terms that the text introduces; each is in the glossary.
     pub vocabulary: Vec<String>,
     /// The finding with which the skeleton fails, or the name of the limit.

@@ -20,6 +20,10 @@ pub(crate) struct Trial {
 pub(crate) enum Run {
     /// `splitbrain chaos`, with these options.
     Chaos(Vec<String>),
+    Ping,
+    SetAndGet,
+    Syncs,
+    PlainCommands,
     Commands,
     SplitCommands,
     Pipeline,

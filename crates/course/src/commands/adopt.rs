@@ -1,4 +1,4 @@
-//! `splitbrain adopt`: go on with our version of a stage.
+//! `splitbrain adopt`: go on with our version of a stage, or with its interface.
 //!
 //! PROBLEM     Each stage builds on the earlier ones. A learner who is stuck, or whose design does
 //!             not carry the next stage, would have to give up all the rest.
@@ -14,15 +14,20 @@ use clap::Args;
 
 use super::lab::{Adoption, Lab};
 use super::swap::{KEPT, move_all, swap};
-use super::{places, say};
+use super::{interface, places, say};
 use crate::project::{Files, STORE, Stage, project};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples: splitbrain adopt storage\n\
+    \x20         splitbrain adopt one-group --interface\n\
     \x20         splitbrain adopt storage --undo")]
 pub struct Adopt {
     /// The stage, by its name or its number; 'splitbrain list' shows all
     stage: String,
+    /// Take only our types and empty functions, which you then write. Your work on the interface of
+    /// an earlier stage stays
+    #[arg(long, conflicts_with = "undo")]
+    interface: bool,
     /// Get back the files that you had before you adopted the stage
     #[arg(long)]
     undo: bool,
@@ -32,7 +37,11 @@ pub struct Adopt {
 pub fn adopt(options: &Adopt) -> Result<u8> {
     let mut lab = Lab::here()?;
     let stage = find(&options.stage)?;
-    say(&if options.undo { undo(&mut lab, stage)? } else { replace(&mut lab, stage)? })?;
+    say(&match options {
+        Adopt { undo: true, .. } => undo(&mut lab, stage)?,
+        Adopt { interface: true, .. } => interface::take(&mut lab, stage)?,
+        _ => replace(&mut lab, stage)?,
+    })?;
     Ok(0)
 }
 
@@ -51,7 +60,12 @@ fn replace(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
     let sharing = || project().stages.iter().filter(|other| other.shares_a_module(stage));
     let solved = sharing().filter(|it| lab.has_finished(it) && !lab.is_ours(it));
     let solved = solved.map(|it| it.name.clone()).collect();
-    lab.state.adopted.push(Adoption { stage: name.clone(), kept: kept.clone(), solved });
+    lab.state.adopted.push(Adoption {
+        stage: name.clone(),
+        kept: kept.clone(),
+        solved,
+        interface: false,
+    });
     let next = project().stages[stage.number..].iter().find_map(|it| it.steps.first());
     let current = next.or(stage.steps.last()).context("the stage has steps")?;
     lab.state.current = current.name.into();

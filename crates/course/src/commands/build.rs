@@ -27,7 +27,7 @@ use super::foreign::{self, Foreign};
 use super::manifest::{self, Changes};
 use super::outcome::{ENDLESS, Outcome, Refused, Step, last_lines};
 use super::snapshot::Snapshot;
-use super::{encoded, places};
+use super::{encoded, places, prints};
 use crate::folder::Folder;
 
 /// The file of a program, or the reason why there is none.
@@ -66,7 +66,13 @@ impl Build<'_> {
         let stamp = self.stamp_file()?;
         let _ = fs::remove_file(&stamp);
         let usual = Target { name: places::program(self.folder), main: None, more: &[] };
-        let main = encoded::copy(self.folder, self.snapshot.text(&places::source(self.folder)));
+        let text = self.snapshot.text(&places::source(self.folder));
+        let mut main = encoded::copy(self.folder, text);
+        // Cargo would compile the library once more for a copy.
+        let changes = Changes::of(&self.snapshot.manifest, self.folder)?;
+        if prints::are_in(self.snapshot, self.folder) && !changes.others && !self.needs_cargo() {
+            main = Some(prints::caught_in(main.as_deref().unwrap_or(text)));
+        }
         let mut built = self.make(Target { main: main.as_deref(), ..usual })?;
         if main.is_some() && built.is_err() {
             built = self.make(usual)?;

@@ -75,6 +75,11 @@ impl Check<'_> {
         let mut last =
             "The store has all medals: 'splitbrain report' writes your portfolio.\n".to_owned();
         for step in project().steps() {
+            // A later step may change what an optional one tests.
+            let is_skipped = |stage| !self.lab.has_interface(stage) || self.lab.is_done(step);
+            if step.is_optional() && step.stage().is_none_or(is_skipped) {
+                continue;
+            }
             let (outcome, verdict) = self.one(step)?;
             if !outcome.wins(Medal::Proven) {
                 last = verdict;

@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 use crate::project::Files;
 
 /// A line with its sign: `-` for a removed line, `+` for a new one, a blank for an unchanged one.
-type Line<'a> = (char, &'a str);
+pub(super) type Line<'a> = (char, &'a str);
 
 /// The number of unchanged lines that are shown around a difference.
 const AROUND: usize = 3;
@@ -57,7 +57,7 @@ fn hunks<'a>(old: &'a str, new: &'a str) -> Vec<Vec<Line<'a>>> {
 }
 
 /// All lines of both texts, in an order that agrees with both.
-fn lines<'a>(old: &'a str, new: &'a str) -> Vec<Line<'a>> {
+pub(super) fn lines<'a>(old: &'a str, new: &'a str) -> Vec<Line<'a>> {
     let (old, new): (Vec<&str>, Vec<&str>) = (old.lines().collect(), new.lines().collect());
     let head = old.iter().zip(&new).take_while(|(a, b)| a == b).count();
     let ends = old[head..].iter().rev().zip(new[head..].iter().rev());

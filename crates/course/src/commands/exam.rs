@@ -1,8 +1,8 @@
 //! Grades exercises and steps, one after the other. Every command gets its verdicts here.
 //!
 //! RULES       1. A version of the store is built once, for all steps.
-//!             2. A step wins its last medal only if the same version is correct and efficient in
-//!                all earlier steps. What this version has passed is not run again.
+//!             2. A required step wins its last medal only if the same version is correct and
+//!                efficient in all earlier ones. What this version has passed is not run again.
 //! READ NEXT   build.rs → judge.rs → journal.rs
 
 use std::collections::BTreeMap;
@@ -69,11 +69,11 @@ impl<'a> Exam<'a> {
         let built = self.build(lab, folder, &snapshot)?;
         let outcome = self.run(lab, folder, &built, last)?;
         let mut examined = Examined { outcome, snapshot, broken: None, earlier: Vec::new() };
-        if !folder.is_step() || !examined.outcome.wins(Medal::Proven) {
+        if !folder.is_step() || folder.is_optional() || !examined.outcome.wins(Medal::Proven) {
             return Ok(examined);
         }
         let version = examined.snapshot.version();
-        for step in project().steps().take_while(|step| step.name != folder.name) {
+        for step in project().required().take_while(|step| step.name != folder.name) {
             let outcome = match self.known.get(step.name) {
                 Some(known) => known.clone(),
                 None if lab.held_by(step, &version).contains(&Medal::Efficient) => continue,

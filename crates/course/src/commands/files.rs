@@ -79,7 +79,11 @@ fn write_project(root: &Path) -> Result<()> {
         places::write(&readme, format!("{}\n{OUR_TEXT}\n", project().readme))?;
     }
     let mut stages = project().stages.iter().filter(|stage| !stage.text.is_empty());
-    stages.try_for_each(|stage| places::write(&root.join(places::text(stage)), stage_text(stage)))
+    stages.try_for_each(|stage| {
+        let file = root.join(places::text(stage));
+        places::write(&file.with_extension("svg"), stage.figure())?;
+        places::write(&file, stage_text(stage))
+    })
 }
 
 /// Settings for an editor. With its own target folder, the editor and `watch` do not wait for each

@@ -5,7 +5,7 @@
 //!             and the difference of the two versions takes the place of the sources.
 //! RULES       Each exercise and step keeps a few repairs, and each file has a limited size.
 //! FILES       `repairs/<exercise>-<number>/`: `repair.json`, `change.diff`, and, if the failure
-//!             had a run, `recipe.json` and `chart.svg` or `diagram.svg`
+//!             had a run, `recipe.json` and `chart.svg` or `diagram.svg`; the learner's `NOTE.md`
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,6 +25,8 @@ use crate::shop::Language;
 const REPAIRS: &str = "repairs";
 const FAILING: &str = ".splitbrain/failing";
 const ENTRY: &str = "repair.json";
+/// The learner's own words about a repair. With them, it is shown, and never makes room.
+pub(super) const NOTE: &str = "NOTE.md";
 /// The texts of the failing version, until it is repaired.
 const SOURCES: &str = "sources.json";
 
@@ -181,7 +183,7 @@ impl Attempt<'_> {
         fs::create_dir_all(root.join(REPAIRS))?;
         fs::rename(waiting, place(repair.number))?;
         all.push((place(repair.number), repair));
-        all.retain(|(_, it)| it.exercise == self.folder.name);
+        all.retain(|(place, it)| it.exercise == self.folder.name && !place.join(NOTE).exists());
         all.shared_sort_by_key(|(_, it)| (!it.is_trivial(), it.number));
         Ok(all.iter().rev().skip(REPAIRS_MAX).try_for_each(|(old, _)| fs::remove_dir_all(old))?)
     }

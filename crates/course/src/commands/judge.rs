@@ -51,8 +51,10 @@ impl Job<'_> {
         let desk = Desk::of(&self.lab.root)?;
         let (mut command, report) = self.grader(&desk, program)?;
         let printed = Mutex::new(Printed::default());
-        let line = |line: &str| match line.strip_prefix(PROGRESS).and_then(progress) {
-            Some(step) => {
+        let line = |line: &str| match line.strip_prefix(PROGRESS).map(progress) {
+            // The program only says that its handlers still return.
+            Some(None) => false,
+            Some(Some(step)) => {
                 tell(step);
                 match step {
                     Step::Running(done, worlds) => done >= worlds,

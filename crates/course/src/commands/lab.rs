@@ -63,6 +63,9 @@ pub(crate) struct Adoption {
     pub(crate) kept: String,
     /// The stages that the learner had finished in these modules with their own code.
     pub(crate) solved: Vec<String>,
+    /// Whether only the interface was taken. The stage then stays the learner's.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) interface: bool,
 }
 
 impl Adoption {
@@ -248,7 +251,7 @@ impl Lab {
 
     /// Whether any version of the program has opened the next exercise or step.
     pub(crate) fn is_done(&self, folder: &Folder) -> bool {
-        self.has(folder, folder.goal())
+        self.has(folder, folder.goal()) || folder.leads_to().is_some_and(|it| self.is_done(it))
     }
 
     /// Whether all steps of a stage are done.
@@ -262,8 +265,14 @@ impl Lab {
 
     /// Whether the code of a stage is ours: the last adoption of its modules has included it.
     pub(crate) fn is_ours(&self, stage: &Stage) -> bool {
-        let mut adopted = self.state.adopted.iter().rev().filter_map(Adoption::stage);
+        let adopted = self.state.adopted.iter().rev().filter(|it| !it.interface);
+        let mut adopted = adopted.filter_map(Adoption::stage);
         adopted.find(|it| it.shares_a_module(stage)).is_some_and(|it| it.number >= stage.number)
+    }
+
+    /// Whether the learner has taken the interface of this stage.
+    pub(crate) fn has_interface(&self, stage: &Stage) -> bool {
+        self.state.adopted.iter().any(|it| it.interface && it.stage == stage.name)
     }
 
     fn is_open(&self, folder: &Folder) -> bool {
@@ -343,12 +352,13 @@ impl Lab {
     }
 }
 
-/// The exercises and steps with these names. The project and the shop stand for all of theirs.
+/// The exercises and steps with these names. The project and the shop stand for all that
+/// they require.
 pub(crate) fn find_all(names: &[String]) -> Result<Vec<&'static Folder>> {
     let mut all = Vec::new();
     for name in names {
         if name == STORE {
-            all.extend(project().steps());
+            all.extend(project().required());
         } else if name == SHOP {
             all.extend(shop::exercises());
         } else {

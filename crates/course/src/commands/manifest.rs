@@ -151,6 +151,40 @@ pub(super) fn with_our_library(theirs: &str) -> String {
     manifest.to_string()
 }
 
+/// The manifest of the exported store `name`, with the packages that the learner has added.
+pub(super) fn of_export(name: &str, known: &str) -> String {
+    with_added(&include_str!("report/exported/package.toml").replace("NAME", name), known)
+}
+
+/// The manifest with which an exported store is built in a lab folder.
+pub(super) fn of_import(exported: &str) -> String {
+    with_added(OF_STORE, exported)
+}
+
+/// The manifest of a store as a WebAssembly module, with the library in the folder `crates`.
+pub(super) fn of_module(known: &str, crates: &Path) -> String {
+    let placed = |text: String, name: &str| {
+        let path = Value::from(crates.join(name).display().to_string());
+        text.replace(&format!("\"CRATES/{name}\""), &path.to_string())
+    };
+    let text = include_str!("report/exported/module.toml").into();
+    with_added(&["core", "runner", "splitbrain"].into_iter().fold(text, placed), known)
+}
+
+/// A manifest of ours, with the further dependencies of another one.
+fn with_added(ours: &str, theirs: &str) -> String {
+    let mut text = ours.to_owned();
+    for table in [DEPENDENCIES, "dev-dependencies"] {
+        let head = format!("\n[{table}]\n");
+        let all = theirs.parse::<Table>().unwrap_or_default().remove(table);
+        let mut all = all.and_then(|all| all.as_table().cloned()).unwrap_or_default();
+        all.retain(|name, _| !GIVEN[1].contains(&name));
+        let lines = all.iter().map(|(name, value)| format!("{} = {value}\n", Value::from(&**name)));
+        text = text.replacen(&head, &format!("{head}{}", lines.collect::<String>()), 1);
+    }
+    text
+}
+
 /// The manifest for a copy of one exercise outside of the lab folder `root`. It takes the library
 /// and `more` of splitbrain's packages from the folder `crates`.
 pub(super) fn of_copy(

@@ -15,6 +15,8 @@ use crate::tracks::{Track, tracks};
 pub(super) const LEGEND: &str =
     "\n  *.. correct   .*. efficient   ..* proven or tested   o by an earlier version\n";
 
+const MORE: &str = "\n  'splitbrain progress' shows the exercises of all tracks.\n";
+
 /// The width of the progress bar.
 const BAR: usize = 20;
 
@@ -24,6 +26,10 @@ pub(super) fn list(lab: &Lab) -> String {
         tracks().iter().partition(|track| track.has(&lab.state.current));
     let mut text: String = current.iter().map(|track| whole(lab, track)).collect();
     text += LEGEND.trim_start_matches('\n');
+    // The steps of a stage leave no room for the other tracks.
+    if current.iter().any(|track| track.is_project()) {
+        return text + MORE;
+    }
     text += "\n  other tracks             done hours  best after  splitbrain watch ...\n";
     for track @ Track { title, after, alone, lessons } in others {
         let done = lessons.iter().filter(|folder| lab.is_done(folder)).count();
@@ -35,7 +41,7 @@ pub(super) fn list(lab: &Lab) -> String {
         let line = format!("  {title:<23} {done:>5} {hours:>5}  {after:<11} {next}");
         _ = writeln!(text, "{}", line.trim_end());
     }
-    text + "\n  'splitbrain progress' shows the exercises of all tracks.\n"
+    text + MORE
 }
 
 /// All exercises and stages with their medals.
@@ -54,14 +60,12 @@ fn whole(lab: &Lab, track: &Track) -> String {
 /// One line for each stage of the project, and one for each step of the current stage.
 fn stages(lab: &Lab) -> String {
     let mut text = format!("  {}: splitbrain watch {STORE}\n", project().title);
-    let most = project().stages.iter().map(|stage| stage.steps.len()).max().unwrap_or(0);
     for stage in project().stages.iter().filter(|stage| !stage.steps.is_empty()) {
-        let all: Vec<String> = stage.steps.iter().map(|step| stars(lab, step)).collect();
+        let (number, name, all) = (stage.number, &stage.name, stage.steps.len());
+        let done = stage.steps.iter().filter(|step| lab.is_done(step)).count();
         let minutes: u32 = stage.steps.iter().map(|step| step.settings.minutes).sum();
-        let (number, name, all, room) = (stage.number, &stage.name, all.join(" "), 4 * most);
-        let whose = if lab.is_ours(stage) { " our version" } else { "" };
-        let line = format!("  {number} {name:<23} {minutes:>3} min  {all:<room$}{whose}");
-        _ = writeln!(text, "{}", line.trim_end());
+        let whose = if lab.is_ours(stage) { ", our version" } else { "" };
+        _ = writeln!(text, "  {number} {name:<23} {minutes:>3} min  {done} of {all} steps{whose}");
         if stage.steps.iter().any(|step| step.name == lab.state.current) {
             text.extend(stage.steps.iter().map(|step| row(lab, step, "  ")));
         }
@@ -102,28 +106,20 @@ pub(super) fn counted(folders: &[&Folder]) -> String {
     kinds.collect::<Vec<_>>().join(" and ")
 }
 
-/// `Progress: [#####oo>------------] 2/8 (+1)   exercises/broadcast/broadcast.rs`: two programs are
-/// done in this track, and one more was done in an earlier version. In the project, the bar names
-/// the text of the stage.
+/// `Progress: [#######>------------] 3/8   exercises/broadcast/broadcast.rs`: three exercises of
+/// this track are done, by any version. In the project, the bar names the text of the stage.
 pub(super) fn bar(lab: &Lab) -> String {
     let Ok(current) = lab.current() else { return String::new() };
     let track = &Track::of(current).lessons;
     let place = current.stage().map_or_else(|| places::main(&lab.root, current), places::text);
-    let all = track.len();
-    let solved = track.iter().filter(|folder| lab.is_done(folder)).count();
-    // All steps have one program, which is read only once.
-    let version = lab.version(current);
-    let held = |it: &Folder| if it.is_step() { lab.held_by(it, &version) } else { lab.held(it) };
-    let done = track.iter().filter(|it| held(it).contains(&it.goal())).count();
-    let cells = |count: usize| (BAR * count).checked_div(all).unwrap_or(0).max(count.min(1));
-    let (firm, filled) = (cells(done), cells(solved));
-    let earlier = if solved > done { format!(" (+{})", solved - done) } else { String::new() };
-    let mut bar = "#".repeat(firm) + &"o".repeat(filled - firm);
+    let (all, done) = (track.len(), track.iter().filter(|folder| lab.is_done(folder)).count());
+    let filled = (BAR * done).checked_div(all).unwrap_or(0).max(done.min(1));
+    let mut bar = "#".repeat(filled);
     if filled < BAR {
         bar.push('>');
         bar += &"-".repeat(BAR - filled - 1);
     }
-    format!("Progress: [{bar}] {done}/{all}{earlier}   {}\n", place.display())
+    format!("Progress: [{bar}] {done}/{all}   {}\n", place.display())
 }
 
 #[cfg(test)]
@@ -178,7 +174,7 @@ mod tests {
         assert!(bar(&lab).contains("] 1/"));
         save("echo.rs", "second");
         assert_eq!(stars(), "ooo");
-        assert!(bar(&lab).contains("] 0/") && bar(&lab).contains("(+1)"));
+        assert!(bar(&lab).contains("] 1/"), "a save takes no progress away");
         assert_eq!(grade(&mut lab, ["won", "missed", "open"]), "*oo");
         save("echo.rs", "first");
         save("echo.rs.1", "a copy is no part of the program");

@@ -167,6 +167,10 @@ fn attempt(site: &Site<'_>, run: &Run, seed: u64) -> Result<Option<(&'static str
     };
     match run {
         Run::Chaos(options) => Ok(Some((chaos::SERVED, chaos::run(site, options, seed)?))),
+        Run::Ping => check(1, |cluster, _| protocol::ping(cluster)),
+        Run::SetAndGet => check(1, |cluster, _| protocol::set_and_get(cluster)),
+        Run::Syncs => check(1, |cluster, _| faults::syncs(cluster)),
+        Run::PlainCommands => check(1, |cluster, _| protocol::plain_commands(cluster)),
         Run::Commands => check(1, protocol::commands),
         Run::SplitCommands => check(1, protocol::split_commands),
         Run::Pipeline => check(1, protocol::pipeline),

@@ -6,21 +6,26 @@
 //! IDEA        The page lists the medals and the runs that won them. The digest of these runs is
 //!             the same on every machine. So anyone who doubts the page can run the same clusters
 //!             again.
-//! READ NEXT   report/claims.rs → portfolio.rs → page.rs → verify.rs
+//! READ NEXT   report/claims.rs → portfolio.rs → page.rs → verify.rs; export.rs
 
 mod authorship;
 mod charts;
 mod claims;
 mod design;
+mod export;
+mod exported;
 mod markdown;
 mod page;
+mod playable;
 mod portfolio;
 mod repairs;
 mod repository;
 mod survived;
+mod tokens;
 mod verify;
 
 use std::fmt::Write as _;
+use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::Args;
@@ -29,6 +34,7 @@ use splitbrain_lab::grade::Medal;
 use splitbrain_lab::{Session, write_err, write_out};
 
 use super::exam::Exam;
+use super::journal::NOTE;
 use super::lab::{Lab, Record};
 use super::outcome::Outcome;
 use super::snapshot::{Links, Snapshot};
@@ -36,6 +42,7 @@ use super::{Meter, overview, places, text_and_status};
 use crate::folder::Folder;
 use crate::project::lessons;
 use claims::{Claim, Claims};
+use export::Export;
 use portfolio::Portfolio;
 use repository::{README, Readme, WORKFLOW, commit, git};
 
@@ -43,6 +50,8 @@ pub use verify::{Verify, verify};
 
 /// The file name of the page in the lab folder.
 const PAGE: &str = "report.html";
+
+const EXPORT: &str = "\nYour store can also stand alone: splitbrain report --export ../NAME\n";
 
 #[derive(Args, Debug)]
 pub struct Report {
@@ -52,6 +61,10 @@ pub struct Report {
     /// The git repository from which readers and CI install splitbrain; it is remembered
     #[arg(long, value_name = "URL")]
     splitbrain_url: Option<String>,
+    /// Write your store into this folder, as a repository that needs only cargo. The folder's name
+    /// is the name of the store
+    #[arg(long, value_name = "FOLDER")]
+    export: Option<PathBuf>,
 }
 
 /// Grades everything that is solved again, and writes the portfolio.
@@ -63,23 +76,37 @@ pub fn report(options: &Report) -> Result<u8> {
     // Grading takes minutes, so a mistake in these is told first.
     state.splitbrain_url.as_deref().map_or(Ok(()), repository::check_url)?;
     design::sections(&lab.root)?;
-    Readme::read(&lab.root)?;
-    let (claims, folders) = graded(&mut lab)?;
+    let export = options.export.as_deref().map(|folder| Export::to(folder, &lab)).transpose()?;
+    Readme::read(export.as_ref().map_or(&lab.root, |it| &it.folder))?;
+    let is_wanted = |folder: &Folder| export.is_none() || folder.is_step();
+    let (claims, folders) = graded(&mut lab, &is_wanted)?;
     let author = lab.state.author.clone().or_else(|| git(&lab.root, &["config", "user.name"]));
     let (author, design) = (author.filter(|it| !it.is_empty()), design::sections(&lab.root)?);
-    let portfolio = Portfolio { lab: &lab, claims: &claims, folders: &folders, author, design };
+    let is_claimed =
+        |it: &Folder| folders.iter().any(|own| places::program(own) == places::program(it));
+    let repairs = repairs::chosen(&lab.root, &is_claimed)?;
+    let note = design::read(&lab.root, design::FILE)?.unwrap_or_default();
+    let (lab, claims, folders, is_our_design) =
+        (&lab, &claims, &*folders, authorship::is_our_text(&note));
+    let portfolio = Portfolio { lab, claims, folders, author, design, is_our_design, repairs };
+    write_charts(&portfolio)?;
+    if let Some(export) = export {
+        super::say(&export.write(&portfolio, &advice(&portfolio))?)?;
+        return Ok(0);
+    }
     write(&portfolio)?;
     write_out(&format!(
         "Your portfolio has {}:\n\n  {README}\n  {PAGE}\n  {WORKFLOW}\n\n{}\
-         Publish this folder as a git repository. In a clone, anyone can check it:\n\n  {}\n",
-        overview::counted(&folders),
+         Publish this folder as a git repository. In a clone, anyone can check it:\n\n  {}\n{}",
+        overview::counted(folders),
         advice(&portfolio),
-        portfolio.command()
+        portfolio.command(),
+        if folders.iter().any(|it| it.is_step()) { EXPORT } else { "" }
     ))?;
     Ok(0)
 }
 
-fn write(portfolio: &Portfolio<'_>) -> Result<()> {
+fn write_charts(portfolio: &Portfolio<'_>) -> Result<()> {
     let Portfolio { lab, claims, .. } = portfolio;
     if let Some(chart) = charts::scaling(&charts::throughputs(claims)) {
         places::write(&lab.root.join(portfolio::SCALING), chart)?;
@@ -87,6 +114,11 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
     if let Some((_, folder)) = portfolio.overload() {
         places::write(&lab.root.join(portfolio::OVERLOAD), charts::overload(lab, folder)?)?;
     }
+    Ok(())
+}
+
+fn write(portfolio: &Portfolio<'_>) -> Result<()> {
+    let Portfolio { lab, claims, .. } = portfolio;
     let text = portfolio.markdown();
     let page = page::page(portfolio.title(), &markdown::html(&text, &lab.root), claims);
     places::write(&lab.root.join(PAGE), page)?;
@@ -97,7 +129,7 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
 }
 
 /// What the portfolio lacks, and only the learner can add.
-fn advice(Portfolio { lab, folders, author, design, .. }: &Portfolio<'_>) -> String {
+fn advice(Portfolio { lab, folders, author, design, repairs, .. }: &Portfolio<'_>) -> String {
     let mut text = String::new();
     if author.is_none() {
         text += "It does not name you: add --author NAME.\n";
@@ -110,6 +142,14 @@ fn advice(Portfolio { lab, folders, author, design, .. }: &Portfolio<'_>) -> Str
             _ = writeln!(text, "{} says nothing under the heading {heading}.", design::FILE);
         }
     }
+    if let Some(first) = repairs.first().filter(|it| it.note.is_none()) {
+        _ = writeln!(
+            text,
+            "To choose the failures that it shows, write their cause and your lesson into files \
+             such as {}/{NOTE}.",
+            first.place
+        );
+    }
     if git(&lab.root, &["ls-files", "--", places::LIBRARY, "solutions"]).is_some() {
         text += "Git tracks the course's library or solutions. To track only your work:\n  \
                  git rm -rq --cached . && git add -A\n";
@@ -118,14 +158,17 @@ fn advice(Portfolio { lab, folders, author, design, .. }: &Portfolio<'_>) -> Str
 }
 
 /// The claims of the present programs, and the exercise or step of each.
-fn graded(lab: &mut Lab) -> Result<(Claims, Vec<&'static Folder>)> {
+fn graded(
+    lab: &mut Lab,
+    is_wanted: &dyn Fn(&Folder) -> bool,
+) -> Result<(Claims, Vec<&'static Folder>)> {
     let session = Session::here(false);
     let stop = Interrupt::on_signals()?;
     let meter = Meter { on: session.progress };
     let tell = |name: &'static str, step| meter.show(name, step);
     let mut exam = Exam::new(session.style, stop.flag(), &tell);
     let (mut folders, mut claimed) = (Vec::new(), Vec::new());
-    for folder in lessons() {
+    for folder in lessons().filter(|it| !it.is_optional() && is_wanted(it)) {
         // Steps share their program, so the work on one may have repaired another.
         let is_tried = lab.state.exercise.contains_key(folder.name) && lab.has_begun_project();
         let may_pass = folder.stage().is_some_and(|stage| is_tried || lab.is_ours(stage));

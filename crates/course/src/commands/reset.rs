@@ -12,7 +12,7 @@ use splitbrain_lab::grade::Medal;
 use super::lab::{self, Lab};
 use super::shop_files::{ensure_ours, untouched};
 use super::swap::swap;
-use super::{blank, journal, places, say};
+use super::{blank, carried, journal, places, say};
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
 use crate::shop::{self, Language, SHOP};
@@ -39,7 +39,7 @@ pub struct Reset {
 
 /// Restores the original files of an exercise, and keeps a copy of the current ones.
 pub fn reset(options: &Reset) -> Result<u8> {
-    let lab = Lab::here()?;
+    let mut lab = Lab::here()?;
     let folder = lab.named(options.name.as_deref())?;
     let said = if let Some(language) = options.language {
         ensure!(folder.is_shop(), "only the exercises on the {SHOP} have a choice of language");
@@ -47,6 +47,8 @@ pub fn reset(options: &Reset) -> Result<u8> {
             Some(SHOP) => switch_untouched(&lab, language)?,
             _ => reset_service(&lab, folder, language)?,
         }
+    } else if options.carry && folder.is_step() {
+        carried::carry(&mut lab, folder)?
     } else if options.carry {
         carry(&lab, folder)?
     } else if options.blank {
@@ -120,7 +122,6 @@ fn reset_store(lab: &Lab, paths: &[String]) -> Result<String> {
 
 /// Starts an exercise with the learner's own solution of the exercise that it builds on.
 fn carry(lab: &Lab, folder: &Folder) -> Result<String> {
-    ensure!(!folder.is_step(), "each step of the {STORE} goes on with your program as it is");
     let Some(earlier) = &folder.settings.continues else {
         let all = exercises().iter().filter(|one| one.settings.continues.is_some());
         let names = all.map(|one| one.name).collect::<Vec<_>>().join(" and ");

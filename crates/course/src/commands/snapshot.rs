@@ -51,6 +51,8 @@ pub(super) struct Snapshot {
     missing: BTreeSet<PathBuf>,
     /// The file or folder with which the program became too large.
     excess: Option<PathBuf>,
+    /// The folders that are no part of the program.
+    others: Vec<PathBuf>,
 }
 
 /// The most bytes in the files of a program.
@@ -64,7 +66,18 @@ const INCLUDES: [&str; 5] =
 impl Snapshot {
     /// The program of an exercise or a step in the lab folder `root`.
     pub(super) fn of(root: &Path, folder: &Folder, links: Links) -> Self {
-        let mut it = Self {
+        Self::empty(root, folder, links).read_from(places::home(folder), folder)
+    }
+
+    /// The store whose package is the folder `root` itself, without the folders `others` in it.
+    pub(super) fn of_package(root: &Path, step: &Folder, others: &[&str], links: Links) -> Self {
+        let others = others.iter().map(PathBuf::from).collect();
+        let empty = Self { package: PathBuf::new(), others, ..Self::empty(root, step, links) };
+        empty.read_from(PathBuf::new(), step)
+    }
+
+    fn empty(root: &Path, folder: &Folder, links: Links) -> Self {
+        Self {
             files: BTreeMap::new(),
             manifest: String::new(),
             dependencies: Vec::new(),
@@ -75,9 +88,14 @@ impl Snapshot {
             folders: BTreeSet::new(),
             missing: BTreeSet::new(),
             excess: None,
-        };
+            others: Vec::new(),
+        }
+    }
+
+    fn read_from(self, home: PathBuf, folder: &Folder) -> Self {
+        let mut it = self;
         it.manifest = it.manifest_in(&it.package);
-        it.add_folder(places::home(folder));
+        it.add_folder(home);
         if folder.is_shop() {
             return it; // its packages are given
         }
@@ -210,7 +228,7 @@ impl Snapshot {
             for entry in fs::read_dir(path).into_iter().flatten().flatten() {
                 room = room.checked_sub(1)?;
                 let (name, path) = (entry.file_name(), folder.join(entry.file_name()));
-                if name.as_encoded_bytes().starts_with(b".") {
+                if name.as_encoded_bytes().starts_with(b".") || self.others.contains(&path) {
                     continue;
                 }
                 if self.is_code(&path) || name == manifest::FILE {

@@ -44,24 +44,29 @@ pub(crate) fn readme(folder: &Folder) -> String {
     text
 }
 
-/// The text of a stage of the project, with the requirements of its steps.
+/// The text of a stage of the project. The section of each step ends with its test.
 pub(super) fn stage_text(stage: &project::Stage) -> String {
-    let mut text = format!(
-        "{}\n\n## What is asked\n\nA step is done when it is *correct* and *efficient*. For its \
-         last medal, your program must also be both in all earlier steps. To go on with our \
-         version of this stage: `splitbrain adopt {}`.\n",
-        stage.text.trim_end(),
-        stage.name
-    );
-    for step in &stage.steps {
-        let (name, minutes) = (step.name, step.settings.minutes);
+    let mut text = String::new();
+    for section in stage.text.trim_end().split("\n## ") {
+        text.extend([if text.is_empty() { "" } else { "\n## " }, section]);
+        let is_its = |step: &&Folder| section.split([':', '\n']).next() == Some(step.name);
+        let Some(step @ Folder { name, settings, .. }) = stage.steps.iter().find(is_its) else {
+            continue;
+        };
+        let skip =
+            step.leads_to().map(|next| format!(" Another design can skip to `{}`.", next.name));
         _ = write!(
             text,
-            "\n### {name}\n\nAbout {minutes} minutes: `splitbrain watch {name}`.\n\n{}",
+            "\n**Test: {}.** `splitbrain watch {name}`. With the interface, about {} and {} \
+             minutes.{}\n\n{}",
+            settings.test.as_deref().unwrap_or(&settings.title),
+            plural(settings.lines.into(), "line"),
+            settings.minutes,
+            skip.unwrap_or_default(),
             medals(step)
         );
     }
-    text
+    text + "\n"
 }
 
 /// A list of what each medal requires.
@@ -198,7 +203,7 @@ fn placed(clusters: &Clusters) -> Vec<(&Limit, String)> {
 fn limit_in_words(limit: &Limit, place: &str) -> String {
     let each = if limit.each || limit.required { ", in each cluster" } else { "" };
     let place = if place.is_empty() { String::new() } else { format!(" ({place})") };
-    format!("{} {}{each}{place}. {}", limit.bounds(), limit.unit(), limit.why)
+    format!("{}{each}{place}. {}", limit.in_words(&limit.bounds()), limit.why)
 }
 
 fn names<'a>(deployments: impl Iterator<Item = &'a Deployment>) -> String {

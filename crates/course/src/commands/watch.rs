@@ -397,6 +397,8 @@ impl Watch {
         let (passes, mut keys) = (self.passes(), Vec::new());
         if self.lab.is_done(self.folder) && self.lab.next(self.folder).is_some() {
             keys.push("n:next");
+        } else if self.folder.is_optional() {
+            keys.push("n:skip");
         }
         if self.can_prove() {
             keys.push("m:prove");
@@ -478,7 +480,7 @@ impl Watch {
             Key::Char('c') => return self.start(Asked::All).map(|()| true),
             Key::Char('x') => self.unconfirmed = Some(key),
             Key::Char('n') => match self.lab.next(self.folder) {
-                Some(next) if self.lab.is_done(self.folder) => {
+                Some(next) if self.lab.is_done(self.folder) || self.folder.is_optional() => {
                     return self.go_to(next).map(|()| true);
                 }
                 Some(_) => self.below = self.not_done(),

@@ -7,14 +7,18 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use splitbrain_course::commands::carried_node;
 use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
 use splitbrain_lab::grade::{Medal, Standing};
 
-use crate::built::{COURSE, LIBRARY, Tested, check_each, is_slow, note_sample};
+use crate::built::{COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample};
 use crate::exercises::{ONE_THREAD, TWO_THREADS, lacks_in_text, salted, salts};
 
-const MINUTES_MAX: u32 = 120;
+const LINES_MAX: usize = 100;
+/// The exercises state 3,240 minutes for the 2,233 lines that their skeletons lack.
+const MINUTES_FOR_TEN_LINES: usize = 15;
+const MINUTES_TO_READ: usize = 15;
 /// The fewest wrong programs of a stage.
 const WRONG_MIN: usize = 3;
 /// The number of stages that the second solution has.
@@ -55,19 +59,50 @@ fn second() -> Option<Files> {
 /// A version in each step of the first stages.
 fn in_steps(name: &str, files: &Files, stages: usize) -> Vec<Tested> {
     let steps = project().stages[..stages].iter().flat_map(|stage| &stage.steps);
+    let steps = steps.filter(|step| !["second", "skeleton"].contains(&name) || !step.is_optional());
     steps.map(|step| Tested::of_store(step, name, files)).collect()
+}
+
+/// The package of a learner with the interface of this step's stage, who has solved so many steps.
+fn with_interface(step: &Folder, solved: usize) -> Files {
+    let stage = step.stage().expect("it is a step");
+    let mut files = adopted(stage);
+    files.retain(|file, _| !stage.owns(file.as_ref()));
+    let ours = project().version(stage.number, solved);
+    files.extend(ours.into_iter().filter(|(file, _)| stage.owns(file.as_ref())));
+    files
+}
+
+/// The lines of code that the second version has more often than the first.
+fn written(before: &Files, after: &Files) -> usize {
+    let code = |files: &Files| -> Vec<(String, String)> {
+        let lines = files.iter().flat_map(|(file, text)| text.lines().map(move |it| (file, it)));
+        let lines = lines.map(|(file, line)| (file.clone(), line.trim().to_owned()));
+        lines.filter(|(_, line)| !line.is_empty() && !line.starts_with("//")).collect()
+    };
+    let mut old = code(before);
+    let mut is_old = |line: &_| old.iter().position(|it| it == line).map(|at| old.swap_remove(at));
+    code(after).iter().filter(|line| is_old(line).is_none()).count()
 }
 
 #[test]
 fn every_step_is_short_and_has_its_text_and_its_hints() {
     let mut wrong = Vec::new();
     let mut names: BTreeSet<&str> = exercises().iter().map(|folder| folder.name).collect();
-    for step in project().steps() {
+    for (at, step) in project().steps().enumerate() {
         let Folder { name, settings, readme, exercise, .. } = step;
+        let before = with_interface(step, at);
+        let lines = written(&before, &with_interface(step, at + 1));
+        let minutes = MINUTES_TO_READ + (lines * MINUTES_FOR_TEN_LINES).div_ceil(50) * 5;
+        let stated = format!("it should state {lines} lines and {minutes} minutes");
+        let section = readme.split("\n## ").find(|it| it.lines().next() == Some(name));
+        let todo = format!("TODO {name}");
         let rules = [
             (names.insert(name), "its name is taken"),
-            (settings.minutes <= MINUTES_MAX, "it takes too many minutes"),
-            (readme.contains(name), "the text of its stage does not name it"),
+            (lines <= LINES_MAX, "it takes too many lines"),
+            ((settings.lines as usize, settings.minutes as usize) == (lines, minutes), &stated),
+            (section.is_some(), "the text of its stage has no section for it"),
+            (before.values().any(|text| text.contains(&todo)), "the interface has no TODO"),
             (!exercise.proofs.is_empty(), "it proves nothing"),
         ];
         wrong.extend(rules.iter().filter(|it| !it.0).map(|(_, why)| format!("{name}: {why}")));
@@ -76,6 +111,9 @@ fn every_step_is_short_and_has_its_text_and_its_hints() {
     for stage in stages() {
         if stage.steps.iter().map(|step| step.bugs.len()).sum::<usize>() < WRONG_MIN {
             wrong.push(format!("{}: fewer than {WRONG_MIN} wrong programs", stage.name));
+        }
+        if stage.figure().is_empty() || !stage.text.contains(&format!("]({}.svg)", stage.name)) {
+            wrong.push(format!("{}: it shows no figure", stage.name));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
@@ -113,7 +151,8 @@ fn the_skeleton_fails_in_each_step() {
         let graded = tested.graded(&step.exercise, &[ONE_THREAD, "--as-it-is"])?;
         // Only the first step of a module begins with the skeleton.
         let first = stages().find(|it| step.stage().is_some_and(|own| own.shares_a_module(it)));
-        let is_first = first.is_some_and(|stage| stage.steps[0].name == step.name);
+        let is_first =
+            first.and_then(|it| it.required().next()).is_some_and(|it| it.name == step.name);
         let problem = graded.problem().filter(|it| !is_first || *it == step.settings.skeleton);
         let fails = graded.standing(Medal::Correct) == Standing::Missed;
         problem.filter(|_| fails).ok_or(graded.screen)
@@ -145,6 +184,36 @@ fn each_stage_passes_the_steps_up_to_its_end() {
     let versions = stages().take(if is_slow() { count } else { 1 });
     let all = versions.flat_map(|stage| in_steps(&stage.name, &adopted(stage), stage.number));
     check_each(all, |tested| wins(tested, Medal::Efficient, 0));
+}
+
+#[test]
+fn with_the_interface_each_step_is_lost_before_its_lines_and_won_with_them() {
+    note_sample("the interface in one step of each stage");
+    let steps = project().steps().enumerate().filter(|(_, step)| {
+        let middle = step.stage().map(|stage| stage.steps[stage.steps.len() / 2].name);
+        is_slow() || chosen().is_some_and(|it| it != [STORE]) || middle == Some(step.name)
+    });
+    let versions = steps.flat_map(|(at, step)| {
+        [("before", at), ("after", at + 1)].map(|(when, solved)| {
+            Tested::of_store(step, &format!("{when}-{}", step.name), &with_interface(step, solved))
+        })
+    });
+    check_each(versions, |tested| {
+        if tested.name.starts_with("after") {
+            return wins(tested, if is_slow() { Medal::Proven } else { Medal::Efficient }, 0);
+        }
+        let graded = tested.graded(&tested.folder.exercise, &[TWO_THREADS, "--as-it-is"])?;
+        graded.problem().filter(|it| tested.folder.hints(it).is_some()).ok_or(graded.screen)
+    });
+}
+
+#[test]
+fn the_raft_of_the_exercises_can_be_carried_over() {
+    let raft = exercises().iter().find(|it| it.name == "replication").expect("it exists");
+    let mut files = adopted(&project().stages[0]);
+    files.insert("src/node.rs".into(), carried_node(raft.solution).expect("it is as given").0);
+    let step = project().steps().find(|it| it.name == "store-replicas").expect("it exists");
+    check_each([Tested::of_store(step, "carried", &files)], |it| wins(it, Medal::Correct, 0));
 }
 
 /// Grades for the medals up to `last`. Returns the screen.

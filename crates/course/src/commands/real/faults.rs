@@ -2,12 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use nix::sys::signal::Signal;
 use splitbrain_core::ms;
 
 use super::client::{OK, bulk, encoded};
 use super::cluster::{Cluster, N1, N2, N3};
+use super::failure::Failure;
 use super::usage;
 
 const WRITES: u32 = 600;
@@ -35,6 +36,36 @@ pub(super) fn restart(cluster: &mut Cluster<'_>) -> Result<u64> {
     client.insist("GET first", &bulk("1"))?;
     client.insist("GET last", &bulk(&value(WRITES)))?;
     Ok(smallest / 1_000)
+}
+
+/// Checks that small writes are synced. Linux counts a page of a file for a process when it turns
+/// dirty, which it does again only after it was written out. Where the same experiment of our own
+/// shows no difference, as in a folder in memory, nothing is checked.
+pub(super) fn syncs(cluster: &mut Cluster<'_>) -> Result<()> {
+    const COUNT: u64 = 100;
+    let mut client = cluster.start(N1)?;
+    client.insist("SET a 0", OK)?;
+    let probe = cluster.data(N1).with_extension("probe");
+    let [lazy, synced] = [false, true].map(|syncs| usage::written_by_appends(&probe, COUNT, syncs));
+    let Some((lazy, synced)) = lazy.zip(synced).filter(|(lazy, synced)| 8 * lazy < *synced) else {
+        return Ok(());
+    };
+    let counter = format!("/proc/{}/io", cluster.process(N1));
+    let before = usage::written(&counter);
+    (1..=COUNT).try_for_each(|number| client.insist(&format!("SET a {number}"), OK))?;
+    let written = before.zip(usage::written(&counter)).map(|(before, after)| after - before);
+    if let Some(written) = written.filter(|written| *written < lazy.midpoint(synced)) {
+        bail!(Failure::new(
+            "SERVER-UNSYNCED",
+            format!(
+                "n1 has confirmed {COUNT} writes, one after the other, but has handed only {} kB to \
+                 the disk. With a sync for each, they take {} kB",
+                written / 1_000,
+                synced / 1_000
+            )
+        ));
+    }
+    Ok(())
 }
 
 /// Lets changing pairs of three servers work. Returns the percentage of a processor that a server

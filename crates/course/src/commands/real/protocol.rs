@@ -44,6 +44,40 @@ const DIALOGUE: &[(&str, &str)] = &[
     ("EXEC", "*0\r\n"),
 ];
 
+/// Commands that need no node: whole, byte by byte, and several in one write.
+pub(super) fn ping(cluster: &mut Cluster<'_>) -> Result<()> {
+    const PONG: &str = "+PONG\r\n";
+    let mut client = cluster.start(N1)?;
+    let all =
+        [(encoded("PING"), PONG), (b"ping\r\n".into(), PONG), (encoded("FLY a\r\nb"), "-ERR")];
+    all.iter().try_for_each(|(sent, expected)| client.ask(sent, expected))?;
+    cluster.moment = "for a command that arrived byte by byte, ".into();
+    for (sent, expected) in &all {
+        for byte in sent {
+            client.send(&[*byte])?;
+            cluster.site.wait(ms(1))?;
+        }
+        client.expect(sent, expected)?;
+    }
+    cluster.moment = "for several commands in one write, ".into();
+    client.send(&Vec::from_iter(all.iter().cycle().take(9).flat_map(|(sent, _)| sent.clone())))?;
+    all.iter().cycle().take(9).try_for_each(|(sent, expected)| client.expect(sent, expected))
+}
+
+pub(super) fn set_and_get(cluster: &mut Cluster<'_>) -> Result<()> {
+    let (mut client, mut other) = (ready(cluster)?, cluster.client(N1)?);
+    client.ask(&encoded("SET a 1"), OK)?;
+    cluster.moment = "on a second connection, ".into();
+    other.ask(&encoded("GET a"), &bulk("1"))
+}
+
+/// The dialogue up to its first transaction.
+pub(super) fn plain_commands(cluster: &mut Cluster<'_>) -> Result<()> {
+    let mut client = ready(cluster)?;
+    let mut plain = DIALOGUE.iter().take_while(|(command, _)| *command != "MULTI");
+    plain.try_for_each(|(command, expected)| client.ask(&encoded(command), expected))
+}
+
 pub(super) fn commands(cluster: &mut Cluster<'_>, seed: u64) -> Result<()> {
     let mut client = ready(cluster)?;
     dialogue(seed).iter().try_for_each(|(sent, expected)| client.ask(sent, expected))?;

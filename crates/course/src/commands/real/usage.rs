@@ -1,6 +1,7 @@
 //! What a server uses of this machine: from `/proc`, or from `ps` where there is none.
 
 use std::fs;
+use std::io::Write;
 use std::path::Path;
 use std::process::Command;
 
@@ -38,6 +39,24 @@ pub(super) fn bytes(folder: &Path) -> u64 {
         Some(if about.is_dir() { bytes(&entry.path()) } else { about.len() })
     };
     fs::read_dir(folder).into_iter().flatten().flatten().filter_map(size).sum()
+}
+
+/// The bytes that a process or a thread has had written to disks, from its file `io` in `/proc`.
+pub(super) fn written(file: &str) -> Option<u64> {
+    let text = fs::read_to_string(file).ok()?;
+    text.lines().find_map(|line| line.strip_prefix("write_bytes: ")?.parse().ok())
+}
+
+/// What so many small appends to a new file add to that number.
+pub(super) fn written_by_appends(file: &Path, count: u64, syncs: bool) -> Option<u64> {
+    const OWN: &str = "/proc/thread-self/io";
+    let (mut file, before) = (fs::File::create(file).ok()?, written(OWN)?);
+    for _ in 0..count {
+        file.write_all(&[0; 100])
+            .and_then(|()| if syncs { file.sync_data() } else { Ok(()) })
+            .ok()?;
+    }
+    Some(written(OWN)? - before)
 }
 
 fn ps(column: &str, process: u32) -> Result<String> {

@@ -1,80 +1,126 @@
-//! How much of a program is the learner's.
+//! How much of a program, or of a design note, is the learner's.
 //!
-//! IDEA        A line is the course's if it stands in a row of lines that a skeleton or one of our
-//!             solutions has, too. So code counts as ours however it came: by `adopt`, or by hand.
-//! CAVEATS     It cannot see code from elsewhere, or a copy in which many names were changed.
+//! IDEA        A token is the course's if it stands in a row of tokens that a skeleton, an interface
+//!             or one of our solutions has, too, however it came there. In a row, each name counts
+//!             only by where it has stood before. So renaming changes nothing.
+//! CAVEATS     It cannot see code from elsewhere. Everyday rows, such as a list of fields, count as
+//!             ours even in another design.
+//! READ NEXT   tokens.rs
 
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 
+use splitbrain_core::Fingerprint;
 use splitbrain_judges::show::visible::count;
 
+use super::tokens::{self, Token};
 use crate::commands::snapshot::{Links, Snapshot};
 use crate::folder::Folder;
 use crate::project::project;
 use crate::shop::Language;
 
-/// Fewer equal lines in a row are a coincidence.
-const ROW: usize = 3;
+/// Fewer equal tokens in a row are a coincidence. These are about two lines.
+const ROW: usize = 24;
+/// The same for the words of a text.
+const ROW_OF_WORDS: usize = 6;
 
-/// Lines of code: without comments, and without lines that have only brackets.
+/// Numbers of tokens.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(super) struct Lines {
+pub(super) struct Share {
     pub(super) own: u64,
     pub(super) all: u64,
 }
 
-impl Lines {
-    /// The lines of the program of an exercise or a step, in the lab folder `root`.
+impl Share {
+    /// The share in the program of an exercise or a step, in the lab folder `root`.
     pub(super) fn of(root: &Path, folder: &Folder) -> Self {
-        let ours: Vec<String> = if folder.is_step() {
-            let versions = project().stages.iter().map(|stage| project().solution(stage.number));
-            versions.chain([project().skeleton()]).flatten().map(|(_, text)| text).collect()
+        let ours: BTreeSet<String> = if folder.is_step() {
+            let versions = project().stages.iter().flat_map(|it| [it.interface(), it.ours()]);
+            let given = [project().skeleton(), project().solution(project().stages.len())];
+            let files = versions.chain(given).flatten().filter(|(file, _)| file.ends_with(".rs"));
+            // A store may have begun as the learner's Raft.
+            let exercises = crate::folder::exercises()
+                .iter()
+                .filter(|it| it.name == crate::commands::carried::EXERCISE);
+            let texts = exercises.flat_map(|it| [it.skeleton.into(), it.solution.into()]);
+            files.map(|(_, text)| text).chain(texts).collect()
         } else if folder.is_shop() {
             let both = Language::ALL.map(|it| [folder.shop_skeleton(it), folder.shop_solution(it)]);
             both.into_iter().flatten().flatten().map(|(_, text)| text).collect()
         } else {
-            vec![folder.skeleton.into(), folder.solution.into()]
+            [folder.skeleton.into(), folder.solution.into()].into()
         };
         let program = Snapshot::of(root, folder, Links::Skip);
-        Self::count(
-            program.files.keys().filter(|it| program.is_code(it)).map(|it| program.text(it)),
-            &ours,
-        )
+        let files = program.files.keys().filter(|it| program.is_code(it));
+        Self::count(files.map(|it| program.text(it)), ours.iter().map(String::as_str))
     }
 
-    fn count<'a>(files: impl Iterator<Item = &'a str>, ours: &[String]) -> Self {
-        let ours: Vec<Vec<String>> = ours.iter().map(|text| code(text)).collect();
-        let rows: BTreeSet<&[String]> = ours.iter().flat_map(|lines| lines.windows(ROW)).collect();
-        let mut sum = Self::default();
-        for lines in files.map(code) {
-            let copied = lines.windows(ROW).enumerate().filter(|(_, row)| rows.contains(row));
-            let copied: BTreeSet<usize> = copied.flat_map(|(at, _)| at..at + ROW).collect();
-            sum.all += lines.len() as u64;
-            sum.own += (lines.len() - copied.len()) as u64;
+    fn count<'a>(
+        files: impl Iterator<Item = &'a str>,
+        ours: impl Iterator<Item = &'a str>,
+    ) -> Self {
+        let (mut known, mut sum) = (BTreeSet::new(), Self::default());
+        for tokens in ours.map(tokens::of) {
+            known.extend(rows(&tokens).map(|(_, hash)| hash));
+        }
+        for tokens in files.map(tokens::of) {
+            let copied = rows(&tokens).filter(|(_, hash)| known.contains(hash));
+            let copied: BTreeSet<usize> = copied.flat_map(|(row, _)| row).collect();
+            sum.all += tokens.len() as u64;
+            sum.own += (tokens.len() - copied.len()) as u64;
         }
         sum
     }
+
+    /// Rounded down.
+    pub(super) fn percent(self) -> u64 {
+        100 * self.own / self.all.max(1)
+    }
 }
 
-/// The lines of code, with only their words and numbers.
-fn code(text: &str) -> Vec<String> {
-    let words = |line: &str| -> String {
-        line.split("//")
-            .next()
-            .unwrap_or_default()
-            .chars()
-            .filter(|it| it.is_alphanumeric())
-            .collect()
+/// Each row of tokens with its hash. A shorter item is a row, too, so that it can be moved.
+fn rows(tokens: &[Token<'_>]) -> impl Iterator<Item = (std::ops::Range<usize>, u64)> {
+    let is_item = |at: &usize| {
+        matches!(
+            tokens[*at],
+            Token::Fixed("fn" | "function" | "struct" | "enum" | "impl" | "const" | "type")
+        )
     };
-    text.lines().map(words).filter(|line| !line.is_empty()).collect()
+    let items = Vec::from_iter(
+        [0].into_iter().chain((0..tokens.len()).filter(is_item)).chain([tokens.len()]),
+    );
+    let short = Vec::from_iter(items.windows(2).map(|it| it[0]..it[1]).filter(|it| it.len() < ROW));
+    let long = (ROW..=tokens.len()).map(|end| end - ROW..end);
+    long.chain(short).map(|place| {
+        let row = &tokens[place.clone()];
+        let blind = row.iter().map(|token| match token {
+            Token::Name(_) => (row.iter().position(|first| first == token), ""),
+            Token::Literal(_) => (None, ""),
+            Token::Fixed(word) => (None, *word),
+        });
+        (place, Fingerprint::of(&Vec::from_iter(blind)).0)
+    })
 }
 
-impl fmt::Display for Lines {
-    /// `1,900 of 2,000 lines`
+/// Whether most of this text comes from our design note.
+pub(super) fn is_our_text(text: &str) -> bool {
+    let words = |text: &str| {
+        let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+        Vec::from_iter(words.map(str::to_lowercase))
+    };
+    let (own, ours) =
+        (words(text), words(&project().solution(project().stages.len())["DESIGN.md"]));
+    let known: BTreeSet<&[String]> = ours.windows(ROW_OF_WORDS).collect();
+    let copied = own.windows(ROW_OF_WORDS).enumerate().filter(|(_, row)| known.contains(row));
+    let copied: BTreeSet<usize> = copied.flat_map(|(at, _)| at..at + ROW_OF_WORDS).collect();
+    3 * copied.len() > own.len()
+}
+
+impl fmt::Display for Share {
+    /// `41 % of 12,400 tokens`
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {} lines", count(self.own), count(self.all))
+        write!(f, "{} % of {} tokens", self.percent(), count(self.all))
     }
 }
 
@@ -82,14 +128,41 @@ impl fmt::Display for Lines {
 mod tests {
     use super::*;
 
+    fn percent(files: &[String]) -> u64 {
+        let ours = project().solution(project().stages.len());
+        let ours = ours.iter().filter(|(file, _)| file.ends_with(".rs")).map(|(_, text)| &**text);
+        Share::count(files.iter().map(String::as_str), ours).percent()
+    }
+
     #[test]
-    fn a_copy_is_ours_even_with_other_comments() {
-        let ours = ["a();\nb();\n}\nc();\nd();".to_owned()];
-        let count = |text| Lines::count([text].into_iter(), &ours);
-        assert_eq!(
-            count("mine();\n  a(); // why\n\n// how\nb( );\nc();"),
-            Lines { own: 1, all: 4 }
-        );
-        assert_eq!(count("a();\nb();\nmine();\nd();"), Lines { own: 4, all: 4 });
+    fn a_copy_is_ours_with_other_names_in_another_order_and_layout() {
+        let ours = project().solution(project().stages.len());
+        let disguised = ours.iter().filter(|(file, _)| file.ends_with(".rs")).map(|(_, text)| {
+            let renamed = tokens::of(text).into_iter().map(|token| match token {
+                Token::Name(name) => format!("my_{}\n", name.chars().rev().collect::<String>()),
+                Token::Fixed("fn") => "\u{1}fn ".into(),
+                Token::Literal(text) | Token::Fixed(text) => format!("{text} "),
+            });
+            renamed.collect::<String>().split('\u{1}').rev().collect()
+        });
+        assert_eq!(percent(&Vec::from_iter(disguised)), 0);
+    }
+
+    #[test]
+    fn another_program_is_its_authors() {
+        let others = ["paxos", "view-change", "two-phase-commit"];
+        let others = crate::folder::exercises().iter().filter(|it| others.contains(&it.name));
+        let percent = percent(&Vec::from_iter(others.map(|it| it.solution.into())));
+        assert!(percent >= 85, "{percent}");
+    }
+
+    #[test]
+    fn our_design_note_is_recognised() {
+        let ours = &project().solution(project().stages.len())["DESIGN.md"];
+        assert!(is_our_text(&ours.replace("machine", "server").replace('\n', " ")));
+        assert!(!is_our_text(
+            "Each shard is a Paxos group. A write is answered when two disks have it."
+        ));
+        assert!(!is_our_text(""));
     }
 }

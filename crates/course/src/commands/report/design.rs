@@ -1,4 +1,5 @@
-//! The learner's design note, `store/DESIGN.md`, from which the portfolio quotes two sections.
+//! The learner's notes: `store/DESIGN.md`, from which the portfolio quotes two sections, and those
+//! about repairs.
 
 use std::fs;
 use std::ops::Range;
@@ -18,12 +19,22 @@ const BYTES_MAX: u64 = 256 << 10;
 /// The Markdown below each of these headings, for a file in the lab folder. It is empty if the
 /// learner has written nothing there.
 pub(super) fn sections(root: &Path) -> Result<[String; 2]> {
-    let file = root.join(FILE);
-    let Ok(about) = file.metadata() else { return Ok(Default::default()) };
-    ensure!(about.len() <= BYTES_MAX, "{FILE} has more than {} kB", BYTES_MAX >> 10);
-    let bytes = fs::read(file).with_context(|| format!("{FILE} cannot be read"))?;
-    let note = splitbrain_runner::text_of(bytes).map_err(|why| anyhow!("{FILE}: {why}"))?;
-    sections_of(&note)
+    read(root, FILE)?.map_or_else(|| Ok(Default::default()), |note| sections_of(&note))
+}
+
+/// All the Markdown of another note, for a file in the lab folder; `None` if it says nothing.
+pub(super) fn whole(root: &Path, file: &str) -> Result<Option<String>> {
+    let folder = file.rsplit_once('/').map_or("", |(folder, _)| folder);
+    let note = read(root, file)?.map(|note| note.replace("\r\n", "\n"));
+    Ok(note.map(|note| moved(&note, 0..note.len(), folder)).filter(|note| !note.is_empty()))
+}
+
+pub(super) fn read(root: &Path, name: &str) -> Result<Option<String>> {
+    let file = root.join(name);
+    let Ok(about) = file.metadata() else { return Ok(None) };
+    ensure!(about.len() <= BYTES_MAX, "{name} has more than {} kB", BYTES_MAX >> 10);
+    let bytes = fs::read(file).with_context(|| format!("{name} cannot be read"))?;
+    splitbrain_runner::text_of(bytes).map(Some).map_err(|why| anyhow!("{name}: {why}"))
 }
 
 fn sections_of(note: &str) -> Result<[String; 2]> {
@@ -47,13 +58,13 @@ fn sections_of(note: &str) -> Result<[String; 2]> {
                 headings.iter().find(|(other, it)| it.start >= place.end && other <= level)?;
             Some(place.end..next.start)
         });
-        moved(&note, section.unwrap_or_default())
+        moved(&note, section.unwrap_or_default(), STORE)
     }))
 }
 
-/// A section as it must be alone, and one folder further up: each link has its address beside it,
+/// A section as it must be alone, and outside of its folder: each link has its address beside it,
 /// and HTML is text. The whole note is parsed, because addresses may stand anywhere in it.
-fn moved(note: &str, section: Range<usize>) -> String {
+fn moved(note: &str, section: Range<usize>, folder: &str) -> String {
     let mut changes: Vec<(Range<usize>, String)> = Vec::new();
     // The open links, and the end of the last piece of their texts.
     let (mut links, mut text_end) = (Vec::new(), 0);
@@ -68,7 +79,7 @@ fn moved(note: &str, section: Range<usize>) -> String {
                 Tag::Link { link_type, dest_url, title, .. }
                 | Tag::Image { link_type, dest_url, title, .. },
             ) => {
-                links.push((link_type, target(&dest_url, &title)));
+                links.push((link_type, target(folder, &dest_url, &title)));
                 place.end = place.start;
             }
             Event::End(TagEnd::Link | TagEnd::Image) => {
@@ -94,10 +105,10 @@ fn moved(note: &str, section: Range<usize>) -> String {
 }
 
 /// The end of a link to an address of the note, as the lab folder sees it: `](store/a.png)`.
-fn target(address: &str, title: &str) -> String {
+fn target(folder: &str, address: &str, title: &str) -> String {
     let is_local =
         !address.contains(':') && !address.starts_with('#') && !address.starts_with("//");
-    let mut parts = if address.starts_with('/') { Vec::new() } else { vec![STORE] };
+    let mut parts = if address.starts_with('/') { Vec::new() } else { folder.split('/').collect() };
     for part in address.split('/').filter(|it| !matches!(*it, "" | ".")) {
         match parts.last() {
             Some(last) if part == ".." && *last != ".." => parts.truncate(parts.len() - 1),

@@ -32,6 +32,12 @@ pub(super) fn code(language: &str, code: &str) -> String {
     format!("{fence}{language}\n{}\n{fence}\n\n", code.trim_end())
 }
 
+/// The sections that have a text, each below its heading.
+pub(super) fn sections<'a>(all: impl Iterator<Item = (&'a str, String)>) -> String {
+    let all = all.filter(|(_, section)| !section.is_empty());
+    all.map(|(heading, section)| format!("## {heading}\n\n{}\n\n", section.trim_end())).collect()
+}
+
 pub(super) fn parser(markdown: &str) -> Parser<'_> {
     Parser::new_ext(markdown, Options::ENABLE_TABLES)
 }
@@ -73,7 +79,7 @@ fn harmless(address: CowStr<'_>) -> CowStr<'_> {
 }
 
 /// The name of the file at an address, in which `%20` is a space.
-fn file_at(address: &str) -> Option<String> {
+pub(super) fn file_at(address: &str) -> Option<String> {
     let mut pieces = address.split(['?', '#']).next()?.split('%');
     let mut name = pieces.next()?.as_bytes().to_vec();
     for piece in pieces {
@@ -99,15 +105,20 @@ fn embedded(root: &Path, address: &str) -> Option<String> {
     let file = foreign::file(root, name.as_ref()).ok()?.canonicalize().ok()?;
     let is_inside = file.starts_with(root.canonicalize().ok()?);
     file.metadata().ok().filter(|it| is_inside && it.len() <= PICTURE_BYTES_MAX)?;
-    let mut address = format!("data:image/{kind},");
-    for byte in fs::read(file).ok()? {
+    Some(data(&format!("image/{kind}"), &fs::read(file).ok()?))
+}
+
+/// The address that contains these bytes.
+pub(super) fn data(kind: &str, bytes: &[u8]) -> String {
+    let mut address = format!("data:{kind},");
+    for &byte in bytes {
         if byte.is_ascii_alphanumeric() || b"-./:;=(),".contains(&byte) {
             address.push(byte.into());
         } else {
             _ = write!(address, "%{byte:02X}");
         }
     }
-    Some(address)
+    address
 }
 
 #[cfg(test)]

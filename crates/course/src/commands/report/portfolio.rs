@@ -10,9 +10,9 @@ use splitbrain_judges::show::visible::{count, listed, plural};
 use splitbrain_lab::grade::Medal;
 use splitbrain_sim::measures::Reading;
 
-use super::authorship::Lines;
+use super::authorship::{Share, is_our_text};
 use super::claims::{Claim, Claims};
-use super::markdown::{code, text};
+use super::markdown::{self, code, text};
 use super::{charts, design, repairs, survived};
 use crate::commands::lab::Lab;
 use crate::commands::places;
@@ -31,31 +31,58 @@ pub(super) struct Portfolio<'a> {
     pub(super) author: Option<String>,
     /// The quoted sections of the design note.
     pub(super) design: [String; 2],
+    /// Whether the whole design note is mostly ours.
+    pub(super) is_our_design: bool,
+    pub(super) repairs: Vec<repairs::Shown>,
 }
 
 impl<'a> Portfolio<'a> {
     /// It names only what the finished stages have built.
     pub(super) fn title(&self) -> &'static str {
+        self.result().unwrap_or("Distributed systems, built and broken")
+    }
+
+    pub(super) fn title_of_store(&self) -> &'static str {
+        self.result().unwrap_or("The beginning of a key-value store")
+    }
+
+    fn result(&self) -> Option<&'static str> {
         let done = project().stages.iter().take_while(|stage| self.is_done(stage));
-        done.filter_map(|it| it.result.as_deref())
-            .last()
-            .unwrap_or("Distributed systems, built and broken")
+        done.filter_map(|it| it.result.as_deref()).last()
     }
 
     pub(super) fn markdown(&self) -> String {
-        let mut out = format!("# {}\n\n{}\n", self.title(), self.summary());
-        let quoted = design::QUOTED.into_iter().zip(self.design.clone());
-        let sections = [("The store", self.stages())].into_iter().chain(quoted).chain([
+        let last = [("Exercises", self.exercises()), ("Repeat it", self.repeat())];
+        let sections = [("The store", self.stages())].into_iter().chain(self.middle()).chain(last);
+        format!("# {}\n\n{}\n{}", self.title(), self.summary(), markdown::sections(sections))
+    }
+
+    /// The sections on the design and on its tests, each with its heading.
+    pub(super) fn middle(&self) -> Vec<(&'static str, String)> {
+        let credited = self.design.iter().map(|section| match is_our_text(section) {
+            true => format!("*This section is from the course's design note.*\n\n{section}"),
+            false => section.clone(),
+        });
+        let repairs = self.repairs.iter().map(|repair| repair.markdown(&self.lab.root));
+        let others = [
             ("Faults that it survives", self.faults()),
             ("Under load", self.load()),
-            ("Failures that I repaired", repairs::told(&self.lab.root, self.folders)),
-            ("Exercises", self.exercises()),
-            ("Repeat it", self.repeat()),
-        ]);
-        for (heading, section) in sections.filter(|(_, section)| !section.is_empty()) {
-            _ = write!(out, "## {heading}\n\n{}\n\n", section.trim_end());
-        }
-        out
+            ("Failures that I repaired", repairs.collect()),
+        ];
+        design::QUOTED.into_iter().zip(credited).chain(others).collect()
+    }
+
+    /// The learner's share in the store or, without one, in the exercises.
+    pub(super) fn share(&self) -> Share {
+        let mut programs: Vec<_> = self.main().into_iter().map(|(_, folder)| folder).collect();
+        programs.dedup_by_key(|folder| places::program(folder));
+        let shares = programs.iter().map(|folder| Share::of(&self.lab.root, folder));
+        shares.fold(Share::default(), |a, b| Share { own: a.own + b.own, all: a.all + b.all })
+    }
+
+    /// The number of simulated runs that the store or the exercises have passed.
+    pub(super) fn runs(&self) -> u64 {
+        survived::simulated(&self.main()).0
     }
 
     /// The command that repeats everything, in a clone.
@@ -78,7 +105,7 @@ impl<'a> Portfolio<'a> {
         self.all().filter(|(_, it)| it.is_step() == has_store).collect()
     }
 
-    fn has_real_servers(&self) -> bool {
+    pub(super) fn has_real_servers(&self) -> bool {
         self.folders.iter().any(|it| it.is_unconfined())
     }
 
@@ -88,7 +115,7 @@ impl<'a> Portfolio<'a> {
     }
 
     fn is_done(&self, stage: &Stage) -> bool {
-        self.steps_with(stage, Medal::Efficient) == stage.steps.len()
+        self.steps_with(stage, Medal::Efficient) == stage.required().count()
     }
 
     fn summary(&self) -> String {
@@ -103,7 +130,7 @@ impl<'a> Portfolio<'a> {
             "Written in {languages}{by}, and tested with splitbrain, a course whose deterministic \
              simulator injects faults and checks every answer.\n\n"
         );
-        if let (clusters @ 1.., _) = survived::simulated(&self.main()) {
+        if let clusters @ 1.. = self.runs() {
             _ = writeln!(out, "- It has passed **{} simulated runs**.", count(clusters));
         }
         if let [(few, base), .., (many, most)] = charts::throughputs(self.claims)[..] {
@@ -113,14 +140,10 @@ impl<'a> Portfolio<'a> {
                 "- {many} simulated machines serve **{times} times** as many requests as {few}."
             );
         }
-        let mut programs: Vec<_> = self.main().into_iter().map(|(_, folder)| folder).collect();
-        programs.dedup_by_key(|folder| places::program(folder));
-        let lines = programs.iter().map(|folder| Lines::of(&self.lab.root, folder));
-        let lines =
-            lines.fold(Lines::default(), |a, b| Lines { own: a.own + b.own, all: a.all + b.all });
         _ = writeln!(
             out,
-            "- **{lines}** are mine. The others match the course's skeletons or solutions."
+            "- **{} % of the code** is mine. The rest matches the course's skeletons or solutions.",
+            self.share().percent()
         );
         let solved = self.folders.iter().filter(|it| !it.is_step());
         let mut solved: Vec<&Folder> = solved.copied().collect();
@@ -139,15 +162,15 @@ impl<'a> Portfolio<'a> {
         out
     }
 
-    fn stages(&self) -> String {
+    pub(super) fn stages(&self) -> String {
         let mut rows = String::new();
         for stage in project().stages.iter().filter(|it| self.steps_with(it, Medal::Correct) > 0) {
             let state = match (self.is_done(stage), self.steps_with(stage, Medal::Proven)) {
-                (true, won) if won == stage.steps.len() => "passed".into(),
+                (true, won) if won == stage.required().count() => "passed".into(),
                 (true, _) => "passed, but not all long tests".into(),
                 (false, _) => {
                     let done = self.steps_with(stage, Medal::Efficient);
-                    format!("unfinished: {done} of {} steps", stage.steps.len())
+                    format!("unfinished: {done} of {} steps", stage.required().count())
                 }
             };
             let whose = if self.lab.is_ours(stage) { "; **adopted from the course**" } else { "" };
@@ -157,8 +180,11 @@ impl<'a> Portfolio<'a> {
             return rows;
         }
         let has_note = self.design.iter().any(|section| !section.is_empty());
-        let note =
-            format!(" My [design note]({}) has the choices and the known limits.", design::FILE);
+        let whose = if self.is_our_design { "The course's" } else { "My" };
+        let note = format!(
+            " {whose} [design note]({}) has the choices and the known limits.",
+            design::FILE
+        );
         format!(
             "The course fixes the requests and the tests. The code is in [store/src](store/src).{}\n\n\
              | stage | what it is | tests |\n|---|---|---|\n{rows}",
@@ -221,11 +247,11 @@ impl<'a> Portfolio<'a> {
         for (claim, folder) in self.all().filter(|(_, it)| !it.is_step()) {
             let medals: Vec<_> =
                 claim.medals.iter().map(|it| folder.exercise.name_of(*it)).collect();
-            let (file, lines) =
-                (places::main(&self.lab.root, folder), Lines::of(&self.lab.root, folder));
+            let file = places::main(&self.lab.root, folder);
+            let share = Share::of(&self.lab.root, folder).percent();
             _ = writeln!(
                 rows,
-                "| [{}]({}) | {}{} | {lines} |",
+                "| [{}]({}) | {}{} | {share} % |",
                 folder.built(),
                 file.display(),
                 medals.join(", "),

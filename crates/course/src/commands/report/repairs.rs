@@ -1,16 +1,20 @@
-//! The three failures from the journal that tell most about the learner's work.
+//! The failures from the journal that the portfolio shows: those about which the learner has written
+//! a note, or else the three that tell most.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
 
+use anyhow::Result;
 use splitbrain_judges::show::title;
 use splitbrain_judges::show::visible::plural;
 
+use super::design;
 use super::markdown::{code, text};
-use crate::commands::foreign;
-use crate::commands::journal::{self, Repair};
+use super::tokens::{self, Token};
+use crate::commands::journal::{self, NOTE, Repair};
+use crate::commands::{foreign, prints};
 use crate::folder::Folder;
 
 const SHOWN: usize = 3;
@@ -19,55 +23,115 @@ const CHANGED_LINES_MAX: usize = 60;
 /// A longer change is only linked.
 const QUOTED_LINES_MAX: usize = 30;
 
-/// The repairs in these exercises and steps, as Markdown; empty if there are none.
-pub(super) fn told(root: &Path, folders: &[&Folder]) -> String {
+/// A repair that the portfolio shows.
+pub(super) struct Shown {
+    /// Its folder, in the lab folder.
+    pub(super) place: String,
+    /// The learner's words, as Markdown.
+    pub(super) note: Option<String>,
+    /// The change, without the lines that only print.
+    pub(super) change: String,
+    repair: Repair,
+    folder: &'static Folder,
+}
+
+/// The repairs that are shown, of the exercises and steps that are `wanted`.
+pub(super) fn chosen(root: &Path, wanted: &dyn Fn(&Folder) -> bool) -> Result<Vec<Shown>> {
     let mut all = Vec::new();
-    for (path, repair) in journal::repairs(root).into_iter().filter(|(_, it)| !it.skeleton) {
-        let Some(folder) = folders.iter().find(|it| it.name == repair.exercise) else { continue };
-        let place = format!("repairs/{}-{}", folder.name, repair.number);
-        if root.join(&place) == path {
-            all.push((place, repair, *folder));
-        }
+    for (path, repair) in journal::repairs(root) {
+        let folder = crate::project::lessons().find(|it| it.name == repair.exercise && wanted(it));
+        let place = format!("repairs/{}-{}", repair.exercise, repair.number);
+        let Some(folder) = folder.filter(|_| root.join(&place) == path) else { continue };
+        let change =
+            foreign::text(root, format!("{place}/change.diff").as_ref()).unwrap_or_default();
+        let is_debugging = |line: &&str| line.starts_with(['+', '-']) && prints::is_print(line);
+        let change = change.split_inclusive('\n').filter(|line| !is_debugging(line)).collect();
+        let note = design::whole(root, &format!("{place}/{NOTE}"))?;
+        all.push(Shown { place, note, change, repair, folder });
     }
-    all.sort_by_cached_key(|(place, it, folder)| {
+    if all.iter().any(|it| it.note.is_some()) {
+        all.retain(|it| it.note.is_some());
+        return Ok(all);
+    }
+    all.retain(|it| !it.repair.skeleton && changes_the_logic(&it.change));
+    all.sort_by_cached_key(|Shown { place, repair: it, folder, .. }| {
         let (is_small, has_picture) =
             (it.changed_lines <= CHANGED_LINES_MAX, picture(root, place).is_some());
-        Reverse((is_small, has_picture, folder.is_step(), !it.is_trivial(), it.seed))
+        let is_unsafe = is_about_safety(&it.finding);
+        Reverse((is_unsafe, is_small, has_picture, folder.is_step(), !it.is_trivial(), it.seed))
     });
     // Three different failures tell more than three of a kind.
     let mut seen = BTreeSet::new();
-    let (new, repeated): (Vec<_>, Vec<_>) = all.iter().partition(|it| seen.insert(&it.1.finding));
-    let chosen = new.into_iter().chain(repeated).take(SHOWN);
-    chosen.map(|(place, repair, folder)| one(root, place, repair, folder)).collect()
+    let (new, repeated): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|it| seen.insert(it.repair.finding.clone()));
+    Ok(new.into_iter().chain(repeated).take(SHOWN).collect())
 }
 
-fn picture(root: &Path, place: &str) -> Option<String> {
+/// Whether something wrong has happened, and not only too little, or a slip such as a panic.
+fn is_about_safety(finding: &str) -> bool {
+    let others =
+        ["LIVE-", "LOAD-", "AVAILABILITY-", "NODE-", "TASK-", "SERVER-", "PROTO-", "RAFT-NO-"];
+    title(finding).is_some() && !others.iter().any(|kind| finding.starts_with(kind))
+}
+
+/// Whether a change does more than to replace numbers and texts.
+fn changes_the_logic(change: &str) -> bool {
+    let side = |sign: char| {
+        let lines = change.lines().filter(|line| !line.starts_with("--- "));
+        Vec::from_iter(lines.filter_map(|line| line.strip_prefix(sign))).join("\n")
+    };
+    let [old, new] = ['-', '+'].map(side);
+    let blind = |text| {
+        Vec::from_iter(tokens::of(text).into_iter().filter(|it| !matches!(it, Token::Literal(_))))
+    };
+    blind(&old) != blind(&new)
+}
+
+pub(super) fn picture(root: &Path, place: &str) -> Option<String> {
     let files = ["diagram.svg", "chart.svg"].map(|name| format!("{place}/{name}"));
     files.into_iter().find(|file| root.join(file).is_file())
 }
 
-fn one(root: &Path, place: &str, repair: &Repair, folder: &Folder) -> String {
-    let missed = || match folder.settings.checks.contains_key(&repair.finding) {
-        true => format!("the check {} failed", repair.finding),
-        false => format!("the limit {} was missed", repair.finding),
-    };
-    let finding = title(&repair.finding).map_or_else(missed, String::from);
-    let mut out = format!("### {}: {}\n\n", text(&folder.settings.title), text(&finding));
-    let picture = picture(root, place);
-    // A diagram and a screen have the sentence themselves.
-    if picture.as_ref().is_some_and(|file| file.ends_with("chart.svg")) {
-        _ = write!(out, "Measured: {}\n\n", text(&repair.sentence));
+impl Shown {
+    pub(super) fn markdown(&self, root: &Path) -> String {
+        let Self { place, note, change, repair, folder } = self;
+        let missed = || match folder.settings.checks.contains_key(&repair.finding) {
+            true => format!("the check {} failed", repair.finding),
+            false => format!("the limit {} was missed", repair.finding),
+        };
+        let finding = title(&repair.finding).map_or_else(missed, String::from);
+        let mut out = format!("### {}: {}\n\n", text(&folder.settings.title), text(&finding));
+        out.extend(note.iter().map(|note| format!("{note}\n\n")));
+        let picture = picture(root, place);
+        // A diagram and a screen have the sentence themselves.
+        if picture.as_ref().is_some_and(|file| file.ends_with("chart.svg")) {
+            _ = write!(out, "Measured: {}\n\n", text(&repair.sentence));
+        }
+        out += &picture.map_or_else(
+            || code("text", &repair.screen),
+            |file| format!("![The run that failed]({file})\n\n"),
+        );
+        let changed =
+            change.lines().filter(|it| it.starts_with(['+', '-']) && !it.starts_with("--- "));
+        let lines = plural(changed.count() as u64, "line");
+        _ = write!(out, "[The repair]({place}/change.diff) changed {lines}.\n\n");
+        out.extend((change.lines().count() <= QUOTED_LINES_MAX).then(|| code("diff", change)));
+        out
     }
-    out += &picture.map_or_else(
-        || code("text", &repair.screen),
-        |file| format!("![The run that failed]({file})\n\n"),
-    );
-    let file = format!("{place}/change.diff");
-    let lines = plural(repair.changed_lines as u64, "line");
-    _ = write!(out, "[The repair]({file}) changed {lines}.\n\n");
-    let change = foreign::text(root, file.as_ref()).ok();
-    out.extend(
-        change.filter(|it| it.lines().count() <= QUOTED_LINES_MAX).map(|it| code("diff", &it)),
-    );
-    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_constant_or_a_comment_is_no_repair() {
+        assert!(!changes_the_logic(
+            "--- a.rs\n@@\n-const WAIT: u64 = 300;\n+const WAIT: u64 = 500; // slow\n"
+        ));
+        assert!(!changes_the_logic("--- a.rs\n@@\n cx.sync();\n"));
+        assert!(changes_the_logic("--- a.rs\n@@\n-if a < b {\n+if a <= b {\n"));
+        assert!(is_about_safety("RAFT-TWO-LEADERS") && is_about_safety("duplicate-elements"));
+        assert!(!is_about_safety("LIVE-NO-PROGRESS") && !is_about_safety("disk-size"));
+    }
 }

@@ -58,6 +58,7 @@ pub(super) fn check_url(url: &str) -> Result<()> {
     Ok(())
 }
 
+/// Writes the CI file of a lab folder.
 pub(super) fn write_workflow(
     root: &Path,
     url: Option<&str>,

@@ -15,9 +15,9 @@ use splitbrain_judges::show::visible::{plural, shown};
 use splitbrain_lab::grade::{Medal, Standing};
 use splitbrain_lab::{Session, write_out};
 
-use super::authorship::Lines;
+use super::authorship::Share;
 use super::claims::{Claim, Claims, fingerprint};
-use super::{PAGE, sources};
+use super::{PAGE, exported, sources};
 use crate::commands::exam::Exam;
 use crate::commands::foreign::{self, Foreign, printable};
 use crate::commands::lab::{self, Lab};
@@ -27,7 +27,7 @@ use crate::folder::Folder;
 
 #[derive(Args, Debug)]
 pub struct Verify {
-    /// A lab folder with a report, or the address of a git repository that contains such a folder
+    /// A lab folder with a report or an exported store, or the address of such a git repository
     #[arg(value_name = "FOLDER|GIT-URL")]
     from: String,
     /// Also test the shop and the store's real servers. They are not confined: they can use your
@@ -42,7 +42,10 @@ const PLACE: &str = ".splitbrain/verify";
 /// Runs the exercises of a report again, and says whether its claims are true.
 pub fn verify(options: &Verify) -> Result<u8> {
     let place = Path::new(PLACE);
-    let folder = fetched(&options.from, place)?;
+    let mut folder = fetched(&options.from, place)?;
+    if !folder.join(PAGE).exists() && exported::is_one(&folder) {
+        folder = exported::as_lab(&folder, &place.join("lab"))?;
+    }
     let page = folder.join(PAGE);
     if !page.exists() {
         bail!("{} has no {PAGE}; 'splitbrain report' makes one there", options.from);
@@ -83,8 +86,8 @@ pub fn verify(options: &Verify) -> Result<u8> {
         write_out(&said)?;
     }
     if let Some(step) = claimed.iter().find(|folder| folder.is_step()) {
-        let lines = Lines::of(&folder, step);
-        write_out(&format!("\n{lines} of the store differ from the course's code.\n"))?;
+        let share = Share::of(&folder, step);
+        write_out(&format!("\nIn the store, {share} differ from the course's code.\n"))?;
     }
     let (status, verdict) = summary(&options.from, claimed.len(), refuted, left_out.len());
     write_out(&format!("\n{verdict}"))?;
@@ -117,7 +120,7 @@ fn summary(from: &str, all: usize, refuted: usize, left_out: usize) -> (u8, Stri
 
 /// The folder, or a fresh clone of the repository.
 fn fetched(from: &str, place: &Path) -> Result<PathBuf> {
-    if Path::new(from).join(PAGE).is_file() {
+    if Path::new(from).join(PAGE).is_file() || exported::is_one(from.as_ref()) {
         return Ok(from.into());
     }
     let is_address = from.contains("://") || from.contains('@') || from.ends_with(".git");

@@ -1,0 +1,95 @@
+//! The files of an exported store, apart from its README and its page.
+//!
+//! RULES       The learner's files are at the top, and all that is ours is in `splitbrain/`. That is
+//!             a package with two faces: the runtime for the server, and with the feature
+//!             `simulator`, which only tests ask for, the whole library.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use splitbrain_sources::Part;
+
+use super::PAGE;
+use crate::commands::snapshot::{Links, Snapshot};
+use crate::commands::{foreign, manifest, places};
+use crate::folder::Folder;
+use crate::project::{STORE, project};
+
+/// The folder with all that is ours, and in it the one with the page and the pictures.
+pub(super) const OURS: &str = "splitbrain";
+pub(super) const REPORT: &str = "splitbrain/report";
+pub(super) const INDEX: &str = "splitbrain/report/index.html";
+
+/// The files that are the same in each export. Those outside of our folder are written only once.
+const GIVEN: [(&str, &str); 8] = [
+    ("splitbrain/README.md", include_str!("exported/README.md")),
+    ("splitbrain/Cargo.toml", include_str!("exported/ours.toml")),
+    ("splitbrain/lib.rs", include_str!("exported/lib.rs.txt")),
+    ("splitbrain/tests/grade.rs", include_str!("exported/grade.rs.txt")),
+    (".github/workflows/test.yml", include_str!("exported/test.yml")),
+    (".gitignore", "/target\n/data\n/.splitbrain\n"),
+    (".gitattributes", "/splitbrain/** linguist-vendored\n"),
+    (".nojekyll", ""),
+];
+
+pub(super) fn is_one(folder: &Path) -> bool {
+    folder.join(OURS).join("lib.rs").is_file() && folder.join("src").is_dir()
+}
+
+/// Writes the package `name` from the store of a lab folder, with a test for each of these steps.
+pub(super) fn write(to: &Path, name: &str, store: &Snapshot, steps: &[&Folder]) -> Result<()> {
+    for old in [OURS, "src"].map(|folder| to.join(folder)).iter().filter(|it| it.exists()) {
+        fs::remove_dir_all(old).with_context(|| format!("{} cannot be replaced", old.display()))?;
+    }
+    for (file, bytes) in &store.files {
+        let inside = file.strip_prefix(STORE).ok();
+        let inside =
+            inside.with_context(|| format!("{} is outside of {STORE}/", file.display()))?;
+        places::write(&to.join(inside), bytes)?;
+    }
+    places::write(&to.join(manifest::FILE), manifest::of_export(name, &store.manifest))?;
+    if !to.join("Cargo.lock").exists() {
+        places::write(&to.join("Cargo.lock"), splitbrain_sources::lock())?;
+    }
+    splitbrain_sources::write(Part::Library, &to.join(OURS).join("library"))?;
+    for (file, text) in GIVEN.iter().filter(|(file, _)| !to.join(file).exists()) {
+        places::write(&to.join(file), text.replace("NAME", name))?;
+    }
+    let mut tests = String::from(
+        "//! Each test runs the store in the simulated clusters of one step of the course.\n\nmod grade;\n",
+    );
+    for step in steps.iter().filter(|step| !step.is_real()) {
+        let file = to.join(OURS).join(format!("tests/{}.json", step.name));
+        places::write(&file, step.exercise.to_json())?;
+        let test = step.settings.test.as_deref().unwrap_or(step.name).to_lowercase();
+        let words = test.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+        let test = Vec::from_iter(words).join("_");
+        _ = write!(tests, "\n#[test]\nfn {test}() {{\n    grade::passes({:?});\n}}\n", step.name);
+    }
+    places::write(&to.join(OURS).join("tests/clusters.rs"), tests)
+}
+
+/// Copies the code and the page of an exported store into a new folder, as a lab folder has them.
+/// It may be another person's, so no link is followed.
+pub(super) fn as_lab(from: &Path, to: &Path) -> Result<PathBuf> {
+    if to.exists() {
+        fs::remove_dir_all(to)?;
+    }
+    let step = project().steps().next().context("there are steps")?;
+    let code = Snapshot::of_package(from, step, &[OURS, "data"], Links::Skip);
+    code.check_size()?;
+    ensure!(code.files.contains_key(Path::new("src/main.rs")), "src/main.rs is missing");
+    code.write_to(&to.join(STORE))?;
+    places::write(&to.join(STORE).join(manifest::FILE), manifest::of_import(&code.manifest))?;
+    if from.join(INDEX).exists() {
+        // The claims are at its end, and the scripts before them are large.
+        let page = fs::read_to_string(foreign::file(from, INDEX.as_ref())?)?;
+        places::write(
+            &to.join(PAGE),
+            page.rfind("<pre id=\"claims\">").map_or("", |at| &page[at..]),
+        )?;
+    }
+    Ok(to.into())
+}

@@ -1,0 +1,199 @@
+//! The stage on the page of an exported store: a reader crashes and cuts the learner's own code.
+//!
+//! IDEA        The store and the simulator are compiled to one WebAssembly module. If that fails, as
+//!             without the target, the page has the films of the same scripts instead.
+//! RULES       The page is one file that loads nothing, so it works from a clone.
+//! READ NEXT   crates/viewer/web/stage/portfolio.js
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use splitbrain_builder::workspace;
+
+use super::markdown::data;
+use crate::commands::lab::Lab;
+use crate::commands::outcome::last_lines;
+use crate::commands::rerun::Rerun;
+use crate::commands::snapshot::Snapshot;
+use crate::commands::{manifest, places};
+use crate::folder::Folder;
+use crate::project::STORE;
+
+const TARGET: &str = "wasm32-unknown-unknown";
+const WEB: &str = "crates/viewer/web/";
+/// The scripts that the page plays.
+const SCRIPTS: &str = "course/store/page/";
+
+/// The data of the stage as JSON. With it comes a line for the learner if it has only films.
+pub(super) fn stage(
+    lab: &Lab,
+    step: &'static Folder,
+    store: &Snapshot,
+    name: &str,
+    desk: &Path,
+) -> Result<(Value, String)> {
+    let scripts = splitbrain_sources::files().filter(|(path, _)| path.starts_with(SCRIPTS));
+    let scripts = Vec::from_iter(scripts.map(|(_, script)| script.replace("NAME", name)));
+    let why = match module(lab, store, name, &desk.join("page")) {
+        Ok(module) => {
+            return Ok((
+                json!({ "node": name, "scripts": scripts, "module": base64(&module) }),
+                String::new(),
+            ));
+        }
+        Err(why) => {
+            format!("Its page only plays recorded runs: {}\n", format!("{why:#}").trim_end())
+        }
+    };
+    let (rerun, mut films) = (Rerun::new(lab, step)?, Vec::new());
+    let [order, film] = ["order.json", "film"].map(|file| std::path::absolute(desk.join(file)));
+    let (order, film) = (order?, film?);
+    for script in &scripts {
+        places::write(
+            &order,
+            json!({ "node": name, "source": { "script": script }, "play": {} }).to_string(),
+        )?;
+        rerun.run_with(&[
+            "play".into(),
+            order.display().to_string(),
+            format!("--film={}", film.display()),
+        ])?;
+        films.push(base64(&fs::read(&film)?));
+    }
+    Ok((json!({ "node": name, "scripts": scripts, "films": films }), why))
+}
+
+/// Compiles the store and the engine of the stage in this folder.
+fn module(lab: &Lab, store: &Snapshot, name: &str, folder: &Path) -> Result<Vec<u8>> {
+    let files =
+        Command::new("rustc").args(["--print", "target-libdir", "--target", TARGET]).output()?;
+    ensure!(
+        Path::new(String::from_utf8_lossy(&files.stdout).trim()).is_dir(),
+        "for more, run 'rustup target add {TARGET}', and export again."
+    );
+    let package = folder.join(STORE);
+    let _ = fs::remove_dir_all(&package);
+    store.write_to(folder)?;
+    let main = store.text(&Path::new(STORE).join("src/main.rs"));
+    let types = main.split_once("store::main::<").and_then(|(_, rest)| rest.split_once(">("));
+    let node =
+        types.and_then(|(types, _)| types.split_once(',')).context("main.rs names no node")?.1;
+    let engine =
+        splitbrain_sources::text("crates/viewer/engine/lib.rs").context("it is embedded")?;
+    let root = format!(
+        "{main}\nmod engine {{\n{engine}}}\n\n#[unsafe(no_mangle)]\nextern \"C\" fn play() -> bool {{\n    \
+         engine::play(&[({name:?}, \"\", 0)], |name, _| Ok(splitbrain::store::staged::<{node}>(name)))\n}}\n"
+    );
+    places::write(&package.join("src/main.rs"), root)?;
+    let crates = std::path::absolute(lab.root.join(places::LIBRARY).join("crates"))?;
+    places::write(&package.join(manifest::FILE), manifest::of_module(&store.manifest, &crates))?;
+    places::write(&package.join("Cargo.lock"), splitbrain_sources::lock())?;
+    let mut cargo = Command::new("cargo");
+    cargo.current_dir(&package).args(["build", "--release", "--quiet", "--target", TARGET]);
+    cargo.args(["--target-dir", "../target"]).stdin(Stdio::null());
+    workspace::forget_this_package(&mut cargo);
+    let output = cargo.output()?;
+    let said = last_lines(&String::from_utf8_lossy(&output.stderr), 8);
+    ensure!(output.status.success(), "the store does not compile for a browser:\n{said}");
+    Ok(fs::read(folder.join(format!("target/{TARGET}/release/module.wasm")))?)
+}
+
+/// The page of a portfolio, with the stage below its first paragraph.
+pub(super) fn page(plain: &str, stage: &Value) -> String {
+    let style = splitbrain_sources::text(&format!("{WEB}stage/stage.css")).unwrap_or_default();
+    // No text in JSON can end the script if it has no `<`.
+    let [imports, stage] =
+        [&json!({ "imports": modules() }), stage].map(|it| it.to_string().replace('<', "\\u003c"));
+    let mut parts =
+        format!("<style>{style}.stage .last a{{display:none}}</style>\n<div id=\"play\"></div>\n");
+    _ = write!(
+        parts,
+        "<script type=\"importmap\">{imports}</script>\n\
+         <script type=\"application/json\" id=\"store\">{stage}</script>\n\
+         <script type=\"module\">import \"web/stage/portfolio.js\";</script>\n"
+    );
+    let allowed =
+        "script-src 'unsafe-inline' 'wasm-unsafe-eval' data:; connect-src data:; style-src";
+    let page = plain.replacen("style-src", allowed, 1);
+    let page = page.replacen("<title>", "<base href=\"../../\">\n<title>", 1);
+    page.replacen("</p>\n", &format!("</p>\n{parts}"), 1)
+}
+
+/// The scripts that the page needs, each as an address that contains it.
+fn modules() -> BTreeMap<String, String> {
+    let (mut all, mut open) = (BTreeMap::new(), vec![String::from("stage/portfolio.js")]);
+    while let Some(file) = open.pop() {
+        let text =
+            |file: &str| splitbrain_sources::text(&format!("{WEB}{file}")).unwrap_or_default();
+        if all.contains_key(&format!("web/{file}")) {
+            continue;
+        }
+        // Comments name files, too, but only for their types.
+        let lines = text(&file).lines().filter(|line| !line.starts_with("/** @typedef {import("));
+        let source = Vec::from_iter(lines).join("\n").replace("import.meta.url", "location.href");
+        let pieces = source.split('\'').map(|piece| match beside(&file, piece) {
+            Some(other) if other.ends_with(".js") => {
+                open.push(other.clone());
+                format!("web/{other}")
+            }
+            Some(other) if other.ends_with(".css") => data("text/css", text(&other).as_bytes()),
+            _ => piece.into(),
+        });
+        let source = Vec::from_iter(pieces).join("'");
+        all.insert(
+            format!("web/{file}"),
+            format!("data:text/javascript;base64,{}", base64(source.as_bytes())),
+        );
+    }
+    all
+}
+
+/// The file that a relative address in `file` names.
+fn beside(file: &str, address: &str) -> Option<String> {
+    let mut parts = Vec::from_iter(file.split('/'));
+    parts.pop();
+    for part in Some(address).filter(|it| it.starts_with("./") || it.starts_with("../"))?.split('/')
+    {
+        match part {
+            "." => {}
+            ".." => _ = parts.pop()?,
+            name => parts.push(name),
+        }
+    }
+    Some(parts.join("/"))
+}
+
+fn base64(bytes: &[u8]) -> String {
+    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let four = |three: &[u8]| {
+        let bits = (0..3).fold(0, |bits, at| bits << 8 | usize::from(*three.get(at).unwrap_or(&0)));
+        [0, 1, 2, 3].map(|at| {
+            if at > three.len() { '=' } else { DIGITS[bits >> (18 - 6 * at) & 63].into() }
+        })
+    };
+    bytes.chunks(3).flat_map(four).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bytes_become_base64() {
+        assert_eq!([&b"f"[..], b"fo", b"foobar"].map(base64), ["Zg==", "Zm8=", "Zm9vYmFy"]);
+    }
+
+    #[test]
+    fn the_page_has_each_script_that_another_one_imports() {
+        let all = modules();
+        assert!(all.contains_key("web/stage/views/sequence.js") && all.contains_key("web/dom.js"));
+        for (name, address) in all {
+            assert!(address.len() > 100, "{name} does not exist");
+        }
+    }
+}

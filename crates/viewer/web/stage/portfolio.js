@@ -1,0 +1,58 @@
+/**
+ * The stage on the page of an exported store. The page contains the scripts, and either the store
+ * as WebAssembly or the films of these scripts: see crates/course/src/commands/report/playable.rs.
+ */
+import { refusal } from '../api.js';
+import { fill, h } from '../dom.js';
+import { filmed } from './engine.js';
+import { readFilm } from './film.js';
+import { Player } from './player.js';
+import { loadViews } from './scenery.js';
+import { stage } from './stage.js';
+
+/** @type {{ node: string, scripts: string[], module?: string, films?: string[] }} */
+const store = JSON.parse(document.querySelector('#store')?.textContent ?? '');
+
+/** @type {(base64: string) => ArrayBuffer} */
+const bytes = base64 => Uint8Array.from(atob(base64), letter => letter.charCodeAt(0)).buffer;
+
+const module = store.module === undefined ? null : WebAssembly.compile(bytes(store.module));
+
+/** @type {Engine | null} */
+const engine = module && {
+  isInPage: true,
+  list: async () => [],
+  piece: async id => piece(Number(id)),
+  film: async ({ node, source }, _, play) => filmed(await module, { node, source, play }),
+  findings: async () => ({}),
+  chapter: () => '',
+};
+
+/** @type {(at: number) => Piece} */
+function piece(at) {
+  const script = store.scripts[at],
+    [title] = script.split('\n');
+  return { id: `${at}`, title, node: store.node, bugs: [], plant: null, source: { script } };
+}
+
+/** @type {(at: number) => Promise<Player>} */
+async function open(at) {
+  if (engine) return Player.open(engine, new URLSearchParams({ piece: `${at}` }));
+  const film = readFilm(bytes(store.films?.[at] ?? ''));
+  await loadViews(film);
+  return new Player(null, piece(at), null, { moves: [], until: 0 }, film);
+}
+
+const about = engine
+  ? 'This is the code of this repository, in a simulator. Play a story, or press Experiment: ' +
+    'crash a machine, cut the network, and send your own requests.'
+  : 'These are recorded runs of the code of this repository, in a simulator.';
+const stages = store.scripts.map((_, at) =>
+  open(at).then(
+    player => stage(player),
+    why => h('p', null, refusal(why)),
+  ),
+);
+const place = /** @type {HTMLElement} */ (document.querySelector('#play'));
+fill(place, h('p', null, about), await Promise.all(stages));
+document.documentElement.dataset.ready = 'true';
