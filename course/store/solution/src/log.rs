@@ -36,22 +36,32 @@ struct Header {
 
 impl WriteAheadLog for Log {
     fn open(mut folder: Box<dyn Folder>) -> io::Result<(Self, Vec<Vec<u8>>)> {
+        //|compaction // TODO store-compaction: a crash may have left a draft behind.
+        //<compaction
         if folder.list()?.iter().any(|name| name == DRAFT) {
             folder.remove(DRAFT)?;
         }
+        //>
         // This creates the file if it is missing.
         folder.append(LOG, &[])?;
         let bytes = folder.read(LOG)?;
         let (records, end) = decode(&bytes);
+        //|damage // TODO store-damage: return an error if the frame at `end` is damaged, and not
+        //|damage // torn.
+        //<damage
         if was_synced(&bytes, end) {
             let why = format!("the file {LOG:?} is damaged in the frame at byte {end}");
             return Err(io::Error::new(io::ErrorKind::InvalidData, why));
         }
+        //>
+        //|log // TODO store-log: drop the torn tail, and make the rest durable.
+        //<log
         // New frames behind a torn one would never be found.
         folder.truncate(LOG, end as u64)?;
         // If only the process has died, the bytes and the name may still be in the kernel's memory.
         folder.sync(LOG)?;
         folder.sync_folder()?;
+        //>
         Ok((Self { folder, synced: end as u64, batch: Vec::new() }, records))
     }
 
@@ -60,6 +70,9 @@ impl WriteAheadLog for Log {
     }
 
     fn sync(&mut self) -> io::Result<()> {
+        //|log // TODO store-log: write the batch, and make it durable.
+        //|log Ok(())
+        //<log
         if !self.batch.is_empty() {
             self.folder.append(LOG, &self.batch)?;
             self.folder.sync(LOG)?;
@@ -67,9 +80,14 @@ impl WriteAheadLog for Log {
             self.batch.clear();
         }
         Ok(())
+        //>
     }
 
     fn replace(&mut self, records: &[Vec<u8>]) -> io::Result<()> {
+        //|compaction // TODO store-compaction: write the records into `DRAFT`, and let it take the
+        //|compaction // place of `LOG`.
+        //|compaction Ok(())
+        //<compaction
         let mut bytes = Vec::new();
         for record in records {
             encode(record, 0, &mut bytes)?;
@@ -84,62 +102,97 @@ impl WriteAheadLog for Log {
         self.synced = bytes.len() as u64;
         self.batch.clear();
         Ok(())
+        //>
     }
 }
 
+/// Adds the frame of a record to `out`. `synced` is the durable length of the file.
 fn encode(record: &[u8], synced: u64, out: &mut Vec<u8>) -> io::Result<()> {
+    //|log // TODO store-log: write a `Header`, and the record. Until the next step, `sum` can be 0.
+    //|log Ok(())
+    //<log
     let Some(length) = u32::try_from(record.len()).ok().filter(|length| *length != SEAL) else {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "a record must be below 4 GiB"));
     };
+    //|damage Header { length, synced, sum: 0 }.write(out);
+    //<damage
     Header { length, synced, sum: checksum(record) }.write(out);
+    //>
     out.extend_from_slice(record);
     Ok(())
+    //>
 }
 
 /// The records before the first bad frame, and the offset at which the good frames end.
 fn decode(bytes: &[u8]) -> (Vec<Vec<u8>>, usize) {
+    //|log // TODO store-log: read headers and records, until one of them is incomplete.
+    //|log (Vec::new(), 0)
+    //<log
     let (mut records, mut end) = (Vec::new(), 0);
     while let Some(header) = Header::read(&bytes[end..]) {
-        if header.length != SEAL {
-            let Some(record) = bytes[end + HEADER..].get(..header.length as usize) else { break };
-            if checksum(record) != header.sum {
-                break;
-            }
-            records.push(record.to_vec());
-            end += record.len();
+        //<compaction
+        if header.length == SEAL {
+            end += HEADER;
+            continue;
         }
-        end += HEADER;
+        //>
+        let Some(record) = bytes[end + HEADER..].get(..header.length as usize) else { break };
+        //<damage
+        if checksum(record) != header.sum {
+            break;
+        }
+        //>
+        records.push(record.to_vec());
+        end += HEADER + record.len();
     }
     (records, end)
+    //>
 }
 
 /// Whether a later header says that the frame at `bad` was synced. The length of that frame may be
 /// wrong, so a header may begin at any byte.
 fn was_synced(bytes: &[u8], bad: usize) -> bool {
+    //|damage // TODO store-damage: try `Header::read` at each later byte.
+    //|damage false
+    //<damage
     let mut later = (bad + 1..bytes.len()).filter_map(|at| Header::read(&bytes[at..]));
     later.any(|header| header.synced > bad as u64)
+    //>
 }
 
 impl Header {
+    /// Adds its `HEADER` bytes to `out`.
     fn write(&self, out: &mut Vec<u8>) {
+        //|log // TODO store-log: write the three fields with `to_le_bytes`, and for now four zeros.
+        //<log
         let start = out.len();
         out.extend_from_slice(&self.length.to_le_bytes());
         out.extend_from_slice(&self.synced.to_le_bytes());
         out.extend_from_slice(&self.sum.to_le_bytes());
+        //|damage out.extend_from_slice(&[0; 4]);
+        //<damage
         out.extend_from_slice(&checksum(&out[start..]).to_le_bytes());
+        //>
+        //>
     }
 
     /// The header with which these bytes begin, if it is whole. Zeros are none: the checksum of
     /// sixteen zeros is not 0.
     fn read(bytes: &[u8]) -> Option<Self> {
-        let (fields, own_sum) = bytes.get(..HEADER)?.split_last_chunk()?;
+        //|log // TODO store-log: read what `write` has written.
+        //|log None
+        //<log
+        let (fields, own_sum) = bytes.get(..HEADER)?.split_last_chunk::<4>()?;
+        //<damage
         if checksum(fields) != u32::from_le_bytes(*own_sum) {
             return None;
         }
+        //>
         Some(Self {
             length: u32::from_le_bytes(*fields.first_chunk()?),
             synced: u64::from_le_bytes(*fields[4..].first_chunk()?),
             sum: u32::from_le_bytes(*fields.last_chunk()?),
         })
+        //>
     }
 }

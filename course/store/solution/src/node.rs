@@ -26,7 +26,7 @@ mod shard;
 
 use std::time::Duration;
 
-use splitbrain::store::{Op, Request, Store};
+use splitbrain::store::{Op, Request, Status, Store};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
 use admission::Admission; //<6
@@ -41,6 +41,8 @@ use replica::Replica;
 
 /// All timeouts count ticks. On a busy machine, ticks wait behind messages, so timeouts grow.
 const TICK: Duration = ms(50);
+/// Tests often set a smaller number, so that compactions meet crashes.
+const ENTRIES: u64 = 32;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Machine {
@@ -52,6 +54,8 @@ pub struct Machine {
     admission: Admission,     //<6
     outbox: Outbox,
     ticks: u64,
+    /// So many records of the disk's log are worth a compaction.
+    entries: usize,
     //<3
     /// Whether inputs that have arrived during a sync are being collected for the next one.
     is_batching: bool,
@@ -72,8 +76,8 @@ impl Node for Machine {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let machines = (0..).map(NodeId).take(cx.node_count());
-        let members = machines.filter(|node| !cx.is_spare(*node)).collect();
-        //|3 let first = Plan::first(members);
+        let members: Vec<NodeId> = machines.filter(|node| !cx.is_spare(*node)).collect();
+        //|3 let first = Plan::first(&members);
         let first = Plan::first(members, cx.parameter("shards", 1)); //<3
         let mut replicas: Vec<Replica> =
             first.groups().map(|group| Replica::new(cx.id(), group, &first)).collect();
@@ -86,6 +90,7 @@ impl Node for Machine {
             admission: Admission::default(),     //<6
             outbox: Outbox::default(),
             ticks: 0,
+            entries: usize::try_from(cx.parameter("entries", ENTRIES)).unwrap_or(usize::MAX),
             is_batching: false, //<3
         };
         machine.replicas.iter_mut().for_each(|replica| replica.raft.start());
@@ -99,7 +104,9 @@ impl Node for Machine {
             Request::Txn(ops) if !ops.is_empty() => {
                 //|6 self.begin(id, ops);
                 //<6
-                self.admission.arrive(self.clerk.plan.group_of(ops[0].key()), id, ops, cx.now());
+                //|hot-keys let group = 0; // TODO store-hot-keys: the group of its first key
+                let group = self.clerk.plan.group_of(ops[0].key()); //<hot-keys
+                self.admission.arrive(group, id, ops, cx.now());
                 //>
             }
             //<4
@@ -145,6 +152,10 @@ impl Machine {
             return self.coordinator.begin(client, ops, &mut self.clerk); //<5
         }
         //>
+        //|forward // TODO store-forward: delete this refusal.
+        //|forward if !self.replicas[group].raft.is_leader() {
+        //|forward     return self.outbox.refuse(client, ErrorCode::TEMPORARILY_UNAVAILABLE);
+        //|forward }
         self.clerk.call(group, Command::Execute(ops), Purpose::Client(client));
     }
 
@@ -194,7 +205,7 @@ impl Machine {
         cx.set_timer(Timer::Tick, TICK);
         self.ticks += 1;
         for replica in &mut self.replicas {
-            replica.tick(self.ticks, cx.choose(raft::ELECTION_TICKS));
+            replica.tick(self.ticks, cx.choose(raft::ELECTION_TICKS), self.entries / 2);
         }
         for purpose in self.clerk.tick() {
             self.on_answer(purpose, Answer::Failed(ErrorCode::TIMEOUT));
@@ -217,22 +228,34 @@ impl Machine {
     /// Does the work that the last inputs have caused, syncs, and only then sends and answers.
     fn flush(&mut self, cx: &mut Context<Self>) {
         //<3
+        //|scaling // TODO store-scaling: during a batch, there is nothing to do yet.
+        //<scaling
         if self.is_batching {
             return;
         }
         //>
+        //>
         while self.advance(cx) {}
         //<3
+        //|scaling // TODO store-scaling: begin a batch if some replica has unsaved records.
+        //<scaling
         self.is_batching = self.replicas.iter().any(|replica| !replica.raft.unsaved.is_empty());
         //>
-        disk::save(&mut cx.disk, &mut self.replicas);
+        //>
+        disk::save(&mut cx.disk, &mut self.replicas, self.entries);
         cx.sync();
+        if Status::is_wanted(cx) {
+            self.replicas.iter_mut().filter_map(Replica::news).for_each(|status| status.report(cx));
+        }
         self.outbox.empty(cx);
         //<3
+        //|scaling // TODO store-scaling: if a batch has begun, set `Timer::EndOfBatch`.
+        //<scaling
         // This timer waits behind all inputs that arrive during the sync. They share the next one.
         if self.is_batching {
             cx.set_timer(Timer::EndOfBatch, Duration::ZERO);
         }
+        //>
         //>
     }
 

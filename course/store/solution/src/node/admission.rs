@@ -42,6 +42,7 @@ struct Window {
 }
 
 impl Admission {
+    /// Lets a request wait.
     pub fn arrive(&mut self, group: Group, client: RequestId, ops: Vec<Op>, now: Time) {
         if self.queues.is_empty() {
             self.idle_at = now;
@@ -51,6 +52,10 @@ impl Admission {
 
     /// Frees the places of the answered requests. Returns the requests that may begin.
     pub fn admit(&mut self, now: Time, outbox: &Outbox) -> Vec<(RequestId, Vec<Op>)> {
+        //|overload // TODO store-overload: this admits everything. See `Outbox::answered`.
+        //|overload let all = std::mem::take(&mut self.queues).into_values().flatten();
+        //|overload all.map(|(_, client, ops)| (client, ops)).collect()
+        //<overload
         for (group, begun) in outbox.answered().filter_map(|client| self.admitted.remove(&client)) {
             self.windows.entry(group).and_modify(|window| window.free(now.since(begun)));
         }
@@ -65,10 +70,13 @@ impl Admission {
             !queue.is_empty()
         });
         ready
+        //>
     }
 
     /// Refuses what has waited too long. It was never sent, so the error is definite.
     pub fn shed(&mut self, now: Time, outbox: &mut Outbox) {
+        //|overload // TODO store-overload: see `PATIENCE`, and `idle_at`.
+        //<overload
         let is_overloaded = now.since(self.idle_at) > PATIENCE;
         let patience = if is_overloaded { PATIENCE_IN_OVERLOAD } else { PATIENCE };
         for queue in self.queues.values_mut() {
@@ -78,6 +86,7 @@ impl Admission {
                 outbox.refuse(client, ErrorCode::TEMPORARILY_UNAVAILABLE);
             }
         }
+        //>
     }
 
     pub fn waiting(&self) -> usize {
@@ -86,13 +95,18 @@ impl Admission {
 }
 
 impl Window {
+    /// Frees a place whose request has taken this time, and adapts the size.
     fn free(&mut self, took: Duration) {
+        //|overload // TODO store-overload: shrink after a slow answer. Grow only if most places are
+        //|overload // in use.
+        //<overload
         if took > QUICK {
             self.size = (self.size - 1).max(WINDOW_MIN);
         } else if 2 * self.used > self.size {
             self.size += 1;
         }
         self.used -= 1;
+        //>
     }
 }
 //>

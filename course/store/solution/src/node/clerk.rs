@@ -45,7 +45,9 @@ struct Open {
     asked: NodeId,
     /// Whether to try another member next.
     is_lost: bool,
+    /// How often it has gone on to another member.
     tries: usize,
+    /// In ticks. At the age `retry_at`, it is sent again.
     age: u32,
     retry_at: u32,
 }
@@ -61,15 +63,21 @@ impl Clerk {
         self.last
     }
 
+    /// Begins a call. Its answer, or its timeout, is for this purpose.
     pub fn call(&mut self, group: Group, command: Command, purpose: Purpose) {
         let id = self.new_id();
+        //|forward // TODO store-forward: ask the last known leader, or else the first member.
+        //|forward let asked = id.caller;
+        //<forward
         let asked = self.leaders.get(&group).copied().unwrap_or(self.plan.members(group)[0]);
+        //>
         let open =
             Open { group, command, purpose, asked, is_lost: true, tries: 0, age: 0, retry_at: 0 };
         self.open.insert(id, open);
         self.due.push(id);
     }
 
+    /// Sends the calls that are due, each to the machine in its `asked`.
     pub fn send(&mut self, outbox: &mut Outbox) {
         while let Some(id) = self.due.pop() {
             let Some(open) = self.open.get_mut(&id) else { continue };
@@ -97,7 +105,11 @@ impl Clerk {
         self.open.remove(&id).map(|open| open.purpose)
     }
 
+    /// The machine `from` does not lead. It may know who does. The message may be late.
     pub fn on_redirect(&mut self, from: NodeId, id: CallId, leader: Option<NodeId>) {
+        //|forward // TODO store-forward: ask that leader now. Without one, try again in the next
+        //|forward // tick.
+        //<forward
         let Some(open) = self.open.get_mut(&id).filter(|open| open.asked == from) else { return };
         match leader {
             Some(leader) => {
@@ -106,10 +118,15 @@ impl Clerk {
             }
             None => open.retry_at = open.age + 1,
         }
+        //>
     }
 
     /// Repeats the calls without an answer. Returns who has waited for those that are given up.
     pub fn tick(&mut self) -> Vec<Purpose> {
+        //|forward // TODO store-forward: let each open call age. At `retry_at` it is due again, at
+        //|forward // the next member if it `is_lost`. At `GIVE_UP_TICKS` it ends.
+        //|forward Vec::new()
+        //<forward
         let mut given_up = Vec::new();
         self.open.retain(|id, open| {
             open.age += 1;
@@ -128,6 +145,7 @@ impl Clerk {
             true
         });
         given_up
+        //>
     }
     //<4
 

@@ -60,7 +60,11 @@ enum Phase {
 }
 
 impl Coordinator {
+    /// Begins a transaction whose keys are in several shards.
     pub fn begin(&mut self, client: RequestId, ops: Vec<Op>, clerk: &mut Clerk) {
+        //|commit // TODO store-commit: find its groups, in the order of their numbers, and prepare
+        //|commit // the first.
+        //<commit
         let placed = |op: Op| (clerk.plan.group_of(op.key()), op, None);
         let ops: Vec<_> = ops.into_iter().map(placed).collect();
         let groups: BTreeSet<Group> = ops.iter().map(|(group, ..)| *group).collect();
@@ -68,10 +72,16 @@ impl Coordinator {
         let id = clerk.new_id();
         txn.prepare(id, 0, clerk);
         self.open.insert(id, txn);
+        //>
     }
 
+    /// The answer of a group to a call of this transaction, or its timeout.
     pub fn on_answer(&mut self, id: TxnId, answer: Answer, clerk: &mut Clerk, outbox: &mut Outbox) {
         let Some(txn) = self.open.get_mut(&id) else { return };
+        //|commit // TODO store-commit: go on to the next `Phase`. A failure before the decision
+        //|commit // proposes the abort. When all groups have confirmed a commit, the first one may
+        //|commit // `Forget` it.
+        //<commit
         match (txn.phase, answer) {
             (Phase::Preparing(done), Answer::Ok(Response::TxnOk(results))) => {
                 let asked = txn.ops.iter_mut().filter(|(group, ..)| *group == txn.groups[done]);
@@ -100,16 +110,25 @@ impl Coordinator {
                 txn.phase = Phase::Over;
             }
         }
+        //>
         if txn.phase == Phase::Over {
             self.open.remove(&id);
         }
     }
 
     pub fn on_alive(&mut self, id: TxnId) {
+        //|recovery // TODO store-recovery: its silence begins anew.
+        //<recovery
         self.silence.remove(&id);
+        //>
     }
 
+    /// Says that its own transactions are alive, and takes over those that are abandoned.
     pub fn tick(&mut self, replicas: &[Replica], clerk: &mut Clerk, outbox: &mut Outbox) {
+        //|recovery // TODO store-recovery: send `Message::Alive` to the members of all groups of
+        //|recovery // each own transaction. In the groups that this machine leads, count the
+        //|recovery // silence of each `unfinished` one.
+        //<recovery
         for (id, txn) in &mut self.open {
             txn.age += 1;
             if txn.client.is_some() && txn.age % ALIVE_TICKS == 0 {
@@ -131,6 +150,7 @@ impl Coordinator {
                 self.open.insert(*id, txn);
             }
         }
+        //>
     }
 }
 
@@ -141,13 +161,17 @@ impl Txn {
 
     /// Prepares the next group. After the last one, proposes the commit.
     fn prepare(&mut self, txn: TxnId, done: usize, clerk: &mut Clerk) {
+        //|commit // TODO store-commit: call it with its own operations, for `Purpose::Txn`.
+        //<commit
         let Some(&next) = self.groups.get(done) else { return self.propose(txn, true, clerk) };
         let ops = self.ops.iter().filter(|(group, ..)| *group == next);
         let (ops, groups) = (ops.map(|(_, op, _)| op.clone()).collect(), self.groups.clone());
         clerk.call(next, Command::Prepare { ops, txn, groups }, Purpose::Txn(txn));
         self.phase = Phase::Preparing(done);
+        //>
     }
 
+    /// Asks the first group to decide.
     fn propose(&mut self, txn: TxnId, commit: bool, clerk: &mut Clerk) {
         clerk.call(self.groups[0], Command::End { commit, txn }, Purpose::Txn(txn));
         self.phase = Phase::Deciding;
@@ -155,6 +179,8 @@ impl Txn {
 
     /// The client need not wait for the other groups: their locks hide the old values.
     fn spread(&mut self, txn: TxnId, commit: bool, clerk: &mut Clerk, outbox: &mut Outbox) {
+        //|commit // TODO store-commit: answer the client, and tell all groups but the first.
+        //<commit
         let results = take(&mut self.ops).into_iter().map(|(.., result)| result).collect();
         let done = Answer::Ok(Response::TxnOk(results));
         self.reply(if commit { done } else { Answer::Failed(ErrorCode::TXN_CONFLICT) }, outbox);
@@ -162,6 +188,7 @@ impl Txn {
             clerk.call(*group, Command::End { commit, txn }, Purpose::Txn(txn));
         }
         self.phase = Phase::Spreading { missing: self.groups.len() - 1, may_forget: commit };
+        //>
     }
 
     fn reply(&mut self, answer: Answer, outbox: &mut Outbox) {

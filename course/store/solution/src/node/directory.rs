@@ -31,7 +31,11 @@ impl Directory {
         Self { plan, ..Self::default() }
     }
 
+    /// Answers `JoinOk` when the plan has the machine, and `Busy` if it must wait.
     pub fn join(&mut self, node: NodeId) -> Answer {
+        //|directory // TODO store-directory: see the rules at the top of this file.
+        //|directory Answer::Failed(ErrorCode::NOT_SUPPORTED)
+        //<directory
         if self.left.contains(&node) {
             return Answer::Failed(ErrorCode::NOT_SUPPORTED);
         }
@@ -43,9 +47,15 @@ impl Directory {
             self.is_moving = true;
         }
         Answer::Ok(Response::JoinOk)
+        //>
     }
 
+    /// Answers `LeaveOk` when all groups have moved away from the machine, and until then `Busy`.
     pub fn leave(&mut self, node: NodeId) -> Answer {
+        //|directory // TODO store-directory: the call is repeated until the answer is another one
+        //|directory // than `Busy`.
+        //|directory Answer::Failed(ErrorCode::NOT_SUPPORTED)
+        //<directory
         if self.plan.machines == [node] {
             return Answer::Failed(ErrorCode::NOT_SUPPORTED);
         }
@@ -60,10 +70,15 @@ impl Directory {
         }
         story::decided(|| format!("agrees to leave {node}"));
         Answer::Ok(Response::LeaveOk)
+        //>
     }
 
+    /// All groups have carried out the plan with this version, which may be an old one.
     pub fn settle(&mut self, version: u64) -> Answer {
+        //|directory // TODO store-directory: is anything still moving?
+        //<directory
         self.is_moving &= version != self.plan.version;
+        //>
         Answer::Done
     }
 }

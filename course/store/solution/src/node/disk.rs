@@ -17,36 +17,66 @@ use super::shard::Shard;
 /// The register counts the starts of the machine.
 pub type Disk = Wal<u32, (Group, Record<Call, Shard>)>;
 
-const RECORDS_MIN: usize = 32;
-
 /// Restores the replicas. Returns the number of this start.
 pub fn recover(disk: &mut Disk, replicas: &mut [Replica]) -> u32 {
+    //|machine // TODO store-machine: hand each record of `disk.log()` to `redo` of its group's Raft.
+    //<machine
     for (group, record) in disk.log() {
         replicas[*group].raft.redo(record.clone());
     }
+    //>
+    //|machine // TODO store-machine: count the starts in the register, with `get` and `set`.
+    //|machine 0
+    //<machine
     disk.set(disk.get() + 1);
     *disk.get()
+    //>
 }
 
 /// Writes what has changed. The caller syncs.
-pub fn save(disk: &mut Disk, replicas: &mut [Replica]) {
-    let mut room = RECORDS_MIN;
-    let mut has_released = false; //<4
-    for replica in replicas.iter_mut() {
-        room += 2 + replica.raft.state.values.len();
+pub fn save(disk: &mut Disk, replicas: &mut [Replica], entries: usize) {
+    //<4
+    let has_released = replicas.iter().any(|it| it.raft.unsaved.iter().any(Record::is_release));
+    //>
+    write(disk, replicas);
+    //|4 if is_long(disk, replicas, entries) {
+    //<4
+    if is_long(disk, replicas, entries) || has_released {
+        //>
+        compact(disk, replicas);
+    }
+}
+
+/// Moves the unsaved records of each replica to the disk's log, in their order.
+fn write(disk: &mut Disk, replicas: &mut [Replica]) {
+    //|machine // TODO store-machine
+    //<machine
+    for replica in replicas {
         while let Some(record) = replica.raft.unsaved.pop_front() {
-            has_released |= record.is_release(); //<4
             disk.append((replica.group, record));
         }
     }
+    //>
+}
+
+/// Whether the log has `entries` records more than two for each replica and one for each key.
+fn is_long(disk: &Disk, replicas: &[Replica], entries: usize) -> bool {
+    //|checkpoint // TODO store-checkpoint
+    //|checkpoint false
+    //<checkpoint
+    let room: usize = replicas.iter().map(|replica| 2 + replica.raft.state.values.len()).sum();
+    disk.log().len() > entries + room
+    //>
+}
+
+/// Replaces all records by a checkpoint of each replica. A crash may fall between any two writes.
+fn compact(disk: &mut Disk, replicas: &[Replica]) {
+    //|checkpoint // TODO store-checkpoint
+    //<checkpoint
     let old = disk.log().len();
-    //|4 if old > room {
-    //<4
-    if old > room || has_released {
-        //>
-        for replica in replicas {
-            disk.append((replica.group, replica.raft.checkpoint()));
-        }
-        disk.discard(old);
+    for replica in replicas {
+        disk.append((replica.group, replica.raft.checkpoint()));
     }
+    disk.discard(old);
+    //>
 }

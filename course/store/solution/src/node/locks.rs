@@ -39,8 +39,12 @@ impl Locks {
 
     /// Whether the operation must wait.
     pub fn block(&self, op: &Op) -> bool {
+        //|commit // TODO store-commit: compare it with the operations of all prepared transactions.
+        //|commit false
+        //<commit
         let mut held = self.prepared.values().flat_map(|prepared| &prepared.ops);
         held.any(|held| held.key() == op.key() && !(held.is_read() && op.is_read()))
+        //>
     }
 
     pub fn prepare(&mut self, txn: TxnId, groups: &[Group], ops: &[Op], writes: Writes) {
@@ -50,6 +54,10 @@ impl Locks {
 
     /// Releases the locks. Returns what is left to write; `None` if the transaction is aborted.
     pub fn end(&mut self, txn: TxnId, commit: bool) -> Option<Writes> {
+        //|commit // TODO store-commit: see the rules at the top of this file. The call may be a
+        //|commit // second one.
+        //|commit None
+        //<commit
         let Some(Prepared { ops, writes, groups }) = self.prepared.remove(&txn) else {
             return self.committed.contains_key(&txn).then(Writes::new);
         };
@@ -58,6 +66,7 @@ impl Locks {
             self.committed.insert(txn, groups);
         }
         commit.then_some(writes)
+        //>
     }
 
     pub fn forget(&mut self, txn: TxnId) {

@@ -30,19 +30,38 @@ pub struct Mover {
 
 impl Mover {
     pub fn tick(&mut self, id: NodeId, replicas: &[Replica], clerk: &mut Clerk) {
-        let (directory, version) = (&replicas[DIRECTORY].raft, clerk.plan.version);
-        let is_in_charge = directory.is_leader() && directory.state.directory.is_moving;
-        let has_arrived = |group| self.arrived.get(&group) == Some(&version);
-        for &Replica { group, ref raft, .. } in replicas {
-            let (members, purpose) = (clerk.plan.members(group), Purpose::Move { group, version });
-            let has_old_copy = raft.has_state() && !members.contains(&id);
-            if (has_old_copy || is_in_charge && !has_arrived(group)) && !clerk.is_calling(purpose) {
-                clerk.call(group, Command::Assign { version, members: members.clone() }, purpose);
+        let directory = &replicas[DIRECTORY].raft;
+        if directory.is_leader() && directory.state.directory.is_moving {
+            self.carry_out_plan(clerk);
+        }
+        //|balance // TODO store-balance: `assign` each group of which this machine has an old copy.
+        //<balance
+        for replica in replicas {
+            if replica.raft.has_state() && !clerk.plan.members(replica.group).contains(&id) {
+                assign(replica.group, clerk);
             }
         }
-        if is_in_charge && clerk.plan.groups().all(has_arrived) {
+        //>
+    }
+
+    /// One tick of the directory's leader, until the plan is settled.
+    fn carry_out_plan(&self, clerk: &mut Clerk) {
+        let version = clerk.plan.version;
+        //|moves // TODO store-moves: this is right only for a single group.
+        //|moves if self.arrived.get(&DIRECTORY) == Some(&version) {
+        //|moves     clerk.call(DIRECTORY, Command::Settle(version), Purpose::Nothing);
+        //|moves } else {
+        //|moves     assign(DIRECTORY, clerk);
+        //|moves }
+        //<moves
+        let has_arrived = |group: &Group| self.arrived.get(group) == Some(&version);
+        for group in clerk.plan.groups().filter(|group| !has_arrived(group)) {
+            assign(group, clerk);
+        }
+        if clerk.plan.groups().all(|group| has_arrived(&group)) {
             clerk.call(DIRECTORY, Command::Settle(version), Purpose::Nothing);
         }
+        //>
     }
 
     pub fn on_answer(&mut self, replica: &mut Replica, version: u64, answer: Answer) {
@@ -53,8 +72,18 @@ impl Mover {
     }
 }
 
+/// Tells a group where the plan wants it, unless such a call is open. It answers when it is there.
+fn assign(group: Group, clerk: &mut Clerk) {
+    let (version, members) = (clerk.plan.version, clerk.plan.members(group).clone());
+    let purpose = Purpose::Move { group, version };
+    if !clerk.is_calling(purpose) {
+        clerk.call(group, Command::Assign { version, members }, purpose);
+    }
+}
+
 /// Announces a new plan, and asks for one that this machine may have missed. An old plan costs only
-/// time: a machine that does not lead a group executes nothing for it.
+/// time: a machine that does not lead a group executes nothing for it. `decided` is the plan in
+/// this machine's copy of the directory, if it has one.
 pub fn spread(
     decided: &Plan,
     ticks: u64,
@@ -62,11 +91,15 @@ pub fn spread(
     clerk: &mut Clerk,
     outbox: &mut Outbox,
 ) {
-    if decided.version > clerk.plan.version {
-        clerk.learn(decided);
+    let is_new = decided.version > clerk.plan.version;
+    clerk.learn(decided);
+    //|members // TODO store-members: send `Message::Plan` or `Message::PlanAfter` to the peers.
+    //<members
+    if is_new {
         peers.for_each(|peer| outbox.send(peer, Message::Plan(decided.clone())));
     } else if ticks % GOSSIP_TICKS == 1 {
         peers.for_each(|peer| outbox.send(peer, Message::PlanAfter(clerk.plan.version)));
     }
+    //>
 }
 //>

@@ -44,9 +44,13 @@ pub struct Outbox {
 }
 
 impl Outbox {
+    /// Sends a message after the next sync, perhaps to this very machine.
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: Message) {
-        story::queued(to, &message);
+        // Raft has said itself which of its lines has made a message.
+        if !matches!(message, Message::Raft(..)) {
+            story::queued(to, &message);
+        }
         self.messages.entry(to).or_default().push(message);
     }
 
@@ -73,8 +77,9 @@ impl Outbox {
     /// Sends everything.
     pub fn empty(&mut self, cx: &mut Context<impl Node<Api = Store, Message = Message>>) {
         for (to, messages) in take(&mut self.messages) {
-            //|3 messages.into_iter().for_each(|message| cx.send(to, message));
-            //<3
+            //|heartbeats // TODO store-heartbeats: send several messages as one `Batch`. //<3
+            //|heartbeats messages.into_iter().for_each(|message| cx.send(to, message));
+            //<heartbeats
             match <[Message; 1]>::try_from(messages) {
                 Ok([message]) => cx.send(to, message),
                 Err(messages) => cx.send(to, Message::Batch(messages)),

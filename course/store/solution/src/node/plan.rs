@@ -31,10 +31,13 @@ pub struct Plan {
 
 impl Plan {
     /// The plan that all machines compute when the cluster begins.
-    //|3 pub fn first(machines: Vec<NodeId>) -> Self {
-    //|3     let groups = vec![machines.into_iter().take(REPLICAS).collect()];
+    //|3 pub fn first(machines: &[NodeId]) -> Self {
     //<3
     pub fn first(machines: Vec<NodeId>, shards: u64) -> Self {
+        //>
+        //|shards // TODO store-shards: make `shards` groups, spread over all machines. //<3
+        //|shards let groups = vec![machines.iter().copied().take(REPLICAS).collect()];
+        //<shards
         let from = |first| machines.iter().copied().cycle().skip(first);
         let members = |group| from(group).take(REPLICAS.min(machines.len())).collect();
         let shards = Group::try_from(shards).expect("there are few shards");
@@ -58,19 +61,27 @@ impl Plan {
     //<3
     /// The hash is our own, because that of the standard library may change with the compiler.
     pub fn group_of(&self, key: &str) -> Group {
+        //|shards // TODO store-shards: hash all bytes of the key.
+        //|shards 0
+        //<shards
         let mix = |hash: u64, byte: u8| {
             (hash ^ u64::from(byte)).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(32)
         };
         let hash = key.bytes().fold(0, mix);
         Group::try_from(hash % self.groups.len() as u64).expect("it is below a length")
+        //>
     }
     //>
     //<4
 
     /// The newcomer takes replicas from the fullest machines, until it has its share.
     pub fn add(&mut self, newcomer: NodeId) {
+        //|directory // TODO store-directory: note the machine, `fill` the groups, and `finish`.
+        //|share // TODO store-share: before `finish`, give it its share.
+        //<directory
         self.machines.push(newcomer);
         self.fill();
+        //<share
         loop {
             let without = self.groups().filter(|group| !self.groups[*group].contains(&newcomer));
             let places = without.flat_map(|group| (0..REPLICAS).map(move |place| (group, place)));
@@ -84,20 +95,29 @@ impl Plan {
                 _ => break,
             }
         }
+        //>
         self.finish();
+        //>
     }
 
     /// Only the replicas of the leaving machine move.
     pub fn remove(&mut self, leaving: NodeId) {
+        //|directory // TODO store-directory: take it out everywhere, `fill` the groups, and
+        //|directory // `finish`.
+        //<directory
         for members in self.groups.iter_mut().chain([&mut self.machines]) {
             members.retain(|member| *member != leaving);
         }
         self.fill();
         self.finish();
+        //>
     }
 
     /// Gives each group that lacks a member the emptiest machine.
     fn fill(&mut self) {
+        //|directory // TODO store-directory: a group has `REPLICAS` members, if there are so many
+        //|directory // machines.
+        //<directory
         for group in self.groups() {
             let free = self.machines.iter().filter(|it| !self.groups[group].contains(it));
             let emptiest = free.copied().min_by_key(|machine| self.replicas_on(*machine));
@@ -105,10 +125,13 @@ impl Plan {
                 self.groups[group].extend(emptiest);
             }
         }
+        //>
     }
 
     /// Evens out the leaders, which moves no data, and gives the plan its version.
     fn finish(&mut self) {
+        //|share // TODO store-share: in each group, put a member first that leads few others.
+        //<share
         for group in self.groups() {
             let leads =
                 |machine| self.groups.iter().filter(|members| members[0] == machine).count();
@@ -118,6 +141,7 @@ impl Plan {
                 self.groups[group].swap(0, idlest);
             }
         }
+        //>
         self.version += 1;
     }
 

@@ -13,8 +13,11 @@ mod message;
 mod replication;
 
 use std::collections::{BTreeSet, VecDeque};
+use std::fmt::{self, Debug};
+use std::hash::Hash;
 
-use splitbrain::NodeId;
+use splitbrain::store::Status;
+use splitbrain::{NodeId, story};
 
 pub use durable::Record;
 pub use election::ELECTION_TICKS;
@@ -23,6 +26,10 @@ pub use log::{LogId, Members};
 use message::Body;
 pub use message::{Message, Round};
 use replication::Leader;
+
+/// What commands and state machines must be able to do.
+pub trait Data: Clone + Debug {}
+impl<T: Clone + Debug> Data for T {}
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Raft<C, S> {
@@ -47,6 +54,16 @@ pub struct Raft<C, S> {
     pub outbox: VecDeque<(NodeId, Message<C, S>)>,
 }
 
+/// It only tells whether a status has changed, so a verdict need not show it.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Summary(Term, Option<NodeId>, bool, [LogId; 2], [Index; 2]);
+
+impl Debug for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("_")
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Role {
     Follower {
@@ -60,7 +77,7 @@ enum Role {
     Leader(Leader),
 }
 
-impl<C: Clone, S: Clone + Default> Raft<C, S> {
+impl<C: Data, S: Data + Default> Raft<C, S> {
     /// A group's replica before its first entry. After a crash, `redo` restores the rest.
     pub fn new(id: NodeId, members: Members, state: S) -> Self {
         Self {
@@ -105,6 +122,10 @@ impl<C: Clone, S: Clone + Default> Raft<C, S> {
 
     /// The next committed command. The owner applies it to `state` at once.
     pub fn next_committed(&mut self) -> Option<C> {
+        //|machine // TODO store-machine: count `applied` up to `commit`. Skip the entries that have
+        //|machine // no command.
+        //|machine None
+        //<machine
         while self.applied < self.commit {
             self.applied += 1;
             if let Payload::Command(command) = &self.log.after_index(self.applied - 1)[0].payload {
@@ -112,6 +133,7 @@ impl<C: Clone, S: Clone + Default> Raft<C, S> {
             }
         }
         None
+        //>
     }
 
     pub fn is_leader(&self) -> bool {
@@ -123,12 +145,40 @@ impl<C: Clone, S: Clone + Default> Raft<C, S> {
         if let Role::Follower { leader } = self.role { leader } else { None }
     }
 
+    /// All that a status depends on.
+    pub fn summary(&self) -> Summary {
+        let log = [self.log.base, self.log.last()];
+        Summary(self.term, self.voted_for, self.is_leader(), log, [self.commit, self.applied])
+    }
+
+    /// What the judge of Raft's rules wants to know. With `state`, it also compares that.
+    pub fn status(&self, group: usize, state: Option<&impl Hash>) -> Status {
+        let terms = self.log.after_index(self.log.base.index).iter().map(|entry| entry.term);
+        let status = Status::new(group, self.term).vote(self.voted_for).leads(self.is_leader());
+        let status = status.members(self.log.members().iter().copied()).commit(self.commit);
+        let status = status.snapshot(self.log.base.index, self.log.base.term).log(terms);
+        state.into_iter().fold(status, |status, state| status.state(self.applied, state))
+    }
+
+    /// Raises the commit index. It never falls.
+    #[track_caller]
+    fn commit_up_to(&mut self, index: Index) {
+        if index > self.commit {
+            story::decided(|| format!("commits up to entry {index}"));
+            self.commit = index;
+        }
+    }
+
+    /// Whether more than half of the members agree.
     fn is_majority(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
         let members = self.log.members();
         2 * members.iter().filter(|member| agrees(**member)).count() > members.len()
     }
 
+    /// Sends a message with the present term, after the next sync.
+    #[track_caller]
     fn send(&mut self, to: NodeId, body: Body<C, S>) {
+        story::queued(to, &body);
         self.outbox.push_back((to, Message { body, term: self.term }));
     }
 }

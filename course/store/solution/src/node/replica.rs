@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use splitbrain::store::Status;
 use splitbrain::{NodeId, Shapes};
 
 //|4 use super::call::{Call, CallId};
@@ -13,12 +14,11 @@ use super::directory::{DIRECTORY, Directory}; //<4
 use super::locks::Locks; //<5
 use super::outbox::{Message, Outbox};
 use super::plan::{Group, Plan};
-use super::raft::{Raft, Round};
+use super::raft::{Raft, Round, Summary};
 use super::shard::Shard;
 
-/// So many applied entries stay in memory for followers that lag, and one more for each key. For a
-/// follower that lags further, a snapshot is cheaper.
-const TAIL: usize = 16;
+/// The judge compares the states of shards with up to so many keys. Larger ones take long to hash.
+const COMPARED_KEYS: usize = 16;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Replica {
@@ -28,6 +28,7 @@ pub struct Replica {
     proposed: BTreeSet<CallId>,
     /// Each read with the round of heartbeats that it waits for.
     reads: VecDeque<(Round, Call)>,
+    reported: Option<Summary>,
 }
 
 impl Replica {
@@ -44,22 +45,29 @@ impl Replica {
         //>
         shard.locks = Locks::new(group); //<5
         let raft = Raft::new(id, members, shard);
-        Self { group, raft, proposed: BTreeSet::new(), reads: VecDeque::new() }
+        Self { group, raft, proposed: BTreeSet::new(), reads: VecDeque::new(), reported: None }
     }
 
     pub fn on_call(&mut self, call: Call, outbox: &mut Outbox) {
         if !self.raft.takes_commands() {
-            self.redirect(call.id, outbox);
-        } else if call.command.is_read() {
-            self.reads.push_back((self.raft.confirm_leadership(), call));
-        } else if self.proposed.insert(call.id) {
+            return self.redirect(call.id, outbox);
+        }
+        //|reads // TODO store-reads: let a read wait in `reads`, for a round that begins from now on.
+        //<reads
+        if call.command.is_read() {
+            return self.reads.push_back((self.raft.confirm_leadership(), call));
+        }
+        //>
+        if self.proposed.insert(call.id) {
             self.raft.propose(call);
         }
     }
 
-    pub fn tick(&mut self, ticks: u64, dice: u32) {
+    /// `tail` applied entries stay in memory for followers that lag, and one more for each key. For
+    /// a follower that lags further, a snapshot is cheaper.
+    pub fn tick(&mut self, ticks: u64, dice: u32, tail: usize) {
         self.raft.tick(ticks, dice);
-        self.raft.trim_log(TAIL + self.raft.state.values.len());
+        self.raft.trim_log(tail + self.raft.state.values.len());
         //<4
         if self.raft.is_leader() {
             self.raft.move_towards(&self.raft.state.assigned.1.clone());
@@ -80,11 +88,14 @@ impl Replica {
                 outbox.send(call.id.caller, Message::Answer(call.id, answer));
             }
         }
+        //|reads // TODO store-reads: `execute` and answer the reads whose round is confirmed.
+        //<reads
         while let Some((_, call)) = self.reads.pop_front_if(|(round, _)| self.raft.may_read(*round))
         {
             let answer = self.raft.state.execute(&call.command);
             outbox.send(call.id.caller, Message::Answer(call.id, answer));
         }
+        //>
         if !self.raft.is_leader() {
             while let Some(id) =
                 self.proposed.pop_first().or_else(|| Some(self.reads.pop_front()?.1.id))
@@ -92,6 +103,14 @@ impl Replica {
                 self.redirect(id, outbox);
             }
         }
+    }
+
+    /// Its status for the judge, if that has changed.
+    pub fn news(&mut self) -> Option<Status> {
+        let state = Some(&self.raft.state).filter(|it| it.values.len() <= COMPARED_KEYS);
+        let state = state.filter(|_| self.raft.has_state()); //<4
+        let before = self.reported.replace(self.raft.summary());
+        (before != self.reported).then(|| self.raft.status(self.group, state))
     }
 
     pub fn show(&self, shapes: &mut Shapes) {

@@ -28,19 +28,30 @@ pub enum Seen {
 }
 
 impl Sessions {
+    /// What is known of a committed call. Also forgets the answers that its caller needs no more.
     pub fn look_up(&mut self, call: &Call) -> Seen {
+        //|forget // TODO store-forget: raise `oldest`, and drop what is below it.
+        //|retries // TODO store-retries: find the answer by the caller, its boot and the number.
+        //|retries Seen::Never
+        //<retries
         let CallId { caller, boot, number } = call.id;
         let session = self.0.entry(caller).or_default();
+        //<forget
         session.oldest = session.oldest.max((boot, call.oldest));
         session.answers = session.answers.split_off(&session.oldest);
+        //>
         match session.answers.get(&(boot, number)) {
             Some(answer) => Seen::Answered(answer.clone()),
-            None if (boot, number) < session.oldest => Seen::Forgotten,
+            None if (boot, number) < session.oldest => Seen::Forgotten, //<forget
             None => Seen::Never,
         }
+        //>
     }
 
     pub fn remember(&mut self, id: CallId, answer: Answer) {
+        //|retries // TODO store-retries: keep the answer under the name of the call.
+        //<retries
         self.0.entry(id.caller).or_default().answers.insert((id.boot, id.number), answer);
+        //>
     }
 }

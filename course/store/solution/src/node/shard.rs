@@ -45,6 +45,7 @@ impl Shard {
         Some(answer)
     }
 
+    /// Executes a command. A read changes nothing.
     pub fn execute(&mut self, command: &Command) -> Answer {
         match command {
             //<4
@@ -98,12 +99,16 @@ impl Shard {
         execute(ops, |key| self.values.get(key).cloned()).map_err(Answer::Failed)
     }
 
+    /// Sets the new values. `None` removes a key.
     fn write(&mut self, writes: BTreeMap<String, Value>) {
+        //|machine // TODO store-machine: change `values`.
+        //<machine
         for (key, value) in writes {
             match value {
                 Some(value) => self.values.insert(key, value),
                 None => self.values.remove(&key),
             };
         }
+        //>
     }
 }

@@ -59,6 +59,10 @@ pub fn serve(stream: &TcpStream, inbox: &Inbox) -> io::Result<()> {
 impl Session<'_> {
     fn answer(&mut self, words: &[Vec<u8>]) -> Reply {
         match (Command::parse(words), self.multi.take()) {
+            //|redis // TODO store-redis: `MULTI` begins a `Multi`. Until `EXEC` or `DISCARD`,
+            //|redis // commands are queued.
+            //|redis (Ok(Command::Multi), _) | (_, Some(_)) => Reply::error("not written yet"),
+            //<redis
             (Ok(Command::Exec), Some(multi)) if multi.has_error => {
                 Reply::Error("EXECABORT the transaction had an error: nothing was executed".into())
             }
@@ -72,6 +76,7 @@ impl Session<'_> {
                 self.multi = Some(Multi::default());
                 OK
             }
+            //>
             (Ok(Command::Query(query)), None) => {
                 self.execute(vec![query]).map_or_else(failure, |mut replies| replies.remove(0))
             }
@@ -102,7 +107,12 @@ impl Session<'_> {
 }
 
 impl Multi {
+    /// Queues a command. After any error, the transaction is not executed.
     fn queue(&mut self, command: Result<Command, String>, words: &[Vec<u8>]) -> Reply {
+        //|redis // TODO store-redis: only a `Query` can be queued, and only up to `WORDS_MAX` and
+        //|redis // `BYTES_MAX`.
+        //|redis Reply::Status("QUEUED")
+        //<redis
         self.words += words.len();
         self.bytes += words.iter().map(Vec::len).sum::<usize>();
         let why = match command {
@@ -118,5 +128,6 @@ impl Multi {
         };
         self.has_error = true;
         Reply::error(&why)
+        //>
     }
 }

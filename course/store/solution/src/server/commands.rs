@@ -42,8 +42,11 @@ impl Command {
             ("MULTI", []) => Self::Multi,
             ("EXEC", []) => Self::Exec,
             ("DISCARD", []) => Self::Discard,
+            //|operations // TODO store-operations: `JOIN n4` and `LEAVE n1` are orders.
+            //<operations
             ("JOIN", [node]) => Self::Order(Request::Join(node.parse()?)),
             ("LEAVE", [node]) => Self::Order(Request::Leave(node.parse()?)),
+            //>
             (name, _) => Self::Query(Query::parse(name, arguments)?),
         })
     }
@@ -58,6 +61,9 @@ impl Query {
             ("PING", []) => (Shape::Fixed(Reply::Status("PONG")), Vec::new()),
             ("PING", &[text]) => (Shape::Fixed(Reply::Value(Some(text.into()))), Vec::new()),
             ("GET", &[key]) => (Shape::Value, vec![Op::Read { key: key.into() }]),
+            //|commands ("SET", [_, _]) => (Shape::Fixed(Reply::Status("OK")), vec![write(arguments)]),
+            //|commands // TODO store-commands: the other commands.
+            //<commands
             ("MGET", [_, ..]) => (Shape::Values, keys.map(|key| Op::Read { key }).collect()),
             ("DEL", [_, ..]) => (Shape::Count, keys.map(|key| Op::Delete { key }).collect()),
             ("SET", [_, _]) | ("MSET", [_, ..]) if arguments.len().is_multiple_of(2) => {
@@ -68,6 +74,7 @@ impl Query {
             }
             ("INCR", [key]) => (Shape::Number, add(key, 1)),
             ("INCRBY", [key, by]) => (Shape::Number, add(key, by.parse().map_err(|_| NO_NUMBER)?)),
+            //>
             _ if NAMES.split(' ').any(|known| known == name) => {
                 return Err(format!("wrong number of arguments for '{name}'"));
             }
@@ -82,12 +89,16 @@ impl Query {
         match self.shape {
             Shape::Fixed(reply) => reply,
             Shape::Value => Reply::Value(own.pop().flatten()),
+            //|commands // TODO store-commands: the other shapes.
+            //|commands _ => Reply::error("not written yet"),
+            //<commands
             Shape::Values => Reply::List(own.into_iter().map(Reply::Value).collect()),
             Shape::Number => {
                 let number = own.pop().flatten().and_then(|text| text.parse().ok());
                 number.map_or_else(|| Reply::error(NO_NUMBER), Reply::Number)
             }
             Shape::Count => Reply::Number(own.iter().map(|old| i64::from(old.is_some())).sum()),
+            //>
         }
     }
 }
@@ -95,10 +106,14 @@ impl Query {
 /// The reply for an error of the node. `TRYAGAIN` promises that nothing was executed.
 pub fn failure((code, text): (ErrorCode, String)) -> Reply {
     let why = if text.is_empty() { code.to_string() } else { text };
+    //|commands // TODO store-commands: which errors may say this?
+    //|commands Reply::Error(format!("TRYAGAIN {why}"))
+    //<commands
     match code {
         ErrorCode::MALFORMED_REQUEST => Reply::error(NO_NUMBER),
         ErrorCode::NOT_SUPPORTED | ErrorCode::NODE_NOT_FOUND => Reply::error(&why),
         _ if code.is_definite() => Reply::Error(format!("TRYAGAIN {why}: nothing was executed")),
         _ => Reply::Error(format!("UNKNOWN {why}: the command may still be executed")),
     }
+    //>
 }

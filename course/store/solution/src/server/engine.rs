@@ -54,6 +54,11 @@ impl Engine {
 
     /// Runs until the disk fails.
     pub fn run(mut self, inputs: &Receiver<Input>) -> io::Result<()> {
+        //|engine // TODO store-engine: in a loop: wait for an input, until the next timer; handle
+        //|engine // all inputs that wait, and `own`; then the timers that had expired before.
+        //|engine inputs.iter().for_each(drop);
+        //|engine Ok(())
+        //<engine
         loop {
             let mut batch = std::mem::take(&mut self.own);
             if batch.is_empty() {
@@ -67,13 +72,20 @@ impl Engine {
             while let Some(alarm) = self.timers.pop(now) {
                 self.on_alarm(alarm)?;
             }
+            //<files
             if self.storage.has_doubled() {
                 self.storage.replace(&self.host.snapshot())?;
             }
+            //>
         }
+        //>
     }
 
     fn on_input(&mut self, input: Input) -> io::Result<()> {
+        //|engine // TODO store-engine: hand it to the host, and `perform` its actions. Remember the
+        //|engine // client of a request, and when to give it up.
+        //|engine Ok(())
+        //<engine
         let actions = match input {
             Input::Request(request, client) => {
                 let (id, actions) = self.host.on_request(request);
@@ -87,9 +99,13 @@ impl Engine {
             }
         };
         self.perform(actions)
+        //>
     }
 
     fn on_alarm(&mut self, alarm: Alarm) -> io::Result<()> {
+        //|engine // TODO store-engine: a request that is given up gets `TIMEOUT`.
+        //|engine Ok(())
+        //<engine
         let actions = match alarm {
             Alarm::Node(timer) => self.host.on_timer(timer),
             Alarm::GiveUp(id) => {
@@ -98,9 +114,13 @@ impl Engine {
             }
         };
         self.perform(actions)
+        //>
     }
 
     fn perform(&mut self, actions: Vec<Action<Timer>>) -> io::Result<()> {
+        //|engine // TODO store-engine: do each action, in their order.
+        //|engine Ok(())
+        //<engine
         for action in actions {
             match action {
                 Action::Sync(record) => self.storage.save(&record)?,
@@ -125,5 +145,6 @@ impl Engine {
             }
         }
         Ok(())
+        //>
     }
 }

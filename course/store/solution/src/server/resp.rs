@@ -20,6 +20,10 @@ pub enum Reply {
 
 /// Waits for the next command. After the error `InvalidData`, nobody knows where another begins.
 pub fn read_command(from: &mut impl BufRead) -> io::Result<Vec<Vec<u8>>> {
+    //|resp // TODO store-resp: read a line. With `*`, so many words follow, each behind its length.
+    //|resp // Else the line has the words. `from.take(length).read_to_end` reads a word.
+    //|resp Err(io::ErrorKind::UnexpectedEof.into())
+    //<resp
     let line = read_line(from)?;
     let Some(count) = line.strip_prefix(b"*") else {
         // An inline command, as people type it into `nc`.
@@ -31,7 +35,7 @@ pub fn read_command(from: &mut impl BufRead) -> io::Result<Vec<Vec<u8>>> {
         let line = read_line(from)?;
         let length = line.strip_prefix(b"$").ok_or_else(|| invalid("a word begins with $"))?;
         let length = number(length, room, "bytes")?;
-        room -= length;
+        room = room.saturating_sub(length);
         let mut word = Vec::new();
         from.take(length as u64).read_to_end(&mut word)?;
         if !read_line(from)?.is_empty() {
@@ -40,23 +44,34 @@ pub fn read_command(from: &mut impl BufRead) -> io::Result<Vec<Vec<u8>>> {
         words.push(word);
     }
     Ok(words)
+    //>
 }
 
+/// The next line, without its line break.
 fn read_line(from: &mut impl BufRead) -> io::Result<Vec<u8>> {
+    //|resp // TODO store-resp: use `read_until`. Without a line break, the connection has ended.
+    //|resp Ok(Vec::new())
+    //<resp
     let mut line = Vec::new();
-    let length = from.take(LINE_MAX).read_until(b'\n', &mut line)?;
+    //|backpressure from.read_until(b'\n', &mut line)?;
+    let length = from.take(LINE_MAX).read_until(b'\n', &mut line)?; //<backpressure
     match line.pop() {
         Some(b'\n') => {
             line.pop_if(|last| *last == b'\r');
             Ok(line)
         }
+        //<backpressure
         _ if length as u64 == LINE_MAX => Err(invalid("a line is longer than 64 KiB")),
+        //>
         _ => Err(io::ErrorKind::UnexpectedEof.into()),
     }
+    //>
 }
 
 fn number(digits: &[u8], most: usize, unit: &str) -> io::Result<usize> {
-    let number = String::from_utf8_lossy(digits).parse().ok().filter(|number| *number <= most);
+    let number: Option<usize> = String::from_utf8_lossy(digits).parse().ok();
+    //|backpressure // TODO store-backpressure: believe no number above `most`, and limit each line.
+    let number = number.filter(|number| *number <= most); //<backpressure
     number.ok_or_else(|| invalid(&format!("expected a number of {unit} from 0 to {most}")))
 }
 
@@ -70,6 +85,9 @@ impl Reply {
     }
 
     pub fn write(&self, to: &mut impl Write) -> io::Result<()> {
+        //|resp // TODO store-resp: the text of the stage has the form of each reply.
+        //|resp Ok(())
+        //<resp
         match self {
             Self::Status(text) => write!(to, "+{text}\r\n"),
             // An error may quote the client. A line break in it would begin another reply.
@@ -83,5 +101,6 @@ impl Reply {
             }
             Self::NoList => write!(to, "*-1\r\n"),
         }
+        //>
     }
 }

@@ -40,10 +40,12 @@ pub struct Log<C> {
 }
 
 impl<C> Log<C> {
+    /// An empty log behind this entry.
     pub fn after(base: LogId, members: Members) -> Self {
         Self { base, entries: Vec::new(), members: vec![(base.index, members)] }
     }
 
+    /// The last entry, or else the base.
     pub fn last(&self) -> LogId {
         self.id(self.base.index + self.entries.len())
     }
@@ -56,10 +58,12 @@ impl<C> Log<C> {
         LogId { term: self.after_index(index - 1)[0].term, index }
     }
 
+    /// Whether the base or an entry has this index and this term.
     pub fn contains(&self, id: LogId) -> bool {
         (self.base.index..=self.last().index).contains(&id.index) && self.id(id.index) == id
     }
 
+    /// The entries behind this index, which is at least that of the base.
     pub fn after_index(&self, index: Index) -> &[Entry<C>] {
         &self.entries[index - self.base.index..]
     }
@@ -75,23 +79,29 @@ impl<C> Log<C> {
 
     /// Makes this the last entry. Entries at this index and after it are removed.
     pub fn put(&mut self, index: Index, entry: Entry<C>) {
+        assert!(index <= self.last().index + 1, "entry {index} would leave a gap in the log");
+        assert!(index > self.base.index, "entry {index} is part of a snapshot");
         self.entries.truncate(index - self.base.index - 1);
         //<4
+        //|join // TODO store-join: forget the members of removed entries, and note those of this
+        //|join // one.
+        //<join
         self.members.retain(|(from, _)| *from < index);
         if let Payload::Members(members) = &entry.payload {
             self.members.push((index, members.clone()));
         }
+        //>
         //>
         self.entries.push(entry);
     }
 
     /// Makes this entry the base.
     pub fn discard_up_to(&mut self, index: Index) {
-        let base = self.id(index);
-        self.entries.drain(..index - self.base.index);
         //<4
         self.members.drain(..self.members.partition_point(|(from, _)| *from <= index) - 1);
         //>
+        let base = self.id(index);
+        self.entries.drain(..index - self.base.index);
         self.base = base;
     }
 }

@@ -16,40 +16,63 @@ use super::election::ELECTION_TICKS;
 use super::log::{LogId, Members, Payload};
 use super::message::{Body, Snapshot};
 use super::replication::{Leader, Progress};
-use super::{Raft, Role};
+use super::{Data, Raft, Role};
 
 /// A leader takes no commands for so long while it hands over, and tries it only so often.
 const HANDOVER_TICKS: u32 = 4;
 const BETWEEN_HANDOVERS_TICKS: u32 = 16;
 
-impl<C: Clone, S: Clone + Default> Raft<C, S> {
+impl<C: Data, S: Data + Default> Raft<C, S> {
     /// Takes the next step towards these members, of which the first should lead. A leader calls
     /// this in each tick.
     pub fn move_towards(&mut self, wanted: &Members) {
         let fit = self.watch_followers(wanted);
         let mut members = self.log.members().clone();
+        //|join // TODO store-join: if the rules allow a change, add a machine of `fit`.
+        //|leave // TODO store-leave: when all wanted ones are members, remove another one. If only
+        //|leave // the leader is left to go, or is not the first, call `prefer` with the first of `fit`.
+        //<join
         if !self.has_committed() || *self.log.members_at(self.commit) != members {
             return;
         }
-        let Role::Leader(leader) = &mut self.role else { return };
-        let is_old = |member: &NodeId| !wanted.contains(member) && *member != self.id;
         if let Some(newcomer) = fit.iter().find(|it| !members.contains(it)) {
             members.push(*newcomer);
-        } else if wanted.iter().any(|it| !members.contains(it)) {
-            return;
-        } else if let Some(old) = members.iter().position(is_old) {
-            members.remove(old);
-        } else {
-            let better = fit.first().filter(|best| **best != self.id);
-            leader.successor = leader.successor.or(better.map(|better| (*better, 0)));
+            return self.change_members(members);
+        }
+        //>
+        //<leave
+        if wanted.iter().any(|it| !members.contains(it)) {
             return;
         }
-        story::decided(|| format!("changes the members {:?} to {members:?}", self.log.members()));
+        if let Some(old) = members.iter().position(|it| !wanted.contains(it) && *it != self.id) {
+            members.remove(old);
+            self.change_members(members);
+        } else if let Some(best) = fit.first().filter(|best| **best != self.id) {
+            self.prefer(*best);
+        }
+        //>
+    }
+
+    /// Appends an entry with these members. They count at once.
+    #[track_caller]
+    fn change_members(&mut self, members: Members) {
         self.append(Payload::Members(members));
+        story::decided(|| format!("changes the members to {:?}", self.log.members()));
+    }
+
+    /// Chooses a successor, unless one was chosen a moment ago. For a few ticks, the leader takes
+    /// no commands, so that the successor can catch up.
+    fn prefer(&mut self, successor: NodeId) {
+        if let Role::Leader(leader) = &mut self.role {
+            leader.successor.get_or_insert((successor, 0));
+        }
     }
 
     /// Deletes the state, if this committed entry shows that the machine is no member any more.
     pub fn release(&mut self, last: LogId, members: Members) {
+        //|balance // TODO store-balance: keep the term and the vote. `restore` an empty state at
+        //|balance // `last`, without `has_state`.
+        //<balance
         // With a later entry, the machine may be on its way back into the group.
         if !self.has_state || members.contains(&self.id) || self.log.last() > last {
             return;
@@ -60,6 +83,7 @@ impl<C: Clone, S: Clone + Default> Raft<C, S> {
         story::decided(|| format!("deletes its copy of the shard of {members:?}"));
         (self.role, self.has_state) = (Role::Follower { leader: None }, false);
         self.restore(Snapshot { last, members, state: S::default() });
+        //>
     }
 
     pub fn has_state(&self) -> bool {
@@ -77,12 +101,15 @@ impl<C: Clone, S: Clone + Default> Raft<C, S> {
 
     /// Tells a follower to take over, if it is the successor and has the whole log.
     pub(super) fn hand_over_to(&mut self, follower: NodeId) {
+        //|leave // TODO store-leave: send `Body::TakeOver`. Each answer of a follower calls this.
+        //<leave
         if let Role::Leader(leader) = &self.role
             && leader.successor.is_some_and(|(successor, _)| successor == follower)
             && leader.followers[&follower].matched == self.log.last().index
         {
             self.send(follower, Body::TakeOver);
         }
+        //>
     }
 
     /// Replicates to the members and to the wanted machines. Returns the wanted ones that keep up.
