@@ -7,8 +7,7 @@
 
 use std::hash::Hash;
 
-use crate::opaque::OpaqueNode;
-use crate::{Context, EventId, Finding, Fingerprint, NodeId, Time};
+use crate::{EventId, Finding, Fingerprint, NodeId, Time};
 
 /// The term, the vote and the log of one replica. A store that reports it gets verdicts such as
 /// "two leaders in term 1: n3 voted twice, and restarted in between".
@@ -107,16 +106,6 @@ impl Status {
     #[must_use]
     pub fn state(self, applied: usize, state: &impl Hash) -> Self {
         Self { state: Some((applied, Fingerprint::of(state).0)), ..self }
-    }
-
-    /// Whether anybody reads reports. A real server can save the work.
-    pub fn is_wanted<N: OpaqueNode>(cx: &Context<N>) -> bool {
-        cx.parameter(JUDGED, 1) > 0
-    }
-
-    /// Hands it to the judge.
-    pub fn report<N: OpaqueNode>(self, cx: &mut Context<N>) {
-        cx.statuses().push(self);
     }
 }
 

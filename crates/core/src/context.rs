@@ -8,7 +8,7 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::consensus::Status;
+use crate::consensus::{JUDGED, Status};
 use crate::fixed_point::exponential;
 use crate::opaque::{OpaqueDisk, OpaqueNode, Response};
 use crate::place::{Layout, Meters, Place};
@@ -638,5 +638,17 @@ impl Iterator for Peers {
         }
         self.next += 1;
         Some(NodeId(self.next - 1))
+    }
+}
+
+impl Status {
+    /// Whether anybody reads reports. A real server can save the work.
+    pub fn is_wanted<N: OpaqueNode>(cx: &Context<N>) -> bool {
+        cx.parameter(JUDGED, 1) > 0
+    }
+
+    /// Hands it to the judge.
+    pub fn report<N: OpaqueNode>(self, cx: &mut Context<N>) {
+        cx.statuses().push(self);
     }
 }

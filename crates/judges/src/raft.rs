@@ -51,6 +51,8 @@ struct Group {
     memberships: BTreeSet<Vec<NodeId>>,
     causes: Vec<Breach>,
     harm: Option<Breach>,
+    /// The last change of a status that has found a steady leader.
+    steady_at: Option<Time>,
 }
 
 #[derive(Default)]
@@ -164,6 +166,9 @@ impl Groups {
 
 impl Group {
     fn check(&mut self, node: NodeId, at: At, new: Status) {
+        let since = self.leader().and_then(|it| it.2.leads_since);
+        self.steady_at =
+            since.filter(|it| at.0 >= *it + ms(STEADY_MS)).and(Some(at.0)).or(self.steady_at);
         let replica = self.replicas.entry(node).or_default();
         let (crash, doubtful) = (replica.crash.take(), std::mem::take(&mut replica.doubtful));
         let (old, old_at) = replica.synced.take().unwrap_or((Status::default(), at));
@@ -209,6 +214,10 @@ impl Group {
 
     /// What a group lacks that should have had one leader for a while.
     fn unsteady(&self, now: Time) -> Option<String> {
+        // A few lost heartbeats can begin an election at any time.
+        if self.steady_at.is_some_and(|at| now < at + ms(2 * STEADY_MS)) {
+            return None;
+        }
         let Some((node, status, replica)) = self.leader() else { return self.standstill() };
         let term = status.term;
         if let Some(since) = replica.leads_since.filter(|it| now < *it + ms(STEADY_MS)) {

@@ -35,6 +35,7 @@ pub struct SmallCluster {
     duplicates: Budget,
     crashes: Budget,
     partitions: Budget,
+    impatience: Budget,
     alike: Budget,
     liars: Vec<NodeId>,
     lies: Budget,
@@ -133,6 +134,7 @@ impl SmallCluster {
             lies,
             liars: self.liars.clone(),
             partitions: self.partitions,
+            impatience: self.impatience,
             clocks: self.clocks.or(clocks),
             ..Bounds::calm()
         }
@@ -191,6 +193,7 @@ impl Default for SmallCluster {
             skew: 1,
             clocks: None,
             partitions: Bounds::calm().partitions,
+            impatience: Bounds::calm().impatience,
             states: 0,
             last: false,
         }

@@ -41,7 +41,7 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     ("crates/lab/src/search/campaign/each_seed.rs", &["std::thread"], "the same"),
     (
         "crates/splitbrain/src/course/watchdog.rs",
-        &["std::thread", "std::process", "env::"],
+        &["std::thread", "std::process", "env::var", "thread::"],
         "only time shows that a handler never returns; a run that ends is not affected",
     ),
     ("crates/network/src/framing.rs", &["std::process"], "the exit status of a `main` function"),

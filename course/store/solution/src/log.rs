@@ -17,7 +17,8 @@ const LOG: &str = "log";
 /// The next log, until it is complete.
 const DRAFT: &str = "log.new";
 const HEADER: usize = 20;
-/// The length in a frame that has no record, and only vouches for the frames before it.
+/// The length in a frame that has no record, and only vouches for the frames before it. The
+/// text of `store-compaction` says what it is good for.
 const SEAL: u32 = u32::MAX;
 
 pub struct Log {
@@ -108,6 +109,7 @@ impl WriteAheadLog for Log {
 
 /// Adds the frame of a record to `out`. `synced` is the durable length of the file.
 fn encode(record: &[u8], synced: u64, out: &mut Vec<u8>) -> io::Result<()> {
+    //|damage // TODO store-damage: give the header the checksum of the record.
     //|log // TODO store-log: write a `Header`, and the record. Until the next step, `sum` can be 0.
     //|log Ok(())
     //<log
@@ -125,6 +127,7 @@ fn encode(record: &[u8], synced: u64, out: &mut Vec<u8>) -> io::Result<()> {
 
 /// The records before the first bad frame, and the offset at which the good frames end.
 fn decode(bytes: &[u8]) -> (Vec<Vec<u8>>, usize) {
+    //|damage // TODO store-damage: also stop at a record that does not have its checksum.
     //|log // TODO store-log: read headers and records, until one of them is incomplete.
     //|log (Vec::new(), 0)
     //<log
@@ -163,6 +166,7 @@ fn was_synced(bytes: &[u8], bad: usize) -> bool {
 impl Header {
     /// Adds its `HEADER` bytes to `out`.
     fn write(&self, out: &mut Vec<u8>) {
+        //|damage // TODO store-damage: the last four bytes are the checksum of the others.
         //|log // TODO store-log: write the three fields with `to_le_bytes`, and for now four zeros.
         //<log
         let start = out.len();
@@ -179,6 +183,7 @@ impl Header {
     /// The header with which these bytes begin, if it is whole. Zeros are none: the checksum of
     /// sixteen zeros is not 0.
     fn read(bytes: &[u8]) -> Option<Self> {
+        //|damage // TODO store-damage: check the header's own checksum.
         //|log // TODO store-log: read what `write` has written.
         //|log None
         //<log

@@ -139,6 +139,10 @@ impl Node for Machine {
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
+        // The logs of many groups would fit on no screen.
+        if let [only] = &self.replicas[..] {
+            only.show_log(shapes);
+        }
         self.replicas.iter().for_each(|replica| replica.show(shapes));
     }
 }

@@ -1,7 +1,7 @@
 //! `splitbrain adopt STAGE --interface`: our types and empty functions, around the learner's work.
 //!
-//! IDEA        The interface of a later stage is that of the earlier one, with more lines. These are
-//!             merged into the learner's files, as git merges a branch.
+//! IDEA        The interface of a later stage is that of the earlier one, with more lines. These
+//!             are merged into the learner's files, as git merges a branch.
 //! RULES       No line that a later stage adds is inside a function that the learner has written.
 //! READ NEXT   merge.rs
 

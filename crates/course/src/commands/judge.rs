@@ -56,13 +56,7 @@ impl Job<'_> {
             Some(None) => false,
             Some(Some(step)) => {
                 tell(step);
-                match step {
-                    Step::Running(done, worlds) => done >= worlds,
-                    Step::Building
-                    | Step::Preparing(..)
-                    | Step::Shrinking
-                    | Step::Exploring(..) => true,
-                }
+                !matches!(step, Step::Running(done, worlds) if done < worlds)
             }
             None => {
                 if let Ok(mut printed) = printed.lock() {

@@ -105,9 +105,10 @@ fn proofs(exercise: &Exercise) -> String {
         _ = match proof {
             Proof::Clusters(more) => {
                 let (own, limits) = (&exercise.clusters, placed(more));
-                let is_same = more.deployments == own.deployments && limits == placed(own);
+                let is_same = more.deployments == own.deployments
+                    && limits.iter().all(|it| placed(own).contains(it));
                 let limits = match is_same && !limits.is_empty() {
-                    true => " The limits are the same.\n".into(),
+                    true => " Their limits are the same.\n".into(),
                     false => format!("\n{}", named_limits(more, |_| last)),
                 };
                 write!(
@@ -277,7 +278,7 @@ fn told(exercise: &Exercise, clusters: &Clusters, limits: &[Limit]) -> String {
             }
             (_, faults) => format!(". In some of them ({}): {faults}", names(rough())),
         };
-        return format!("{} clusters{kinds}{also}{costs}", seeds.end - seeds.start);
+        return format!("{}{kinds}{also}{costs}", plural(seeds.end - seeds.start, "cluster"));
     }
     let faults = if parts.is_empty() { "nothing goes wrong".into() } else { parts.join("; ") };
     let count = seeds.end - seeds.start;

@@ -77,6 +77,14 @@ fn correct_replicas_are_accepted() {
         Synced(2, (2, Some(2), true, &[1, 2], 0)),
     ];
     check(&unseen, "");
+    // A candidate's first attempt is lost, and it stands in the same term with a longer log.
+    let again = [
+        Lost(3, (2, Some(3), false, &[], 0)),
+        Synced(3, (1, None, false, &[1], 0)),
+        Synced(3, (2, Some(3), false, &[1], 0)),
+        Synced(2, (2, Some(3), false, &[1], 0)),
+    ];
+    check(&again, "");
 }
 
 #[test]
@@ -162,4 +170,13 @@ fn a_leader_is_steady_when_all_have_followed_it_for_a_while() {
     assert!(said(&[follows], 500).contains("the elections go on"));
     assert!(said(&[], 2_000).contains("n3 stays in term 0"));
     assert!(said(&[Crash(1)], 2_000).starts_with("nobody leads: n2 has voted for n1 in term 1"));
+    let mut judge = after(&[follows]);
+    judge.on_reports(
+        NodeId(2),
+        (Time::ZERO + ms(3_000), None),
+        vec![status((2, Some(3), false, &[1], 0))],
+    );
+    judge.on_synced(NodeId(2));
+    let has_finding = |now| !judge.findings(Time::ZERO + ms(now), true).is_empty();
+    assert!(!has_finding(3_100) && has_finding(5_100), "a new election may take a while");
 }

@@ -38,7 +38,9 @@ impl Votes {
         }
         self.reported.extend(new.vote.map(|vote| (new.term, vote, node)));
         if new.vote == Some(node) {
-            self.logs.entry((new.term, node)).or_insert_with(|| new.last_before(new.term));
+            // After a crash has undone its vote, it may stand in this term again.
+            let end = self.logs.entry((new.term, node)).or_default();
+            *end = new.last_before(new.term).max(*end);
         }
         self.led.extend(new.leads.then_some(new.term));
     }

@@ -119,6 +119,9 @@ pub struct Order {
     /// The node that is then removed for ever, with its disk.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub removes: Option<NodeId>,
+    /// A node that dies with its disk in the moment in which the other one is removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dies: Option<NodeId>,
 }
 
 impl Part {
@@ -259,7 +262,11 @@ impl Deployment {
             limit.phase.iter().try_for_each(|phase| known("phase", phase, &phases))?;
         }
         for order in &self.orders {
-            let mut named = [Some(order.to), order.adds, order.removes].into_iter().flatten();
+            let mut named =
+                [Some(order.to), order.adds, order.removes, order.dies].into_iter().flatten();
+            if order.dies.is_some() && order.removes.is_none() {
+                return Err("an order has `dies` only together with `removes`".into());
+            }
             if let Some(node) = named.find(|node| node.0 >= nodes) {
                 return Err(format!("an order names {node}, but there are only {nodes} nodes"));
             }

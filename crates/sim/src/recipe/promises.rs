@@ -47,6 +47,7 @@ impl Recipe {
         self.duties = duties.into();
         // Any early message could pass for a vote, unless a node is cut off from the start.
         if duties.contains(&Duty::BeElected)
+            && !duties.contains(&Duty::OnlyElect)
             && self.seed % DIVIDED_EVERY == DIVIDED_EVERY - 1
             && let Some(first) =
                 self.faults.iter().position(|it| it.fault.kind() == FaultKind::Partition)

@@ -352,8 +352,7 @@ impl<'a> World<'a> {
         if detail == Detail::Verdict {
             cluster.omit_remarks();
         }
-        let config = &recipe.config;
-        let key = recipe.key();
+        let (config, key) = (&recipe.config, recipe.key());
         let (duration, settle) = (nanos(config.duration), nanos(config.settle));
         let planned = recipe.operations.iter().chain(&recipe.health_check);
         let clients = planned.map(|plan| plan.client + 1).max().unwrap_or(0);

@@ -82,6 +82,18 @@ impl Command {
     pub fn is_read(&self) -> bool {
         matches!(self, Self::Execute(ops) if ops.iter().all(Op::is_read))
     }
+
+    /// A few letters for a drawing of the log.
+    pub fn words(&self) -> String {
+        let words = |op: &Op| match op {
+            Op::Write { key, value } => format!("{key}={}", value.trim_end()),
+            _ => format!("{op:?}"),
+        };
+        match self {
+            Self::Execute(ops) => Vec::from_iter(ops.iter().map(words)).join(", "),
+            _ => format!("{self:?}"), //<4
+        }
+    }
 }
 
 impl fmt::Debug for CallId {

@@ -19,7 +19,8 @@ pub type Disk = Wal<u32, (Group, Record<Call, Shard>)>;
 
 /// Restores the replicas. Returns the number of this start.
 pub fn recover(disk: &mut Disk, replicas: &mut [Replica]) -> u32 {
-    //|machine // TODO store-machine: hand each record of `disk.log()` to `redo` of its group's Raft.
+    //|machine // TODO store-machine: hand each record of `disk.log()` to `redo` of its group's
+    //|machine // Raft.
     //<machine
     for (group, record) in disk.log() {
         replicas[*group].raft.redo(record.clone());

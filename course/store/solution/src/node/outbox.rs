@@ -102,7 +102,9 @@ impl Outbox {
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Raft(group, message) => write!(f, "{:?} in group {group}", message.body),
+            Self::Raft(group, message) => {
+                write!(f, "{:?} in term {} of group {group}", message.body, message.term)
+            }
             Self::Call(group, call) => write!(f, "{:?} for group {group}", call.command),
             Self::Answer(id, answer) => write!(f, "Answer({answer:?} to {id:?})"),
             Self::Redirect(id, leader) => write!(f, "Redirect({id:?} to {leader:?})"),

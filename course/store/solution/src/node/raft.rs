@@ -17,7 +17,7 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 
 use splitbrain::store::Status;
-use splitbrain::{NodeId, story};
+use splitbrain::{NodeId, Shapes, story};
 
 pub use durable::Record;
 pub use election::ELECTION_TICKS;
@@ -158,6 +158,20 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
         let status = status.members(self.log.members().iter().copied()).commit(self.commit);
         let status = status.snapshot(self.log.base.index, self.log.base.term).log(terms);
         state.into_iter().fold(status, |status, state| status.state(self.applied, state))
+    }
+
+    /// Draws the term and the log, with these words for a command.
+    pub fn show(&self, shapes: &mut Shapes, words: impl Fn(&C) -> String) {
+        let entries = self.log.after_index(self.log.base.index).iter().map(|entry| {
+            let words = match &entry.payload {
+                Payload::Noop => String::new(),
+                Payload::Command(command) => words(command),
+                Payload::Members(members) => format!("{members:?}"), //<4
+            };
+            (entry.term, words)
+        });
+        shapes.value("term", self.term);
+        shapes.log("log", self.log.base.index as u64 + 1, entries, self.commit as u64);
     }
 
     /// Raises the commit index. It never falls.

@@ -52,7 +52,8 @@ impl Replica {
         if !self.raft.takes_commands() {
             return self.redirect(call.id, outbox);
         }
-        //|reads // TODO store-reads: let a read wait in `reads`, for a round that begins from now on.
+        //|reads // TODO store-reads: let a read wait in `reads`, for a round that begins from now
+        //|reads // on.
         //<reads
         if call.command.is_read() {
             return self.reads.push_back((self.raft.confirm_leadership(), call));
@@ -111,6 +112,10 @@ impl Replica {
         let state = state.filter(|_| self.raft.has_state()); //<4
         let before = self.reported.replace(self.raft.summary());
         (before != self.reported).then(|| self.raft.status(self.group, state))
+    }
+
+    pub fn show_log(&self, shapes: &mut Shapes) {
+        self.raft.show(shapes, |call| call.command.words());
     }
 
     pub fn show(&self, shapes: &mut Shapes) {

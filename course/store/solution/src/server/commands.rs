@@ -61,7 +61,9 @@ impl Query {
             ("PING", []) => (Shape::Fixed(Reply::Status("PONG")), Vec::new()),
             ("PING", &[text]) => (Shape::Fixed(Reply::Value(Some(text.into()))), Vec::new()),
             ("GET", &[key]) => (Shape::Value, vec![Op::Read { key: key.into() }]),
-            //|commands ("SET", [_, _]) => (Shape::Fixed(Reply::Status("OK")), vec![write(arguments)]),
+            //|commands ("SET", [_, _]) => {
+            //|commands     (Shape::Fixed(Reply::Status("OK")), vec![write(arguments)])
+            //|commands }
             //|commands // TODO store-commands: the other commands.
             //<commands
             ("MGET", [_, ..]) => (Shape::Values, keys.map(|key| Op::Read { key }).collect()),

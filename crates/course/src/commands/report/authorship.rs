@@ -1,8 +1,8 @@
 //! How much of a program, or of a design note, is the learner's.
 //!
-//! IDEA        A token is the course's if it stands in a row of tokens that a skeleton, an interface
-//!             or one of our solutions has, too, however it came there. In a row, each name counts
-//!             only by where it has stood before. So renaming changes nothing.
+//! IDEA        A token is the course's if it stands in a row of tokens that a skeleton, an
+//!             interface or one of our solutions has, too, however it came there. In a row, each
+//!             name counts only by where it has stood before. So renaming changes nothing.
 //! CAVEATS     It cannot see code from elsewhere. Everyday rows, such as a list of fields, count as
 //!             ours even in another design.
 //! READ NEXT   tokens.rs

@@ -1,7 +1,7 @@
 //! `splitbrain report --export`: the learner's store as a repository that needs only cargo.
 //!
-//! RULES       Its README leads with the store. Each figure in it was measured on the files that are
-//!             exported. Only a new folder, or an earlier export, is written to.
+//! RULES       Its README leads with the store. Each figure in it was measured on the files that
+//!             are exported. Only a new folder, or an earlier export, is written to.
 //! READ NEXT   exported.rs → playable.rs
 
 use std::fmt::Write as _;
@@ -186,8 +186,8 @@ impl Export {
         )
     }
 
-    /// Copies the files to which this text or the design note leads, and returns the text with their
-    /// new addresses.
+    /// Copies the files to which this text or the design note leads, and returns the text with
+    /// their new addresses.
     fn copy_linked(
         &self,
         text: &str,

@@ -1,7 +1,7 @@
 //! The files of an exported store, apart from its README and its page.
 //!
-//! RULES       The learner's files are at the top, and all that is ours is in `splitbrain/`. That is
-//!             a package with two faces: the runtime for the server, and with the feature
+//! RULES       The learner's files are at the top, and all that is ours is in `splitbrain/`. That
+//!             is a package with two faces: the runtime for the server, and with the feature
 //!             `simulator`, which only tests ask for, the whole library.
 
 use std::fmt::Write as _;

@@ -22,7 +22,7 @@ pub(super) fn page(title: &str, text: &str, claims: &Claims) -> String {
     let commit = |commit: &Option<String>| escaped(commit.as_deref().unwrap_or("none"));
     _ = write!(
         body,
-        "</table>\n<p class=\"quiet\"><span class=\"bar\"><i></i></span> this solution, \
+        "</table>\n<p class=\"quiet\"><span class=\"meter\"><i></i></span> this solution, \
          <span class=\"tick\"></span> the course's solution, full width: the limit</p></details>\n\
          <details><summary>The claims, in machine-readable form</summary>\n\
          <pre id=\"claims\">{}</pre></details>\n\
@@ -67,7 +67,7 @@ fn cost(reading: &Reading, ours: Option<Amount>) -> String {
         format!("<u style=\"left:{}%\" title=\"the course's: {}\"></u>", percent(ours), words(it))
     });
     format!(
-        "<div class=\"cost\"><span class=\"bar\"><i style=\"width:{}%\"></i>{tick}</span> \
+        "<div class=\"cost\"><span class=\"meter\"><i style=\"width:{}%\"></i>{tick}</span> \
          <span>{}<span class=\"quiet\">{}</span></span></div>",
         percent(reading.value),
         escaped(&reading.to_string()),
@@ -85,9 +85,9 @@ vertical-align:top}\
 .medal{display:inline-block;padding:1px 9px;border-radius:10px;font-size:13px;\
 background:var(--vote-reply);color:var(--page)}\
 .medal.open{background:none;color:var(--muted);box-shadow:inset 0 0 0 1px var(--rule)}\
-.cost{font-size:14px;display:flex;align-items:baseline}.cost .bar{flex:none}\
-.bar{display:inline-block;position:relative;width:120px;height:9px;margin-right:8px;\
+.cost{font-size:14px;display:flex;align-items:baseline}.cost .meter{flex:none}\
+.meter{display:inline-block;position:relative;width:120px;height:9px;margin-right:8px;\
 background:var(--grid);border-radius:2px}\
-.bar i{position:absolute;left:0;top:0;bottom:0;width:60%;background:var(--request);border-radius:2px}\
-.bar u,.tick{position:absolute;top:-3px;bottom:-3px;width:2px;background:var(--client)}\
+.meter i{position:absolute;left:0;top:0;bottom:0;width:60%;background:var(--request);border-radius:2px}\
+.meter u,.tick{position:absolute;top:-3px;bottom:-3px;width:2px;background:var(--client)}\
 .tick{display:inline-block;position:static;height:15px;vertical-align:middle}";

@@ -1,7 +1,7 @@
 //! The stage on the page of an exported store: a reader crashes and cuts the learner's own code.
 //!
-//! IDEA        The store and the simulator are compiled to one WebAssembly module. If that fails, as
-//!             without the target, the page has the films of the same scripts instead.
+//! IDEA        The store and the simulator are compiled to one WebAssembly module. If that fails,
+//!             as without the target, the page has the films of the same scripts instead.
 //! RULES       The page is one file that loads nothing, so it works from a clone.
 //! READ NEXT   crates/viewer/web/stage/portfolio.js
 

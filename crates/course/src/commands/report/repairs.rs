@@ -1,5 +1,5 @@
-//! The failures from the journal that the portfolio shows: those about which the learner has written
-//! a note, or else the three that tell most.
+//! The failures from the journal that the portfolio shows: those about which the learner has
+//! written a note, or else the three that tell most.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

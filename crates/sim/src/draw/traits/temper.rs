@@ -104,8 +104,10 @@ fn slow_network(config: &mut Config) {
     config.links.latency = Latency::Exponential { mean: mean * 4 };
 }
 
-const fn lossy_network(config: &mut Config) {
-    config.links.loss.0 *= 5;
+/// Losses never end, and with half of all messages lost, no deadline is fair.
+fn lossy_network(config: &mut Config) {
+    let (lost, all) = (config.links.loss.0, config.links.loss.1);
+    config.links.loss.0 = (lost * 5).min(all * 3 / 10).max(lost);
     config.links.duplicate.0 *= 10;
 }
 

@@ -42,7 +42,7 @@ impl<'a> World<'a> {
         let mut asked = self.recipe.deployment.iter().flat_map(|it| it.asked(nodes));
         let added = asked.find(|node| Some(*node) == order.adds);
         self.in_service.extend(added.filter(|node| !self.in_service.contains(node)));
-        if let Some(gone) = order.removes {
+        for gone in order.removes.into_iter().chain(order.dies) {
             if self.in_service != [gone] {
                 self.in_service.retain(|node| *node != gone);
             }

@@ -2,7 +2,8 @@
 //!
 //! PROBLEM     A node that forgets or ignores a term does harm once in millions of runs.
 //! IDEA        Terms are in the messages. One that leaves after a sync is a promise, so no later
-//!             such message has a smaller one. And only a term as large as its own deposes a leader.
+//!             such message has a smaller one. And only a term as large as its own deposes a
+//!             leader.
 //! CAVEATS     It reads `Debug`, and knows only fields whose names contain `term`. A program that
 //!             calls them otherwise is not checked.
 

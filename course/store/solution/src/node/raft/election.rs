@@ -25,6 +25,7 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
 
     /// One tick of a replica that does not lead. `dice` is drawn anew for each tick.
     pub(super) fn wait_for_leader(&mut self, dice: u32) {
+        //|pre-vote // TODO store-pre-vote: forget a silent leader, and begin with a trial.
         //|election // TODO store-election: count `silence`, and stand at `ELECTION_TICKS + dice`.
         //<election
         self.silence += 1;
@@ -46,6 +47,7 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
         if !self.log.members().contains(&self.id) {
             return;
         }
+        //|pre-vote // TODO store-pre-vote: a trial enters no term.
         //|election // TODO store-election: this is right only for a single machine.
         //|election if self.log.members().len() == 1 {
         //|election     self.enter_term(self.term + 1, Some(self.id));
@@ -98,6 +100,8 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
 
     /// A vote of this term has arrived, for an election or for a trial.
     pub(super) fn on_vote(&mut self, from: NodeId, in_trial: bool) {
+        //|pre-vote // TODO store-pre-vote: after a trial comes the election. Do not mix their
+        //|pre-vote // votes.
         //|election // TODO store-election: count it. With a majority, call `lead`.
         //<election
         let Role::Candidate { is_trial, votes } = &mut self.role else { return };

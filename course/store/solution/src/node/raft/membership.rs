@@ -28,9 +28,11 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
     pub fn move_towards(&mut self, wanted: &Members) {
         let fit = self.watch_followers(wanted);
         let mut members = self.log.members().clone();
-        //|join // TODO store-join: if the rules allow a change, add a machine of `fit`.
+        //|join // TODO store-join: if the rules allow a change, add a machine of `fit`. See
+        //|join // `has_committed`, and `log.members_at` for the commit index.
         //|leave // TODO store-leave: when all wanted ones are members, remove another one. If only
-        //|leave // the leader is left to go, or is not the first, call `prefer` with the first of `fit`.
+        //|leave // the leader is left to go, or is not the first, call `prefer` with the first of
+        //|leave // `fit`.
         //<join
         if !self.has_committed() || *self.log.members_at(self.commit) != members {
             return;

@@ -232,6 +232,7 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
             return self.send(from, Body::Rejected { next, round });
         }
         //>
+        //|repair // TODO store-repair: skip each entry that the log `has`.
         //|append // TODO store-append: store each entry with `change`, and learn what is committed.
         //<append
         for (index, entry) in (previous.index + 1..).zip(entries) {
