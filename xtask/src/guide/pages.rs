@@ -40,6 +40,7 @@ const FAMILIES: [(&str, &str, &[&str]); 9] = [
         "Findings: nodes, protocols and progress",
         &[
             "NODE-",
+            "RAFT-",
             "PROTO-",
             "MACHINE-",
             "CHECK-",

@@ -135,7 +135,7 @@ fn advice(Portfolio { lab, folders, author, design, repairs, .. }: &Portfolio<'_
         text += "It does not name you: add --author NAME.\n";
     }
     if lab.state.splitbrain_url.is_none() {
-        text += "Readers and CI must install splitbrain: add --splitbrain-url URL.\n";
+        text += "Whoever runs 'verify' needs splitbrain: add --splitbrain-url URL.\n";
     }
     for (heading, section) in design::QUOTED.iter().zip(design) {
         if section.is_empty() && folders.iter().any(|it| it.is_step()) {

@@ -239,6 +239,11 @@ async function load(nth) {
   await page.settle();
 }
 
+/** Brings each recorded figure into view, until it has replaced its still. */
+const loadRecorded = () =>
+  page.until(`(it => (it?.closest('details')?.setAttribute('open', ''), it?.scrollIntoView(), !it))(
+    document.querySelector('main img[src*="recorded-"]'))`);
+
 /** Plays a figure with its one control, and then crashes a node. */
 async function play(nth, where) {
   const controls = `[...${STAGE(nth)}.querySelectorAll('.frame :is(button, select, input)')]
@@ -293,6 +298,7 @@ for (const [at, chapter] of chapters.entries()) {
     const bytes = site.bytes + moduleBytes(all[0]);
     if (bytes >= 1e6) wrong.push(`it needs ${bytes} bytes`);
     // A figure that is loaded later would move the buttons of another under the pointer.
+    await loadRecorded();
     for (const nth of all.keys()) await load(nth);
     for (const [nth, piece] of all.entries()) {
       await play(nth, piece.id);
@@ -381,8 +387,9 @@ test('the first page plays by itself, and a prediction is answered', async () =>
 test('a recorded figure plays on the site', async () => {
   await open('sql-races.html');
   // The figures replace their stills in any order, and draw in a later frame.
-  await page.until(`!document.querySelector('main img[src*="recorded-"]')`);
+  await loadRecorded();
   const first = `document.querySelector('.recorded')`;
+  await page.run(`${first}.scrollIntoView()`);
   await page.until(`${first}.querySelector('.rows svg')`);
   await page.run(`${first}.querySelector('.play').click()`);
   await page.until(`${first}.querySelector('.rows svg').checkVisibility()`);

@@ -50,7 +50,8 @@ function animate(still, name) {
 }
 
 /**
- * A recording needs no engine, so it is opened at once. If that fails, its still stays.
+ * A recording needs no engine, so it is opened unasked: on the site, when the reader comes near.
+ * If that fails, its still stays.
  * @type {(still: HTMLElement, address: string) => Promise<void>}
  */
 async function replay(still, address) {
@@ -81,7 +82,9 @@ for (const image of document.querySelectorAll('main img')) {
     still = image.closest('p');
   // mdBook has a second copy of each picture, to enlarge it.
   if (!name || still?.querySelector('img') !== image) continue;
-  if (name.startsWith('recorded-')) void replay(still, `figures/${name}.svg`);
-  else animate(still, name);
+  const open = () => void replay(still, `figures/${name}.svg`);
+  if (!name.startsWith('recorded-')) animate(still, name);
+  else if (engine().isInPage) once(still, { rootMargin: '1000px' }, open);
+  else open();
 }
 document.documentElement.dataset.ready = 'true';
