@@ -138,7 +138,10 @@ fn the_last_medal_of_a_step_needs_the_earlier_steps() {
     assert!(lab.read("repairs/store-log-1/change.diff").contains("-mod old;"));
     lab.says("report", 0, "says nothing under the heading Architecture");
     let readme = lab.read("README.md");
-    assert!(readme.contains("- **0 of ") && readme.contains("adopted from the course"), "{readme}");
+    assert!(
+        readme.contains("- **0 % of the code") && readme.contains("adopted from the course"),
+        "{readme}"
+    );
     lab.says("verify .", 0, "adopted from the course");
 }
 
@@ -164,6 +167,22 @@ fn no_file_of_the_learner_is_lost_by_an_adoption_or_an_update() {
     assert!(own.iter().all(|file| lab.read(file) == "# mine"));
     lab.says("reset store", 0, "kept/5-before-reset");
     assert_eq!(lab.read("kept/5-before-reset/src/node/mine.rs"), "# mine");
+}
+
+#[test]
+fn the_interface_of_a_later_stage_keeps_what_the_learner_has_written() {
+    let lab = Lab::new("lab-of-interfaces");
+    let (raft, todo) = ("store/src/node/raft/election.rs", "// TODO store-replicas");
+    lab.says("adopt one-group --interface", 0, "TODO store-machine");
+    lab.edit(raft, todo, "// my own rule");
+    lab.says("adopt many-groups --interface", 0, "TODO store-shards");
+    assert!(lab.read(raft).contains("// my own rule") && !lab.read(raft).contains(todo));
+    assert!(lab.read("store/src/node/plan.rs").contains("TODO store-shards"));
+    assert!(lab.read("store/stages/many-groups.svg").starts_with("<svg"));
+    lab.says("reset store-replicas --carry", 3, "you have not solved replication");
+    lab.says("report --export inside", 3, "outside of the lab folder");
+    lab.says("report --export ../2fast", 3, "take letters, digits and hyphens");
+    lab.says("report --export ../no-store-yet", 3, "no step of it is done");
 }
 
 #[test]

@@ -46,10 +46,7 @@ fn a_missed_limit_fails_with_its_moment() {
         let result = Test::<Echo>::new().deployment(shop(600).limit(limit)).seeds(0..2).run();
         assert!(!result.is_valid() && result.verdict().findings[0].id == "LOAD-LIMIT");
         let screen = result.to_string();
-        assert!(
-            screen.contains("▲ it goes wrong at 2.") && screen.lines().count() < 24,
-            "{screen}"
-        );
+        assert!(screen.contains("▲ 2s: the load rises") && screen.lines().count() < 24, "{screen}");
         assert!(screen.contains("not served") && screen.contains("█ backlog"), "{screen}");
     }
 }
