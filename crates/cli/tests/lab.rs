@@ -131,10 +131,10 @@ fn the_last_medal_of_a_step_needs_the_earlier_steps() {
     lab.edit("store/src/main.rs", begin, &format!("mod old;\n{begin}{choice}"));
     lab.says("check store-damage", 1, "its last medal also needs store-log");
     lab.says("hint store-damage", 0, "Hint 1 of 3 for WAL-LOST");
-    lab.says("progress", 0, "... **. ...");
+    lab.says("progress", 0, "1 of 3 steps, our version");
     lab.write("store/src/main.rs", &main);
     lab.says("check store-damage", 0, "store-damage");
-    lab.says("progress", 0, "**. *** ...");
+    lab.says("progress", 0, "1 of 3 steps, our version");
     assert!(lab.read("repairs/store-log-1/change.diff").contains("-mod old;"));
     lab.says("report", 0, "says nothing under the heading Architecture");
     let readme = lab.read("README.md");
@@ -182,7 +182,7 @@ fn the_interface_of_a_later_stage_keeps_what_the_learner_has_written() {
     lab.says("reset store-replicas --carry", 3, "you have not solved replication");
     lab.says("report --export inside", 3, "outside of the lab folder");
     lab.says("report --export ../2fast", 3, "take letters, digits and hyphens");
-    lab.says("report --export ../no-store-yet", 3, "no step of it is done");
+    lab.says("report --export ../no-store-yet", 3, "at least one exercise with the medal");
 }
 
 #[test]
