@@ -134,7 +134,7 @@ fn the_last_medal_of_a_step_needs_the_earlier_steps() {
     lab.says("progress", 0, "1 of 3 steps, our version");
     lab.write("store/src/main.rs", &main);
     lab.says("check store-damage", 0, "store-damage");
-    lab.says("progress", 0, "1 of 3 steps, our version");
+    lab.says("progress", 0, "2 of 3 steps, our version");
     assert!(lab.read("repairs/store-log-1/change.diff").contains("-mod old;"));
     lab.says("report", 0, "says nothing under the heading Architecture");
     let readme = lab.read("README.md");
