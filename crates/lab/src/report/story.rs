@@ -47,7 +47,7 @@ use splitbrain_core::{
 use splitbrain_judges::show::visible::{shown, width};
 use splitbrain_sim::LEADS;
 
-use crate::report::evidence::{Evidence, Fate, Flight, Threads};
+use crate::report::evidence::{Evidence, Flight, Threads};
 use bearing::Bearing;
 use decisions::{Citations, room_beside};
 pub(crate) use details::Changes;
@@ -189,15 +189,9 @@ impl<'a> StoryBuilder<'a> {
         let last = EventId(u32::try_from(threads.trace.events.len()).unwrap_or(u32::MAX));
         let answered = operations.iter().filter_map(|id| threads.completed(*id));
         let end = answered.chain(named.iter().copied()).max().unwrap_or(last).min(last);
-        let mut answers = Vec::new();
-        for operation in &operations {
-            let Some(completed) = threads.completed(*operation) else { continue };
-            // The nearest event in the past that is not the client's own is the node's answer.
-            let own = threads.lane(completed);
-            if let Some(answer) = threads.past(completed).find(|id| threads.lane(*id) != own) {
-                answers.push((answer, threads.lane(answer)));
-            }
-        }
+        let answer = |id: &OperationId| answer_before(threads, threads.completed(*id)?);
+        let answers = operations.iter().filter_map(answer).map(|it| (it, threads.lane(it)));
+        let answers = answers.collect();
         let mut facts = threads.trace.facts();
         facts.retain(|(id, _)| id.index() < evidence.operations.len());
         let value = |(id, fact): &(OperationId, Fact)| match fact {
@@ -250,9 +244,9 @@ impl<'a> StoryBuilder<'a> {
         let threads = self.threads;
         let mut last = BTreeMap::new();
         for (id, event) in (0..self.end.0).map(EventId).zip(&threads.trace.events) {
-            let EventKind::Role { text } = event.kind else { continue };
+            let EventKind::Role { .. } = event.kind else { continue };
             last.insert(event.lane, id);
-            if self.answers.is_empty() && LEADS.contains(&threads.trace.text(text)) {
+            if self.answers.is_empty() && self.begins_to_lead(id) {
                 self.last_leader = Some(id);
             }
         }
@@ -295,27 +289,29 @@ impl<'a> StoryBuilder<'a> {
         }
     }
 
+    /// Adds an event in its usual words, with these details, if it has such words.
+    fn tell(&mut self, bearing: Bearing, id: EventId, details: impl IntoIterator<Item = String>) {
+        let Some(sentence) = self.sentence(id) else { return };
+        self.add(bearing, id, &sentence, self.source(id));
+        self.detail(details);
+    }
+
+    /// The line that has sent the message of this event.
+    fn source(&self, event: EventId) -> Option<u32> {
+        self.threads.flight(event)?.source
+    }
+
     /// Adds an event with its message, and with the changes that its handler has made.
     fn add_handler(&mut self, bearing: Bearing, event: EventId) {
-        let Some(sentence) = self.sentence(event) else { return };
-        let source = self.threads.flight(event).and_then(|flight| flight.source);
-        self.add(bearing, event, &sentence, source);
-        self.detail(self.changes.of_handler(event));
+        self.tell(bearing, event, self.changes.of_handler(event));
     }
 
     /// Adds a handler with a remark on what it does, and with the delay of its message.
     fn add_remarked(&mut self, bearing: Bearing, event: EventId, remark: Option<String>) {
-        let Some(sentence) = self.sentence(event) else { return };
-        self.add(bearing, event, &sentence, self.threads.flight(event).and_then(|it| it.source));
-        self.detail(remark);
-        let message: Vec<String> =
-            [self.lateness(event), self.changes.body(event, "")].into_iter().flatten().collect();
-        self.detail((!message.is_empty()).then(|| message.join("; ")));
-        self.detail(
-            self.changes
-                .in_words(event, "")
-                .filter(|_| message.is_empty() || self.changes.has_room()),
-        );
+        let message = joined([self.lateness(event), self.changes.body(event, "")], "; ");
+        let has_room = message.is_none() || self.changes.has_room();
+        let changes = self.changes.in_words(event, "").filter(|_| has_room);
+        self.tell(bearing, event, [remark, message, changes].into_iter().flatten());
     }
 
     /// The lines with the strongest bearing first; of equal ones, the earliest.
@@ -425,12 +421,7 @@ impl<'a> StoryBuilder<'a> {
         self.add_losses();
         self.add_uninformed_nodes();
         self.add_silences();
-        for at in 0..self.threads.trace.events.len() {
-            let id = EventId(u32::try_from(at).unwrap_or(u32::MAX));
-            if id < self.end {
-                self.add_event(id);
-            }
-        }
+        (0..self.end.0).for_each(|id| self.add_event(EventId(id)));
         self.add_last_notes();
         self.add_last_decisions();
         self.add_sources_of_answers();
@@ -442,15 +433,10 @@ impl<'a> StoryBuilder<'a> {
         for at in 0..self.operations.len() {
             let id = self.operations[at];
             let Some(event) = self.threads.completed(id) else { continue };
-            let answer = self
-                .threads
-                .past(event)
-                .find(|id| self.threads.lane(*id) != self.threads.lane(event))
-                .unwrap_or(event);
+            let answer = answer_before(self.threads, event).unwrap_or(event);
             let described = &self.evidence.operations[id.index()];
-            let source = self.threads.flight(answer).and_then(|flight| flight.source);
             let bearing = if Some(answer) == last { Bearing::Obstacle } else { Bearing::Context };
-            self.add(bearing, answer, &answered(described), source);
+            self.add(bearing, answer, &answered(described), self.source(answer));
             // The changes of a request that is answered at once show how the node has stored it.
             let request = self.arrival(id).filter(|it| self.threads.cause(answer) == Some(*it));
             self.detail(request.and_then(|request| self.changes.in_words(request, "")));
@@ -482,7 +468,7 @@ impl<'a> StoryBuilder<'a> {
         let (Some(asked), Some(what)) = (asked, self.sentence(*event)) else { return };
         let changed = changed(&shown(&asked.request, 16), before, after);
         let sentence = changed.as_ref().map(|changed| format!("{what}: {changed}"));
-        let source = self.threads.flight(*event).and_then(|flight| flight.source);
+        let source = self.source(*event);
         match sentence.filter(|sentence| sentence.chars().count() <= SENTENCE) {
             Some(sentence) => self.add(Bearing::Error, *event, &sentence, source),
             None => {
@@ -515,12 +501,14 @@ impl<'a> StoryBuilder<'a> {
             let notes =
                 notes.filter(|note| roles.clone().all(|it| it.cause != threads.cause(*note)));
             for (later, note) in (0..).zip(notes) {
-                let Some(sentence) = self.sentence(note) else { continue };
-                self.add(Bearing::Context, note, &sentence, None);
-                if later == 0 && self.is_long_ago(note) {
-                    self.detail([format!("this is the last note of {}", threads.name(lane))]);
-                }
-                self.detail(self.changes_of_note(note));
+                let is_last = later == 0 && self.is_long_ago(note);
+                let last =
+                    is_last.then(|| format!("this is the last note of {}", threads.name(lane)));
+                self.tell(
+                    Bearing::Context,
+                    note,
+                    last.into_iter().chain(self.changes_of_note(note)),
+                );
             }
         }
     }
@@ -573,10 +561,7 @@ impl<'a> StoryBuilder<'a> {
         let is_request = |flight: &&Flight| {
             self.threads.is_client(flight.from) && self.threads.root(flight.send) == Some(operation)
         };
-        match self.threads.flights.iter().find(is_request)?.fate {
-            Fate::Arrived(arrival) => Some(arrival),
-            Fate::Lost(..) | Fate::Flying => None,
-        }
+        self.threads.flights.iter().find(is_request)?.arrival()
     }
 
     /// The nodes that a chain of messages from this event reached, each with the event in which the
@@ -616,15 +601,13 @@ impl<'a> StoryBuilder<'a> {
             EventKind::Violated { .. } => return self.add_violation(Bearing::Error, id),
             EventKind::Crash { lost, .. } => return self.add_crash(id, lost),
             EventKind::Role { .. } if is_first_role => return,
-            EventKind::Role { text } if self.leads_into_error(id, text) => Bearing::Error,
+            EventKind::Role { .. } if self.leads_into_error(id) => Bearing::Error,
             EventKind::Role { .. } if self.is_last_role_before_answer(id) => Bearing::Context,
             EventKind::Role { .. } if self.last_leader == Some(id) => Bearing::Context,
             EventKind::Role { .. } if self.last_roles.contains(&id) => Bearing::Background,
             EventKind::Note { text } if Remark::is_lie(threads.trace.text(text)) => {
-                return self.add_lie(
-                    if self.concerns(id) { Bearing::Obstacle } else { Bearing::Remote },
-                    id,
-                );
+                let bearing = if self.concerns(id) { Bearing::Obstacle } else { Bearing::Remote };
+                return self.add_lie(bearing, id);
             }
             EventKind::Note { text } if is_no_lie(threads.trace.text(text)) => return,
             EventKind::Note { .. } if self.concerns(id) => Bearing::Background,
@@ -639,9 +622,8 @@ impl<'a> StoryBuilder<'a> {
         };
         if let EventKind::Role { text } = threads.kind(id) {
             self.add_role(bearing, id, threads.trace.text(text));
-        } else if let Some(sentence) = self.sentence(id) {
-            self.add(bearing, id, &sentence, None);
-            self.detail(self.changes_of_note(id));
+        } else {
+            self.tell(bearing, id, self.changes_of_note(id));
         }
     }
 
@@ -679,10 +661,11 @@ impl<'a> StoryBuilder<'a> {
             (0, Some(_)) => Bearing::Context,
             (0, None) => Bearing::Background,
         };
-        if let Some(sentence) = self.sentence(crash) {
-            self.add(bearing, crash, &sentence, None);
-            self.detail(forgotten.into_iter().chain(self.changes.lost_writes(crash, lost)));
-        }
+        self.tell(
+            bearing,
+            crash,
+            forgotten.into_iter().chain(self.changes.lost_writes(crash, lost)),
+        );
     }
 
     /// Whether a run has many crashes, and this one comes before the operations of the finding.
@@ -709,7 +692,7 @@ impl<'a> StoryBuilder<'a> {
 
     /// Whether a node becomes the leader here, and as such contradicts what another node has said.
     /// The vote that has let it lead is then the likely mistake.
-    fn leads_into_error(&self, id: EventId, role: u32) -> bool {
+    fn leads_into_error(&self, id: EventId) -> bool {
         let threads = self.threads;
         let named = self.evidence.findings.first().map_or(&[][..], |it| &it.events);
         let is_conflict = |last: &EventId| {
@@ -717,9 +700,14 @@ impl<'a> StoryBuilder<'a> {
                 && threads.lane(*last) == threads.lane(id)
                 && self.violation(*last).and_then(|it| self.reported(it)).is_some()
         };
-        LEADS.contains(&threads.trace.text(role))
+        self.begins_to_lead(id)
             && self.last_roles.contains(&id)
             && named.last().is_some_and(is_conflict)
+    }
+
+    fn begins_to_lead(&self, id: EventId) -> bool {
+        let is_leader = |role| LEADS.contains(&self.threads.trace.text(role));
+        matches!(self.threads.kind(id), EventKind::Role { text } if is_leader(text))
     }
 
     fn is_last_role_before_answer(&self, id: EventId) -> bool {
@@ -762,6 +750,16 @@ impl<'a> StoryBuilder<'a> {
     }
 }
 
+/// The node's answer for an operation's end: the nearest past event that is not the client's own.
+fn answer_before(threads: &Threads<'_>, completed: EventId) -> Option<EventId> {
+    threads.past(completed).find(|id| threads.lane(*id) != threads.lane(completed))
+}
+
+/// The parts that exist, as one detail.
+fn joined(parts: [Option<String>; 2], separator: &str) -> Option<String> {
+    parts.into_iter().flatten().reduce(|one, other| one + separator + &other)
+}
+
 /// How the answer to a request has changed: `read would lose 7` or `read would get 7, not 3`.
 /// `None` if this needs too much room.
 fn changed(request: &str, before: &str, after: &str) -> Option<String> {
@@ -799,61 +797,72 @@ fn carries(body: &str, value: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use splitbrain_core::{
-        DropReason, End, Event, Finding, Lane, LaneKind, MessageId, MessageText, NodeId, ProcessId,
-        Trace,
+        DropReason, End, Lane, LaneKind, MessageId, MessageText, NodeId, ProcessId, Trace,
     };
 
     use super::*;
+
+    /// A run of n1, n2 and c1. An event has its millisecond, its lane and its cause.
+    fn trace(texts: &[(&str, &str)], events: &[(u64, u16, Option<u32>, EventKind)]) -> Trace {
+        let mut trace = Trace::default();
+        let lanes = [("n1", LaneKind::Node), ("n2", LaneKind::Node), ("c1", LaneKind::Client)];
+        trace.lanes = lanes.map(|(name, kind)| Lane { name: name.into(), kind }).into();
+        for &(label, body) in texts {
+            trace.messages.push(MessageText { label: label.into(), body: body.into() });
+        }
+        for &(at, lane, cause, kind) in events {
+            let at = Time::from_nanos(at * 1_000_000);
+            trace.events.push(Event { at, lane, cause: cause.map(EventId), kind });
+        }
+        trace
+    }
+
+    fn send(to: u16, text: u32) -> EventKind {
+        EventKind::Send { to, message: MessageId(text), source: None }
+    }
+
+    fn deliver(from: u16, text: u32) -> EventKind {
+        EventKind::Deliver { from, message: MessageId(text) }
+    }
+
+    fn lose(to: u16, text: u32) -> EventKind {
+        EventKind::Drop { to, message: MessageId(text), reason: DropReason::Partition }
+    }
+
+    fn operation(node: u16, request: &str, answer: &str, end: End) -> Described {
+        let (process, node, invoked) = (ProcessId(0), NodeId(node), Time::ZERO);
+        let (request, answer) = (request.into(), answer.into());
+        Described { process, node, request, answer, invoked, completed: None, end }
+    }
+
+    /// The story of a finding that names all operations.
+    fn story(trace: &Trace, operations: &[Described], id: &'static str, lines: usize) -> Story {
+        let all = (0..).map(OperationId).take(operations.len());
+        let findings = &[Finding::new(id, "it is wrong").operations(all)];
+        Story::tell(&Evidence { trace, operations, findings, faults: &[] }, lines)
+    }
 
     /// An external program does not record why it sends a message. n1 sends 5 and then 7, and both
     /// messages are lost. A read of n2 lacks 7, so the loss of 5 does not belong in the story.
     #[test]
     fn only_lost_messages_that_carried_the_lost_value_are_shown() {
-        let partition = DropReason::Partition;
-        let mut trace = Trace::default();
-        for (name, kind) in
-            [("n1", LaneKind::Node), ("n2", LaneKind::Node), ("c1", LaneKind::Client)]
-        {
-            trace.lanes.push(Lane { name: name.into(), kind });
-        }
-        let mut event = |lane: u16, kind: EventKind| {
-            let at = Time::from_nanos(trace.events.len() as u64 * 1_000_000);
-            trace.events.push(Event { at, lane, cause: None, kind });
-        };
-        let send = |to, message| EventKind::Send { to, message: MessageId(message), source: None };
-        let deliver = |from, message| EventKind::Deliver { from, message: MessageId(message) };
-        let lose =
-            |to, message| EventKind::Drop { to, message: MessageId(message), reason: partition };
-        event(2, EventKind::Invoke { operation: OperationId(0) });
-        event(0, send(1, 0));
-        event(0, lose(1, 0));
-        event(0, send(1, 1));
-        event(0, lose(1, 1));
-        event(2, EventKind::Complete { operation: OperationId(0) });
-        event(2, EventKind::Invoke { operation: OperationId(1) });
-        event(1, send(2, 2));
-        event(2, deliver(1, 2));
-        event(2, EventKind::Complete { operation: OperationId(1) });
-        let bodies =
-            ["{\"type\":\"tell\",\"message\":5}", "{\"type\":\"tell\",\"message\":7}", "{}"];
-        trace.messages =
-            bodies.map(|body| MessageText { label: "tell".into(), body: body.into() }).into();
-        let operation = |node, request: &str| Described {
-            process: ProcessId(0),
-            node: NodeId(node),
-            request: request.into(),
-            answer: String::new(),
-            invoked: Time::ZERO,
-            completed: None,
-            end: End::Ok,
-        };
-        let operations = [operation(0, "broadcast 7"), operation(1, "read")];
+        let bodies = [r#"{"type":"tell","message":5}"#, r#"{"type":"tell","message":7}"#, "{}"];
+        let events = [
+            (0, 2, None, EventKind::Invoke { operation: OperationId(0) }),
+            (1, 0, None, send(1, 0)),
+            (2, 0, None, lose(1, 0)),
+            (3, 0, None, send(1, 1)),
+            (4, 0, None, lose(1, 1)),
+            (5, 2, None, EventKind::Complete { operation: OperationId(0) }),
+            (6, 2, None, EventKind::Invoke { operation: OperationId(1) }),
+            (7, 1, None, send(2, 2)),
+            (8, 2, None, deliver(1, 2)),
+            (9, 2, None, EventKind::Complete { operation: OperationId(1) }),
+        ];
+        let mut trace = trace(&bodies.map(|body| ("tell", body)), &events);
         trace.add_facts([vec![Fact::Adds(7)]]);
-        let finding =
-            Finding::new("SET-LOST", "7 is lost").operations([OperationId(0), OperationId(1)]);
-        let evidence =
-            Evidence { trace: &trace, operations: &operations, findings: &[finding], faults: &[] };
-        let story = Story::tell(&evidence, 20);
+        let asked = [operation(0, "broadcast 7", "", End::Ok), operation(1, "read", "", End::Ok)];
+        let story = story(&trace, &asked, "SET-LOST", 20);
         let lost: Vec<_> = story.lines.iter().filter(|it| it.sentence.contains("never")).collect();
         assert_eq!(lost.len(), 1, "{story:?}");
         assert_eq!(lost[0].sentence, "tell of n1 never reaches n2: cut off");
@@ -863,63 +872,47 @@ mod tests {
     /// n1 sends an add to n2, misses the answer and sends the add again; n2 counts it twice.
     #[test]
     fn a_value_counted_twice_was_delivered_twice() {
-        let message = MessageId;
-        let mut trace = Trace::default();
-        let lanes = [("n1", LaneKind::Node), ("n2", LaneKind::Node), ("c1", LaneKind::Client)];
-        trace.lanes = lanes.map(|(name, kind)| Lane { name: name.into(), kind }).into();
-        let send = |to, text| EventKind::Send { to, message: message(text), source: None };
-        let deliver = |from, text| EventKind::Deliver { from, message: message(text) };
-        let lose = |to, text| EventKind::Drop {
-            to,
-            message: message(text),
-            reason: DropReason::Partition,
-        };
-        let read = OperationId(0);
+        let more = ("more", r#"{"delta":3}"#);
+        let texts = [more, ("more_ok", "{}"), ("hello", "{}"), ("read_ok", "{}"), more];
         let events = [
-            (0, None, send(1, 0)),
-            (1, Some(0), deliver(0, 0)),
-            (1, Some(1), send(0, 1)),
-            (0, Some(2), lose(0, 1)),
-            (0, None, send(1, 4)),
-            (1, Some(4), deliver(0, 4)),
-            (0, None, send(1, 2)),
-            (1, Some(6), lose(1, 2)),
-            (2, None, EventKind::Invoke { operation: read }),
-            (1, None, send(2, 3)),
-            (2, Some(9), deliver(1, 3)),
-            (2, Some(10), EventKind::Complete { operation: read }),
+            (0, 0, None, send(1, 0)),
+            (1, 1, Some(0), deliver(0, 0)),
+            (2, 1, Some(1), send(0, 1)),
+            (3, 0, Some(2), lose(0, 1)),
+            (4, 0, None, send(1, 4)),
+            (5, 1, Some(4), deliver(0, 4)),
+            (6, 0, None, send(1, 2)),
+            (7, 1, Some(6), lose(1, 2)),
+            (8, 2, None, EventKind::Invoke { operation: OperationId(0) }),
+            (9, 1, None, send(2, 3)),
+            (10, 2, Some(9), deliver(1, 3)),
+            (11, 2, Some(10), EventKind::Complete { operation: OperationId(0) }),
         ];
-        for (at, (lane, cause, kind)) in (0..).zip(events) {
-            let at = Time::from_nanos(at * 1_000_000);
-            trace.events.push(Event { at, lane, cause: cause.map(EventId), kind });
-        }
-        let texts = [
-            ("more", "{\"delta\":3}"),
-            ("more_ok", "{}"),
-            ("hello", "{}"),
-            ("read_ok", "{}"),
-            ("more", "{\"delta\":3}"),
-        ];
-        trace.messages = texts
-            .map(|(label, body)| MessageText { label: label.into(), body: body.into() })
-            .into();
-        let operations = [Described {
-            process: ProcessId(0),
-            node: NodeId(1),
-            request: "read".into(),
-            answer: "6".into(),
-            invoked: Time::ZERO,
-            completed: None,
-            end: End::Ok,
-        }];
+        let mut trace = trace(&texts, &events);
         trace.add_facts([vec![Fact::SeesCount(6)]]);
-        let findings = &[Finding::new("COUNTER-WRONG", "it is 6").operations([read])];
-        let evidence = Evidence { trace: &trace, operations: &operations, findings, faults: &[] };
-        let story = Story::tell(&evidence, 5);
+        let story = story(&trace, &[operation(1, "read", "6", End::Ok)], "COUNTER-WRONG", 5);
         let tells = |text: &str| story.lines.iter().any(|line| line.sentence.starts_with(text));
         assert!(tells("more of n1 reaches n2 again"), "{story:?}");
         assert!(tells("more_ok of n2 never reaches n1"), "{story:?}");
         assert!(!tells("hello"), "{story:?}");
+    }
+
+    /// n1 asks n2 once, and the message is lost. It never asks again, and ten seconds later its
+    /// client still has no answer.
+    #[test]
+    fn a_node_that_asks_only_once_is_shown() {
+        let events = [
+            (0, 2, None, EventKind::Invoke { operation: OperationId(0) }),
+            (0, 2, Some(0), send(0, 0)),
+            (1, 0, Some(1), deliver(2, 0)),
+            (1, 0, Some(2), send(1, 1)),
+            (1, 0, Some(3), lose(1, 1)),
+            (10_000, 1, None, EventKind::Pause),
+        ];
+        let trace = trace(&[("Read", "{}"), ("Ask", "{}")], &events);
+        let story = story(&trace, &[operation(0, "read", "", End::Unknown)], "LIVE-NO-PROGRESS", 5);
+        let said = "last message to or from n1: Ask to n2, lost";
+        assert!(story.lines.iter().any(|line| line.sentence == said), "{story:?}");
     }
 
     #[test]

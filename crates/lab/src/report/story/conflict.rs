@@ -8,7 +8,7 @@ use splitbrain_judges::show::visible::{listed, shown};
 use super::decisions::room_beside;
 use super::details::TEXT;
 use super::excerpt::{excerpt, field_name};
-use super::{Bearing, StoryBuilder, input};
+use super::{Bearing, StoryBuilder, input, joined};
 use crate::report::evidence::{Fate, Flight};
 
 impl StoryBuilder<'_> {
@@ -122,19 +122,17 @@ impl StoryBuilder<'_> {
     /// Adds the arrival of a message on which a node has acted, with the changes that its sender
     /// made for it.
     fn add_vote(&mut self, arrival: EventId, last: EventId) {
-        let (Some(flight), Some(sentence)) = (self.threads.flight(arrival), self.sentence(arrival))
-        else {
-            return;
-        };
-        self.add(Bearing::Flow, arrival, &sentence, flight.source);
+        let Some(flight) = self.threads.flight(arrival) else { return };
+        let counted = joined([self.changes.body(arrival, ""), self.quorum(last)], "; ");
+        self.tell(
+            Bearing::Flow,
+            arrival,
+            counted.into_iter().chain(self.changes_of_sender(flight)),
+        );
         // The receiver has only counted the vote, unless it says more.
         if !self.citations.has_decided(arrival) {
             self.cite(flight.source.map(|it| self.threads.trace.text(it)));
         }
-        let parts = [self.changes.body(arrival, ""), self.quorum(last)];
-        let parts: Vec<String> = parts.into_iter().flatten().collect();
-        self.detail((!parts.is_empty()).then(|| parts.join("; ")));
-        self.detail(self.changes_of_sender(flight));
     }
 
     /// The changes of the handler that has sent a message.

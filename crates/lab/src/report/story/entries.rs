@@ -9,9 +9,8 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{EventId, EventKind};
 use splitbrain_judges::show::visible::listed;
-use splitbrain_sim::LEADS;
 
-use super::{Bearing, StoryBuilder};
+use super::{Bearing, StoryBuilder, joined};
 use crate::report::evidence::Flight;
 use crate::report::shapes::{Holds, LostEntry};
 
@@ -41,19 +40,15 @@ impl<'a> StoryBuilder<'a> {
     fn add_commit(&mut self, entry: &LostEntry, is_dropped: bool) {
         let (threads, index, commit) = (self.threads, entry.index, entry.commit);
         let (copies, logs) = (entry.copies(commit), entry.logs());
-        let bearing = match copies * 2 > logs || is_dropped {
-            false => Bearing::Suspect,
-            true if is_dropped && !self.citations.has_decided(commit) => Bearing::Obstacle,
-            true => Bearing::Obstacle,
-        };
+        let is_right = copies * 2 > logs || is_dropped;
+        let bearing = if is_right { Bearing::Obstacle } else { Bearing::Suspect };
         let sentence = format!(
             "{} commits entry {index}, held by {copies} of {logs} nodes",
             threads.name(threads.lane(commit))
         );
         self.add(bearing, commit, &sentence, None);
-        let parts: Vec<String> =
-            [self.sentence(commit), self.changes.body(commit, "")].into_iter().flatten().collect();
-        self.detail((!parts.is_empty()).then(|| format!("when {}", parts.join(": "))));
+        let input = joined([self.sentence(commit), self.changes.body(commit, "")], ": ");
+        self.detail(input.map(|input| format!("when {input}")));
     }
 
     /// Adds the first handler before `end` that takes the entry out of a log for good. Returns
@@ -99,10 +94,7 @@ impl<'a> StoryBuilder<'a> {
     /// after the commit, or else the leader at that time, if it has not made the commit.
     fn election_without(&self, entry: &LostEntry) -> Option<(EventId, EventId)> {
         let threads = self.threads;
-        let leads = |id: &EventId| match threads.kind(*id) {
-            EventKind::Role { text } => LEADS.contains(&threads.trace.text(text)),
-            _ => false,
-        };
+        let leads = |id: &EventId| self.begins_to_lead(*id);
         let lacks = |id: &EventId| !entry.has(threads.lane(*id), *id);
         let earlier = (0..entry.commit.0)
             .map(EventId)

@@ -16,7 +16,7 @@ use splitbrain_judges::show::visible::shown;
 
 use super::excerpt::{excerpt, field_name};
 use super::places::{Element, numbers};
-use super::{Bearing, StoryBuilder, input};
+use super::{Bearing, StoryBuilder, input, joined};
 
 /// A way has at most so many handlers. The two nearest ones that store the value get a line.
 const STEPS_MAX: usize = 64;
@@ -154,9 +154,7 @@ impl StoryBuilder<'_> {
 
     /// Adds a handler with the parts of its message and of its changes that have the value.
     pub(super) fn add_with_value(&mut self, bearing: Bearing, step: EventId, value: &str) {
-        let Some(sentence) = self.sentence(step) else { return };
-        self.add(bearing, step, &sentence, self.threads.flight(step).and_then(|it| it.source));
-        self.detail(self.changes.about(step, value).into_iter().rev());
+        self.tell(bearing, step, self.changes.about(step, value).into_iter().rev());
     }
 
     /// Adds the messages on which the first and the last answer were given: a node that passes an
@@ -184,9 +182,7 @@ impl StoryBuilder<'_> {
             }
             self.add(bearing, flight.send, &sentence, flight.source);
             let why = input(threads, self.decider(author)).map(|why| format!("after {why}"));
-            let parts: Vec<String> =
-                [why, self.changes.body(flight.send, "")].into_iter().flatten().collect();
-            self.detail((!parts.is_empty()).then(|| parts.join(": ")));
+            self.detail(joined([why, self.changes.body(flight.send, "")], ": "));
         }
     }
 

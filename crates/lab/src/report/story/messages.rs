@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_core::{DropReason, EventId, EventKind, OperationId, SharedSort, Time};
 use splitbrain_judges::show::visible::{clock, listed};
 
-use super::{Bearing, StoryBuilder};
+use super::{Bearing, StoryBuilder, joined};
 use crate::report::evidence::{Fate, Flight};
 
 /// Messages that arrived again: the sender, the receiver, the text; and each further arrival.
@@ -113,10 +113,9 @@ impl StoryBuilder<'_> {
         let copies: Vec<EventId> = copies.copied().filter(|copy| *copy < self.end).collect();
         for copy in copies.iter().filter(|_| copies.len() <= RARE_MAX) {
             let Some(sentence) = self.sentence(*copy) else { continue };
-            let source = threads.flight(*copy).and_then(|flight| flight.source);
             let bearing =
                 if self.changes.of(*copy).is_empty() { Bearing::Hint } else { Bearing::Obstacle };
-            self.add(bearing, *copy, &format!("{sentence} a second time"), source);
+            self.add(bearing, *copy, &format!("{sentence} a second time"), self.source(*copy));
             self.detail(self.changes.of_handler(*copy));
             let is_ignored = self.are_ignored(&BTreeSet::from([*copy]));
             self.detail(is_ignored.then(|| "it has no effect, and gets no answer".into()));
@@ -165,10 +164,11 @@ impl StoryBuilder<'_> {
             if outdated.len() <= 2 * RARE_MAX { Bearing::Obstacle } else { Bearing::Hint };
         outdated.shared_sort();
         for (_, arrival, when) in outdated.into_iter().rev().take(RARE_MAX - 1) {
-            let Some(sentence) = self.sentence(arrival) else { continue };
-            self.add(bearing, arrival, &sentence, threads.flight(arrival).and_then(|it| it.source));
-            let parts = [Some(when), self.changes.in_words(arrival, "")];
-            self.detail([parts.into_iter().flatten().collect::<Vec<_>>().join("; ")]);
+            self.tell(
+                bearing,
+                arrival,
+                joined([Some(when), self.changes.in_words(arrival, "")], "; "),
+            );
             self.detail(self.changes.body(arrival, ""));
         }
     }
@@ -182,8 +182,7 @@ impl StoryBuilder<'_> {
             };
             let [from, to] = [from, to].map(|lane| self.threads.name(lane));
             let sentence = format!("{label} of {from} reaches {to} again{times}");
-            let source = self.threads.flight(arrivals[0]).and_then(|flight| flight.source);
-            self.add(Bearing::Hint, arrivals[0], &sentence, source);
+            self.add(Bearing::Hint, arrivals[0], &sentence, self.source(arrivals[0]));
         }
     }
 

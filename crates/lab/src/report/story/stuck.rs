@@ -8,7 +8,7 @@ use splitbrain_core::{EventId, EventKind, SharedSort, Time};
 use splitbrain_judges::show::visible::{listed, plural, shown};
 
 use super::words::is_signal;
-use super::{Bearing, StoryBuilder};
+use super::{Bearing, StoryBuilder, joined};
 use crate::report::evidence::Flight;
 
 /// The story shows what the nodes do in the last second.
@@ -113,9 +113,7 @@ impl StoryBuilder<'_> {
             let is_answer = flights.first().is_some_and(|flight| threads.is_response(flight));
             let ordinary = if is_answer { Bearing::Obstacle } else { Bearing::Context };
             self.add(if is_futile { bearing } else { ordinary }, group[0], &sentence, source);
-            let parts = [self.changes.body(group[0], ""), remark];
-            let parts: Vec<String> = parts.into_iter().flatten().collect();
-            self.detail((!parts.is_empty()).then(|| parts.join("; ")));
+            self.detail(joined([self.changes.body(group[0], ""), remark], "; "));
         }
     }
 
@@ -178,9 +176,7 @@ impl StoryBuilder<'_> {
                 !is_flood || threads.flight(line.event).map(|it| it.source) != Some(source)
             });
             self.add(Bearing::Obstacle, first, &sentence, source);
-            let parts: Vec<String> =
-                [remark].into_iter().chain(self.changes.body(first, "")).collect();
-            self.detail([parts.join("; ")]);
+            self.detail(joined([Some(remark), self.changes.body(first, "")], "; "));
         }
     }
 

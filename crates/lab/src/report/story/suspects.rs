@@ -213,9 +213,7 @@ impl StoryBuilder<'_> {
         let sentence = operation.filter(|it| it.end == End::Ok).map_or(sentence, answered);
         self.add(Bearing::Suspect, answer.send, &sentence, answer.source);
         self.detail(self.changes.lost_writes(crash, lost));
-        if let Some(sentence) = self.sentence(crash) {
-            self.add(Bearing::Error, crash, &sentence, None);
-        }
+        self.tell(Bearing::Error, crash, None);
     }
 
     /// Whether a handler changes its node. A refusal that waits in an outbox does not count.

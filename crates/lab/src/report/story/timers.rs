@@ -10,11 +10,10 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{EventId, EventKind, Time};
 use splitbrain_judges::show::visible::{clock, listed, plural, shown};
-use splitbrain_sim::LEADS;
 
 use super::details::POSTPONED;
 use super::words::{before_syncs, is_signal};
-use super::{Bearing, StoryBuilder};
+use super::{Bearing, StoryBuilder, joined};
 use crate::report::evidence::{Fate, Flight};
 
 /// The maximum number of stopped timers that get a line.
@@ -57,8 +56,7 @@ impl<'a> StoryBuilder<'a> {
             let sentence = format!("timer {names} of {node} expires, and is never set again");
             self.add(Bearing::Obstacle, event, &sentence, None);
             let sent = self.sent_by(event).next().and_then(|flight| self.sentence(flight.send));
-            let parts: Vec<_> = sent.into_iter().chain(self.changes.in_words(event, "")).collect();
-            self.detail([parts.join("; ")]);
+            self.detail(joined([sent, self.changes.in_words(event, "")], "; "));
         }
     }
 
@@ -66,21 +64,15 @@ impl<'a> StoryBuilder<'a> {
     /// have not prevented it.
     pub(super) fn add_impatient_timer(&mut self) {
         let threads = self.threads;
-        let is_leader = |id: &EventId| match threads.kind(*id) {
-            EventKind::Role { text } => LEADS.contains(&threads.trace.text(text)),
-            _ => false,
-        };
-        let mut leaders = (0..self.end.0).rev().map(EventId).filter(is_leader);
+        let mut leaders = (0..self.end.0).rev().map(EventId).filter(|id| self.begins_to_lead(*id));
         let Some(new) = leaders.next() else { return };
         let Some(old) = leaders.map(|id| threads.lane(id)).find(|it| *it != threads.lane(new))
         else {
             return;
         };
         let Some(expiry) = threads.past(new).find(|id| self.is_timeout(*id)) else { return };
-        let (Some(set), Some(sentence)) = (threads.cause(expiry), self.sentence(expiry)) else {
-            return;
-        };
-        self.add(Bearing::Flow, expiry, &sentence, None);
+        let Some(set) = threads.cause(expiry) else { return };
+        self.tell(Bearing::Flow, expiry, None);
         let lane = threads.lane(expiry);
         let is_heard = |flight: &&Flight| {
             (flight.from, flight.to) == (old, lane)

@@ -13,7 +13,7 @@ use splitbrain_judges::show::visible::listed;
 use super::excerpt::{contains, field_name};
 use super::messages::loss;
 use super::places::Element;
-use super::{Bearing, StoryBuilder, StoryLine};
+use super::{Bearing, StoryBuilder, StoryLine, joined};
 use crate::report::evidence::{Fate, Flight};
 
 /// The number of nodes that a detail names, and of handlers that get a line of their own.
@@ -164,8 +164,7 @@ impl StoryBuilder<'_> {
             Some(_) => format!("no later message to {to} contains {value}"),
             None => format!("{from} has {value}, but no message to {to} contains it"),
         };
-        let parts = [Some(remark), self.changes.body(last.send, value)];
-        self.detail([parts.into_iter().flatten().collect::<Vec<_>>().join("; ")]);
+        self.detail(joined([Some(remark), self.changes.body(last.send, value)], "; "));
         self.detail(last.loss().and_then(|_| self.changes_of_sender(last)).filter(|_| asks));
     }
 
