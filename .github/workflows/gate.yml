@@ -60,6 +60,6 @@ jobs:
         with:
           version: ${{ inputs.rust }}
       - run: .ci/install
-      - run: cargo xtask ci "$PART" ${{ inputs.full && '--full' || '' }}
+      - run: cargo xtask ci "$PART" ${{ inputs.full && '--full' || '--wide' }}
         env:
           PART: ${{ matrix.part }}

@@ -5,11 +5,12 @@
 //!             compute run with the lowest priority beside the others, which often wait.
 //! RULES       A part whose tool is missing fails. A part that tests a sample says so, by a line in
 //!             the file that `SPLITBRAIN_SAMPLED` names; with `--full`, no part does.
-//! READ NEXT   ci/parts.rs → ci/tools.rs → ci/inputs.rs → ci/results.rs
+//! READ NEXT   ci/parts.rs → ci/sample.rs → ci/tools.rs → ci/inputs.rs → ci/results.rs
 
 mod inputs;
 mod parts;
 mod results;
+mod sample;
 mod tools;
 
 use std::env;
@@ -26,6 +27,7 @@ use crate::tree::Tree;
 use inputs::Inputs;
 use parts::{Extent, PARTS, Part};
 use results::{Outcome, Row};
+use sample::Sample;
 
 /// The variable with the file in which a part notes its samples. Only the process of a part has it.
 const SAMPLED: &str = "SPLITBRAIN_SAMPLED";
@@ -49,7 +51,11 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         println!("{}", serde_json::json!(names()));
         return Ok(true);
     }
-    let extent = if has("--full") { Extent::Full } else { Extent::Sample };
+    let extent = match (has("--full"), has("--wide")) {
+        (true, _) => Extent::Full,
+        (false, true) => Extent::Wide,
+        (false, false) => Extent::Sample,
+    };
     let parts = chosen(options);
     if let (true, [part]) = (has(STEPS), &parts[..]) {
         return Ok(plan::follow(part.name, (part.steps)(tree, extent)));
@@ -150,16 +156,20 @@ impl Gate<'_> {
         command.args(["ci", part.name, STEPS]).env(SAMPLED, self.file(part, "sampled"));
         match self.extent {
             Extent::Full => command.arg("--full").env("SLOW", "1"),
+            Extent::Wide => command.arg("--wide").env_remove("SLOW"),
             Extent::Sample => command.env_remove("SLOW"),
         };
         // These would narrow a part, or let it rewrite what it should check.
-        command.env_remove("SPLITBRAIN_BUGS").env_remove("UPDATE");
+        command.env_remove("SPLITBRAIN_BUGS").env_remove(parts::SAMPLE).env_remove("UPDATE");
         Ok(command)
     }
 
     /// Adds the samples of a part that has ended, and remembers its inputs if it has passed.
     fn completed(&self, part: &Part, mut row: Row) -> Result<Row> {
         if self.extent == Extent::Sample {
+            row.samples.extend((part.narrowed)(&Sample::of(self.tree)));
+        }
+        if self.extent != Extent::Full {
             row.samples.extend(part.samples.iter().map(ToString::to_string));
         }
         let noted = fs::read_to_string(self.file(part, "sampled"))?;
@@ -196,7 +206,7 @@ mod tests {
         check("--full --changed", &names());
         check("web --full lint", &["lint", "web"]);
         check("--quick", &["lint", "unit"]);
-        check("--except=lint,unit", &names()[2..]);
+        check("--except=libraries,macos", &names()[2..]);
     }
 
     #[test]

@@ -29,6 +29,7 @@ use crate::listing;
 use crate::tree::Tree;
 use crate::web;
 use links::Chapters;
+pub(crate) use program::figures;
 
 /// The folder of the guide's pages.
 const FOLDER: &str = "guide/src/";
@@ -57,11 +58,11 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     }
     if let Some(program) = &program {
         let pages = texts.iter().filter(|(page, _)| is_run(page));
-        let figures: BTreeSet<_> = pages.flat_map(|(_, text)| program::figures(text)).collect();
+        let shown: BTreeSet<_> = pages.flat_map(|(_, text)| figures(text)).collect();
         ensure!(web::is_installed(tree, "node"), "node is missing: install the package nodejs");
-        let recordings = figures.iter().filter_map(|name| recorded::name(name));
+        let recordings = shown.iter().filter_map(|name| recorded::name(name));
         wrong.extend(recorded::play(tree, &Vec::from_iter(recordings), check)?);
-        for name in figures.into_iter().filter(|name| recorded::name(name).is_none()) {
+        for name in shown.into_iter().filter(|name| recorded::name(name).is_none()) {
             let drawn = program.draw(tree, &format!("{FOLDER}figures/{name}.txt"))?;
             settle(tree, &format!("figures/{name}.svg"), &drawn, check, &mut wrong)?;
         }
@@ -95,7 +96,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 
 /// Scripts and stills that no page shows.
 fn unused_figures(tree: &Tree, texts: &BTreeMap<String, String>) -> Vec<Wrong> {
-    let used: BTreeSet<&str> = texts.values().flat_map(|text| program::figures(text)).collect();
+    let used: BTreeSet<&str> = texts.values().flat_map(|text| figures(text)).collect();
     let files = tree.ending("").filter_map(|file| file.strip_prefix(FOLDER));
     let name = |file: &&str| Some(file.strip_prefix("figures/")?.rsplit_once('.')?.0.to_owned());
     let unused = files.filter(|file| name(file).is_some_and(|name| !used.contains(&*name)));

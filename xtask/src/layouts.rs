@@ -48,12 +48,12 @@ const REMEDY: &str = "See docs/internals/design/builds.md.";
 
 /// The newest layout, with all that needs only the library of `cargo splitbrain`. The other parts
 /// of the gate have the usual layout.
-pub(crate) fn sample(tree: &Tree) -> Vec<Step<'_>> {
+pub(crate) fn newest(tree: &Tree) -> Step<'_> {
     let newest = move || {
         User::new(tree, Way::Newest)?.begins()?;
         Ok(true)
     };
-    vec![Step::call("newest", newest, REMEDY), course(tree)]
+    Step::call("newest", newest, REMEDY)
 }
 
 /// All ways, each with a step of the store.
@@ -72,7 +72,7 @@ pub(crate) fn all(tree: &Tree) -> Vec<Step<'_>> {
 }
 
 /// `cargo xtask course`, with the newest layout.
-fn course(tree: &Tree) -> Step<'_> {
+pub(crate) fn course(tree: &Tree) -> Step<'_> {
     let walk = move || {
         let mut xtask = User::new(tree, Way::Newest)?.command(std::env::current_exe()?);
         Ok(xtask.arg("course").status()?.success())

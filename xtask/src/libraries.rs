@@ -11,6 +11,7 @@ use crate::tree::Tree;
 
 const FOLDER: &str = "libraries";
 const TARGET: &str = "target/libraries";
+const UNOPTIMISED: &str = "--config=profile.dev.opt-level=0";
 
 /// A bug of openraft.
 struct Known {
@@ -58,10 +59,14 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     if has("--known-bugs") {
         return KNOWN.iter().try_fold(true, |is_well, bug| Ok(show(tree, bug)? && is_well));
     }
-    let features: &[&str] =
-        if has("--short") { &["--features", "foca,raft-rs,sources"] } else { &["--all-features"] };
-    let mut test = cargo(tree, FOLDER, &["test", "--locked", "--examples", "--tests"]);
-    Ok(test.args(features).status().context("start cargo")?.success())
+    let chosen: &[&str] = match (has("--sample"), has("--short")) {
+        // These run few clusters, so optimising would take longer than it saves.
+        (true, _) => &[UNOPTIMISED, "--features=foca,sources", "--example=foca", "--test=sources"],
+        (false, true) => &["--features=foca,raft-rs,sources", "--examples", "--tests"],
+        (false, false) => &["--all-features", "--examples", "--tests"],
+    };
+    let mut test = cargo(tree, FOLDER, &["test", "--locked"]);
+    Ok(test.args(chosen).status().context("start cargo")?.success())
 }
 
 /// Runs the same clusters on both releases. Returns whether only the old one fails, in its way.

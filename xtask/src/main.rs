@@ -53,6 +53,8 @@ struct Chore {
 
 const NODES: &[(&str, &str)] = &[
     ("--only=NODES", "only these nodes with their copies, or single copies: `abd,raft/no-sync`"),
+    ("--using=FILES", "only, or also, the nodes with these modules: `raft/log.rs`"),
+    ("--lint", "with these two: lint the modules of the other nodes, too"),
     ("--table", "print the result of each trial, such as the seed that finds a bug"),
     ("--save", "write the missing recipes of planted bugs"),
     ("--recipes", "replay the recipes of planted bugs, but search no clusters for them"),
@@ -69,6 +71,7 @@ const CHORES: [Chore; 19] = [
         options: &[
             ("PART...", "only these parts: see below"),
             ("--except=PARTS", "all parts but these: `unit,web`"),
+            ("--wide", "every node, exercise and page; this takes about twice as long"),
             ("--full", "sample nothing; this takes hours"),
             ("--changed", "skip the parts that have passed with the same inputs"),
             ("--changed=COMMIT", "skip the parts whose inputs are as in this commit"),
@@ -86,6 +89,7 @@ const CHORES: [Chore; 19] = [
             ("--out=FOLDER", "the folder of the site; target/site by default"),
             ("--check", "also play every figure in a browser"),
             ("--sample", "with --check: compare only three nodes with the native program"),
+            ("--only=PAGES", "only the figures of these chapters, and of the tests, can play"),
         ],
         run: site::run,
     },
@@ -217,9 +221,10 @@ const CHORES: [Chore; 19] = [
     },
     Chore {
         name: "libraries",
-        about: "raft-rs, omnipaxos and openraft in the simulator",
+        about: "libraries of other authors, such as raft-rs and openraft, in the simulator",
         options: &[
-            ("--short", "only raft-rs, async nodes, and the sources of randomness"),
+            ("--short", "only raft-rs, foca, async nodes, and the sources of randomness"),
+            ("--sample", "only foca, and the sources of randomness"),
             (
                 "--known-bugs",
                 "three bugs of old releases of openraft, and the releases that fix them",

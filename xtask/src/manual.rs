@@ -53,7 +53,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 }
 
 /// Runs the examples of all pages. Returns whether each prints the text that is shown.
-pub(crate) fn check(tree: &Tree) -> Result<bool> {
+fn check(tree: &Tree) -> Result<bool> {
     check_pages(tree, &pages(tree).collect::<Vec<_>>())
 }
 

@@ -14,6 +14,7 @@ use std::{env, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 
+use crate::guide;
 use crate::tree::{Tree, walked};
 use crate::web::{self, Extent};
 
@@ -44,7 +45,9 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     book::build(tree, &site)?;
     trim_highlighter(&site)?;
     let mut writer = Command::new(program.with_file_name("examples/splitbrain-site"));
-    succeed(writer.current_dir(&tree.root).arg(&site).arg(MODULES))?;
+    let only = options.iter().find_map(|option| option.strip_prefix("--only="));
+    let figures = only.map(|chapters| figures(tree, chapters)).transpose()?;
+    succeed(writer.current_dir(&tree.root).arg(&site).arg(MODULES).args(figures.iter().flatten()))?;
     minify(tree, &site)?;
     trim_pages(&site)?;
     let bytes = modules(tree, &site)?;
@@ -56,7 +59,17 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         );
         return Ok(true);
     }
-    web::test_site(tree, &site, if is_sample { Extent::Sample } else { Extent::Whole })
+    let extent = if is_sample { Extent::Sample } else { Extent::Whole };
+    web::test_site(tree, &site, if only.is_some() { Extent::Built } else { extent })
+}
+
+/// The figures of these chapters, and those that the tests of the site open.
+fn figures(tree: &Tree, chapters: &str) -> Result<Vec<String>> {
+    let mut all = vec![String::from("retry-storm")];
+    for chapter in chapters.split(',').chain(["preface.md", "raft.md", "retries.md"]) {
+        all.extend(guide::figures(&tree.text(&format!("guide/src/{chapter}"))?).map(String::from));
+    }
+    Ok(all)
 }
 
 /// What must be installed before the site can be built, if anything.

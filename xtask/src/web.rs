@@ -22,6 +22,8 @@ const TOOLS: [(&str, &str); 3] = [("node", "nodejs"), ("npm", "npm"), ("chromium
 pub(crate) enum Extent {
     Whole,
     Sample,
+    /// A sample of a site that has only some modules.
+    Built,
 }
 
 /// Checks the scripts. Returns whether nothing is wrong.
@@ -47,6 +49,7 @@ pub(crate) fn test_site(tree: &Tree, site: &Path, extent: Extent) -> Result<bool
     let extent = match extent {
         Extent::Whole => "whole",
         Extent::Sample => "sample",
+        Extent::Built => "built",
     };
     node.env("SPLITBRAIN_SITE_EXTENT", extent);
     passes(node)

@@ -14,7 +14,7 @@ use splitbrain_lab::grade::{Clusters, Exercise, Graded, Medal, Proof, Standing};
 use splitbrain_sim::measures::Limit;
 
 use crate::built::{
-    COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample, program, text,
+    COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow, note_sample, program, text,
 };
 
 /// The maximum number of words in a text: it can be read in ten minutes.
@@ -43,7 +43,7 @@ fn second_solutions() -> impl Iterator<Item = Tested> {
 
 #[test]
 fn skeletons_and_solutions_have_no_warnings() {
-    check_each(skeletons().chain(solutions()).chain(second_solutions()), |tested| {
+    check_all(skeletons().chain(solutions()).chain(second_solutions()), |tested| {
         tested.program.lint(&LIBRARY).map(|()| String::new()).map_err(|why| format!("{why:#}"))
     });
 }

@@ -1,7 +1,8 @@
-//! A part of `cargo xtask site`: `splitbrain-site SITE MODULES`, in the root of the repository.
+//! A part of `cargo xtask site`: `splitbrain-site SITE MODULES [FIGURE...]`, in the repository's
+//! root.
 //!
 //! It adds the scripts and the pieces of the stage to the folder SITE, and writes a cargo workspace
-//! into MODULES, in which each package is one WebAssembly module.
+//! into MODULES, in which each package is one WebAssembly module. With figures, it has only theirs.
 //!
 //! READ NEXT   modules.rs, ../engine/lib.rs
 
@@ -16,12 +17,21 @@ use splitbrain_viewer::pieces::{self, Piece};
 
 fn main() -> Result<()> {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    let [site, workspace] = &words[..] else { bail!("this program is for `cargo xtask site`") };
+    let [site, workspace, figures @ ..] = &words[..] else {
+        bail!("this program is for `cargo xtask site`")
+    };
     let (site, ids) = (Path::new(site), pieces::ids());
     let piece = |id: &String| Piece::built_in(id).context(id.clone());
     let all = ids.iter().map(piece).collect::<Result<Vec<_>>>()?;
     let modules = modules::of(&all)?;
-    modules::write(Path::new(workspace), &modules)?;
+    let is_wanted = |id: &str| {
+        figures.is_empty() || figures.iter().any(|name| id.strip_prefix("figure/") == Some(name))
+    };
+    let wanted = ids.iter().zip(&all).filter(|(id, _)| is_wanted(id));
+    let names = wanted.flat_map(|(_, piece)| modules::names(&modules, piece).into_values());
+    let names: Vec<&str> = names.collect();
+    let built = modules.iter().filter(|module| names.contains(&&*module.name));
+    modules::write(Path::new(workspace), &built.collect::<Vec<_>>())?;
     for (id, piece) in ids.iter().zip(&all) {
         let mut described = json!(piece);
         described["modules"] = json!(modules::names(&modules, piece));

@@ -76,9 +76,9 @@ pub(crate) fn names<'a>(modules: &'a [Module], piece: &'a Piece) -> BTreeMap<&'a
 }
 
 /// Writes the workspace with these modules.
-pub(crate) fn write(folder: &Path, modules: &[Module]) -> Result<()> {
+pub(crate) fn write(folder: &Path, modules: &[&Module]) -> Result<()> {
     modules.iter().try_for_each(|module| package(&folder.join(&module.name), module))?;
-    let needed = |module: &Module| (module.nodes[0].0.workload.replace('-', "_"), module.engine);
+    let needed = |module: &&Module| (module.nodes[0].0.workload.replace('-', "_"), module.engine);
     let engine = engine(&modules.iter().map(needed).collect());
     write_file(&folder.join("engine/lib.rs"), &engine)?;
     write_file(&folder.join("engine/Cargo.toml"), &manifest("engine", "rlib", &[&engine])?)?;

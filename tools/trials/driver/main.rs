@@ -37,6 +37,7 @@ fn trials() -> Result<bool> {
         match argument.split_once('=').unwrap_or((&argument, "")) {
             ("--only", names) => wanted.only = list(names),
             ("--using", files) => wanted.using = list(files),
+            ("--lint", "") => wanted.lints_all = true,
             ("--recipes", "") => wanted.recipes_only = true,
             ("--save", "") => wanted.save = true,
             ("--shrink", "") => wanted.shrinks_all = true,

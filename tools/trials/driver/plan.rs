@@ -18,6 +18,8 @@ pub(crate) struct Wanted {
     pub(crate) only: Vec<String>,
     /// Only the nodes whose programs contain one of these files, such as `raft/log.rs`.
     pub(crate) using: Vec<String>,
+    /// Whether the modules of the other nodes are linted.
+    pub(crate) lints_all: bool,
     /// Whether saved recipes are enough for planted bugs, without the default test.
     pub(crate) recipes_only: bool,
     /// Whether missing recipes are written.
@@ -83,6 +85,9 @@ pub(crate) fn units(all: &[Node], wanted: &Wanted) -> Result<Vec<Unit>> {
         if !chosen.is_empty() {
             let planner = Planner { original, sources, wanted, scenarios: &scenarios };
             units.extend(planner.units(&family, &chosen)?);
+        } else if wanted.lints_all && sources.has_own_modules() {
+            let program = Program::with_commands(original)?;
+            units.push(Unit { linted: Some(program.clone()), program, jobs: Vec::new() });
         }
     }
     Ok(units)

@@ -64,6 +64,9 @@ impl Bench<'_> {
     fn run(&self, Unit { program, jobs, linted }: &Unit) -> Result<Vec<Outcome>> {
         let begun = Instant::now();
         linted.iter().try_for_each(|program| program.lint(&self.library))?;
+        if jobs.is_empty() {
+            return Ok(Vec::new());
+        }
         let file = program.compile(&self.library, self.stop)?.context("stopped")?;
         let compiled = begun.elapsed();
         // A job that saves a recipe comes before those that read it.

@@ -10,7 +10,7 @@ use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde_json::Value;
 
 use super::parts::{Extent, Part};
@@ -51,7 +51,7 @@ impl Inputs {
         let skipping = match changed.map(|rest| rest.strip_prefix('=')) {
             None => Skipping::None,
             Some(None) => Skipping::Passed,
-            Some(Some(commit)) => Skipping::Untouched(changed_since(tree, commit)?),
+            Some(Some(commit)) => Skipping::Untouched(tree.changed_since(commit)?),
         };
         let hashed = |file: &String| Ok((file.clone(), hash(fs::read(tree.root.join(file))?)));
         let compiler = tree.program("rustc", &["-vV"]).output().context("start rustc")?.stdout;
@@ -121,19 +121,6 @@ fn packages(tree: &Tree) -> Result<BTreeMap<String, Vec<Used>>> {
     all.context("cargo's list of packages cannot be read")
 }
 
-/// The files that differ from a commit, with deleted and new ones.
-fn changed_since(tree: &Tree, commit: &str) -> Result<Vec<String>> {
-    let mut files = Vec::new();
-    let changed = ["diff", "--name-only", "--no-renames", "-z", commit, "--"];
-    for arguments in [&changed[..], &["ls-files", "--others", "--exclude-standard", "-z"]] {
-        let output = tree.program("git", arguments).output().context("start git")?;
-        ensure!(output.status.success(), "git does not know the commit {commit}");
-        let list = String::from_utf8_lossy(&output.stdout);
-        files.extend(list.split_terminator('\0').map(String::from));
-    }
-    Ok(files)
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::parts::PARTS;
@@ -153,9 +140,9 @@ mod tests {
         };
         check("crates/core/src/node.rs", &super::super::names().join(" "));
         check("CHANGELOG.md", "lint unit");
-        check("libraries/src/raft_rs.rs", "lint unit libraries");
+        check("libraries/src/raft_rs.rs", "libraries lint unit");
         check("crates/sim/tests/world.rs", "lint unit searches package");
-        check("guide/src/raft.md", "lint unit commands web docs course layouts package");
+        check("guide/src/raft.md", "layouts lint unit commands web docs course package");
     }
 
     #[test]

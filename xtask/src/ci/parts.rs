@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use super::sample::Sample;
 use super::tools::{CLIPPY, NEXTEST, NODE, POSTGRES, PSYCOPG, PYTHON, Tool};
 use crate::chaos;
 use crate::plan::Step;
@@ -23,15 +24,23 @@ pub(super) struct Part {
     pub(super) only_computes: bool,
     /// What it samples without `--full`, besides what its steps note.
     pub(super) samples: &'static [&'static str],
+    /// What it leaves out besides, without `--wide`.
+    pub(super) narrowed: fn(&Sample<'_>) -> Option<String>,
     pub(super) steps: fn(&Tree, Extent) -> Vec<Step<'_>>,
 }
 
 /// How much a part tests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Extent {
+    /// Some nodes, exercises and pages.
     Sample,
+    /// All of them, with a part of their clusters.
+    Wide,
     Full,
 }
+
+/// The variable with the exercises and steps that tests grade. Without it, they grade all.
+pub(super) const SAMPLE: &str = "SPLITBRAIN_SAMPLE";
 
 const EVERY_FILE: &[&str] = &[""];
 /// The learner's programs are linked with the packages that `trials` uses.
@@ -45,6 +54,7 @@ const USUAL: Part = Part {
     needs_programs: true,
     only_computes: false,
     samples: &[],
+    narrowed: |_| None,
     steps: |_, _| Vec::new(),
 };
 
@@ -52,31 +62,21 @@ const USUAL: Part = Part {
 /// beside them.
 pub(super) static PARTS: [Part; 17] = [
     Part {
-        name: "lint",
-        about: "format, house style, citations and clippy",
-        tools: &[Tool::Other("rustfmt", "rustup component add rustfmt"), CLIPPY],
-        needs_programs: false,
-        steps: lint,
-        ..USUAL
-    },
-    Part {
-        name: "unit",
-        about: "cargo test",
-        needs_programs: false,
-        samples: &["for the server: 3,000 of 100,000 damaged logs, 100 of 500 clusters"],
-        steps: |tree, _| vec![Step::run("tests", tree.cargo(&["test", "--no-fail-fast"]), SEED)],
-        ..USUAL
-    },
-    Part {
         name: "libraries",
         about: "libraries and async code of other authors, in the simulator",
         inputs: &["libraries/", "crates/splitbrain/", "docs/test/", "docs/reference/"],
         needs_programs: false,
         only_computes: true,
-        samples: &["2 of 6 libraries"],
+        samples: &["not omnipaxos, openraft, crdts and plumtree"],
+        narrowed: |_| Some("only foca and the sources of randomness; no async node".into()),
         steps: |tree, extent| {
             let remedy = "A library or an async node fails: see docs/test/library.md.";
-            vec![chore(tree, "libraries", libraries::run, extent.either(&["--short"], &[]), remedy)]
+            let options: &[&str] = match extent {
+                Extent::Sample => &["--sample"],
+                Extent::Wide => &["--short"],
+                Extent::Full => &[],
+            };
+            vec![chore(tree, "libraries", libraries::run, options, remedy)]
         },
         ..USUAL
     },
@@ -94,6 +94,44 @@ pub(super) static PARTS: [Part; 17] = [
         ..USUAL
     },
     Part {
+        name: "layouts",
+        about: "a new user's first commands, with each layout of cargo's files",
+        inputs: &[
+            "crates/cli/",
+            "crates/confine/",
+            "crates/linked/",
+            "course/",
+            "guide/",
+            "nodes/",
+        ],
+        needs_programs: false,
+        only_computes: true,
+        samples: &["1 of 3 ways to compile, without the store"],
+        narrowed: |_| Some("no learner's mistakes, and no check of the skeletons by cargo".into()),
+        steps: |tree, extent| match extent {
+            Extent::Sample => vec![layouts::newest(tree)],
+            Extent::Wide => vec![layouts::newest(tree), layouts::course(tree)],
+            Extent::Full => layouts::all(tree),
+        },
+        ..USUAL
+    },
+    Part {
+        name: "lint",
+        about: "format, house style, citations and clippy",
+        tools: &[Tool::Other("rustfmt", "rustup component add rustfmt"), CLIPPY],
+        needs_programs: false,
+        steps: lint,
+        ..USUAL
+    },
+    Part {
+        name: "unit",
+        about: "cargo test",
+        needs_programs: false,
+        samples: &["for the server: 3,000 of 100,000 damaged logs, 100 of 500 clusters"],
+        steps: |tree, _| vec![Step::run("tests", tree.cargo(&["test", "--no-fail-fast"]), SEED)],
+        ..USUAL
+    },
+    Part {
         name: "nodes",
         about: "each built-in node passes, and each planted bug is found",
         tools: &[CLIPPY],
@@ -103,10 +141,30 @@ pub(super) static PARTS: [Part; 17] = [
             "one shrunk bug of each node; a bug's known seed before the others",
             "200 clusters for each bug that the default test misses",
         ],
-        steps: |tree, extent| {
-            let options = extent.either(&[], &["--shrink", "--unnoticed"]);
-            let remedy = "Each line with ✗ names a node and its trial: see nodes/README.md.";
-            vec![chore(tree, "trials", nodes::run, options, remedy)]
+        narrowed: |sample| only(&sample.nodes()),
+        steps: trials,
+        ..USUAL
+    },
+    Part {
+        name: "searches",
+        about: "the engines and the judges, on many clusters, states and histories",
+        tools: &[NEXTEST],
+        inputs: &[
+            "crates/check/",
+            "crates/explore/",
+            "crates/judges/",
+            "crates/lab/",
+            "crates/sim/",
+            "crates/splitbrain/",
+        ],
+        only_computes: true,
+        samples: &["150 of 1,500 random models of the explorer"],
+        steps: |tree, _| {
+            // With fewer packages, their features would differ, and they would be compiled again.
+            let mut examples = tree.cargo(&["test", "--doc", "--profile=dev", "--workspace"]);
+            examples.args(["--", "crates/check/", "crates/judges/"]);
+            let remedy = "An example in the documentation does not do what it says.";
+            vec![tests(tree, "searches", "all()"), Step::run("examples", examples, remedy)]
         },
         ..USUAL
     },
@@ -155,9 +213,15 @@ pub(super) static PARTS: [Part; 17] = [
         inputs: &["crates/cli/", "crates/machine/", "demos/", "docs/test/stack.md"],
         samples: &[
             "2 of 20 repetitions, and 2 to 6 of 200 clusters, of each real server",
-            "1 of the shops' 10 bugs; the shop in Rust is only linted",
+            "at most 1 of the shops' 10 bugs; the shop in Rust is only linted",
         ],
-        steps: |tree, _| vec![tests(tree, "machines", "not test(track::)")],
+        narrowed: |_| Some("not Go, Java, etcd, replicated databases and the shops' bugs".into()),
+        steps: |tree, extent| {
+            let only = extent.narrows(|| (SAMPLE, String::new()));
+            let slowest = extent.narrows(|| format!(" and not test(/{SLOWEST_MACHINES}/)"));
+            let filter = format!("not test(track::){}", slowest.unwrap_or_default());
+            vec![tests_with(tree, "machines", &filter, only)]
+        },
         ..USUAL
     },
     Part {
@@ -171,8 +235,12 @@ pub(super) static PARTS: [Part; 17] = [
             Tool::Debian("mypy", "mypy"),
         ],
         inputs: &["crates/cli/", "crates/machine/", "course/shop/", "demos/shop/"],
-        samples: &["skeletons and solutions only in Rust; 5 of 24 wrong programs"],
-        steps: |tree, _| vec![tests(tree, "machines", "test(track::)")],
+        samples: &["skeletons and solutions only in Rust; one wrong program of an exercise"],
+        narrowed: |sample| only(&sample.shop()),
+        steps: |tree, extent| {
+            let only = extent.narrows(|| ("SPLITBRAIN_BUGS", Sample::of(tree).shop()));
+            vec![tests_with(tree, "machines", "test(track::)", only)]
+        },
         ..USUAL
     },
     Part {
@@ -206,6 +274,7 @@ pub(super) static PARTS: [Part; 17] = [
             "scenarios/",
         ],
         samples: &["the figures of three nodes are compared with the native program"],
+        narrowed: |sample| only(&format!("raft.md,{}", sample.chapters())),
         steps: pages,
         ..USUAL
     },
@@ -231,6 +300,9 @@ pub(super) static PARTS: [Part; 17] = [
             "nodes/",
             "scenarios/",
         ],
+        narrowed: |sample| {
+            only(&format!("the rustdoc of splitbrain,{},{}", sample.chapters(), sample.pages()))
+        },
         steps: docs,
         ..USUAL
     },
@@ -244,7 +316,8 @@ pub(super) static PARTS: [Part; 17] = [
             Tool::Debian("ip", "iproute2"),
         ],
         inputs: &["crates/course/", "tools/trials/", "course/", "docs/reference/", "guide/"],
-        steps: |tree, _| vec![tests(tree, "course", &format!("not ({BUGS}) and not {STORE}"))],
+        narrowed: |sample| only(&sample.exercises()),
+        steps: |tree, extent| graded(tree, &format!("not ({BUGS}) and not {STORE}"), extent),
         ..USUAL
     },
     Part {
@@ -252,7 +325,8 @@ pub(super) static PARTS: [Part; 17] = [
         about: "the planted bugs and the wrong programs of the course miss their medals",
         tools: &[NEXTEST],
         inputs: COURSE,
-        steps: |tree, _| vec![tests(tree, "course", BUGS)],
+        narrowed: |_| Some("only the exercises and steps of the parts course and store".into()),
+        steps: |tree, extent| graded(tree, BUGS, extent),
         ..USUAL
     },
     Part {
@@ -260,48 +334,8 @@ pub(super) static PARTS: [Part; 17] = [
         about: "the steps of the course's last project",
         tools: &[NEXTEST, CLIPPY],
         inputs: &["crates/course/", "crates/cli/", "course/store/", "docs/reference/"],
-        steps: |tree, _| vec![tests(tree, "course", STORE)],
-        ..USUAL
-    },
-    Part {
-        name: "searches",
-        about: "the engines and the judges, on many clusters, states and histories",
-        tools: &[NEXTEST],
-        inputs: &[
-            "crates/check/",
-            "crates/explore/",
-            "crates/judges/",
-            "crates/lab/",
-            "crates/sim/",
-            "crates/splitbrain/",
-        ],
-        samples: &["150 of 1,500 random models of the explorer"],
-        steps: |tree, _| {
-            // With fewer packages, their features would differ, and they would be compiled again.
-            let mut examples = tree.cargo(&["test", "--doc", "--profile=dev", "--workspace"]);
-            examples.args(["--", "crates/check/", "crates/judges/"]);
-            let remedy = "An example in the documentation does not do what it says.";
-            vec![tests(tree, "searches", "all()"), Step::run("examples", examples, remedy)]
-        },
-        ..USUAL
-    },
-    Part {
-        name: "layouts",
-        about: "a new user's first commands, with each layout of cargo's files",
-        inputs: &[
-            "crates/cli/",
-            "crates/confine/",
-            "crates/linked/",
-            "course/",
-            "guide/",
-            "nodes/",
-        ],
-        needs_programs: false,
-        samples: &["1 of 3 ways to compile, without the store"],
-        steps: |tree, extent| match extent {
-            Extent::Sample => layouts::sample(tree),
-            Extent::Full => layouts::all(tree),
-        },
+        narrowed: |sample| only(&sample.steps()),
+        steps: |tree, extent| graded(tree, STORE, extent),
         ..USUAL
     },
     Part {
@@ -330,29 +364,49 @@ pub(super) static PARTS: [Part; 17] = [
 /// Filters of nextest, which divide the tests of the course.
 const BUGS: &str = "test(/^wrong::/) or test(every_bug_dies)";
 const STORE: &str = "test(/^project::/)";
+/// The tests of `machines` that need `--wide`.
+const SLOWEST_MACHINES: &str = "^(go|java|etcd)_is_sound|^a_failover_of_redis|^stack::presets_have";
 
 const SEED: &str = "A failing test that draws a seed prints it: run that test alone first.";
 
 impl Extent {
-    fn either<T>(self, sample: &'static [T], full: &'static [T]) -> &'static [T] {
-        if self == Self::Sample { sample } else { full }
+    /// What makes a step narrow, if it should be.
+    fn narrows<T>(self, by: impl FnOnce() -> T) -> Option<T> {
+        (self == Self::Sample).then(by)
     }
 }
 
-/// Builds the programs that tests, the guide and the README start.
+/// How the last lines of the gate name a sample.
+fn only(names: &str) -> Option<String> {
+    (!names.is_empty()).then(|| format!("only {}", names.replace(',', ", ")))
+}
+
+/// Builds the slow tests, and the programs that they, the guide and the README start.
 pub(super) fn programs(tree: &Tree) -> Command {
     let ours = ["confine", "first", "site", "trials"].map(|name| format!("splitbrain-{name}"));
     let mut build = tree.cargo(&["build", "--workspace", "--bin", "splitbrain"]);
     let started = ["guest", "hopeful", "host", "planted-server", "supervisor"].into_iter();
     build.args(started.chain(ours.iter().map(String::as_str)).flat_map(|it| ["--example", it]));
+    // A part with the lowest priority must not compile here: all others would wait for its lock.
+    build.args(SLOW_TESTS.iter().flat_map(|name| ["--test", name]));
     build
 }
 
 /// The step that runs those tests of one of [`SLOW_TESTS`] which a filter chooses. With nextest,
 /// each test has a process of its own, so that it inherits no file or socket of another test.
 fn tests<'a>(tree: &Tree, target: &str, filter: &str) -> Step<'a> {
+    tests_with(tree, target, filter, None)
+}
+
+/// The same, with a variable of the environment.
+fn tests_with<'a>(
+    tree: &Tree,
+    target: &str,
+    filter: &str,
+    variable: Option<(&str, String)>,
+) -> Step<'a> {
     let mut tests = tree.cargo(&["nextest", "run", "--workspace", "--cargo-profile", "dev"]);
-    tests.args(["--no-fail-fast", "--test", target, "-E", filter]);
+    tests.args(["--no-fail-fast", "--test", target, "-E", filter]).envs(variable);
     // Real servers mostly wait.
     tests.args((target == "servers").then_some("--test-threads=4"));
     Step::run("tests", tests, SEED)
@@ -368,6 +422,26 @@ fn chore<'a>(
 ) -> Step<'a> {
     let options: Vec<String> = options.iter().map(ToString::to_string).collect();
     Step::call(name, move || run(tree, &options), remedy)
+}
+
+fn trials(tree: &Tree, extent: Extent) -> Vec<Step<'_>> {
+    let sample = Sample::of(tree);
+    let [only, using] =
+        [format!("--only={}", sample.nodes()), format!("--using={}", sample.algorithms())];
+    let options: &[&str] = match extent {
+        Extent::Sample => &[&only, &using, "--lint"],
+        Extent::Wide => &[],
+        Extent::Full => &["--shrink", "--unnoticed"],
+    };
+    let remedy = "Each line with ✗ names a node and its trial: see nodes/README.md.";
+    vec![chore(tree, "trials", nodes::run, options, remedy)]
+}
+
+/// The tests of the course that a filter chooses.
+fn graded<'a>(tree: &Tree, filter: &str, extent: Extent) -> Vec<Step<'a>> {
+    let only = extent.narrows(|| Sample::of(tree));
+    let only = only.map(|sample| (SAMPLE, [sample.exercises(), sample.steps()].join(",")));
+    vec![tests_with(tree, "course", filter, only)]
 }
 
 fn lint(tree: &Tree, _: Extent) -> Vec<Step<'_>> {
@@ -413,23 +487,28 @@ fn servers(tree: &Tree, _: Extent) -> Vec<Step<'_>> {
 
 fn pages(tree: &Tree, extent: Extent) -> Vec<Step<'_>> {
     let figure = "A figure does not play in the browser as it should: see docs/look/stage.md.";
+    let only = format!("--only={}", Sample::of(tree).chapters());
+    let options: &[&str] = match extent {
+        Extent::Sample => &["--check", "--sample", &only],
+        Extent::Wide => &["--check", "--sample"],
+        Extent::Full => &["--check"],
+    };
     vec![
         chore(tree, "viewer", web::run, &[], "The scripts of the viewer are in crates/viewer/web."),
-        chore(
-            tree,
-            "site",
-            site::run,
-            extent.either(&["--check", "--sample"], &["--check"]),
-            figure,
-        ),
+        chore(tree, "site", site::run, options, figure),
     ]
 }
 
-fn docs(tree: &Tree, _: Extent) -> Vec<Step<'_>> {
+fn docs(tree: &Tree, extent: Extent) -> Vec<Step<'_>> {
     // These packages contain sources of other packages, whose documentation is checked there.
     let others = ["--exclude", "splitbrain-check-units", "--exclude", "splitbrain-serve-units"];
-    let mut rustdoc = tree.cargo(&["doc", "--no-deps", "--workspace"]);
-    rustdoc.args(others).env("RUSTDOCFLAGS", "-D warnings");
+    let all = [&["--workspace"][..], &others].concat();
+    let mut rustdoc = tree.cargo(&["doc", "--no-deps"]);
+    rustdoc.args(extent.narrows(|| vec!["--package", "splitbrain"]).unwrap_or(all));
+    rustdoc.env("RUSTDOCFLAGS", "-D warnings");
+    let sample = Sample::of(tree);
+    let [pages, chapters] = [sample.pages(), sample.chapters()].map(|it| format!("--only={it}"));
+    let [pages, chapters] = [&*pages, &*chapters].map(|it| Vec::from_iter(extent.narrows(|| it)));
     let output = "Update the output in the page, or correct the program.";
     let texts = "Run `cargo xtask guide`, and correct the texts that it reports.";
     let mut types = tree.program("mypy", &["--strict", "--cache-dir=target/mypy-guide"]);
@@ -440,8 +519,8 @@ fn docs(tree: &Tree, _: Extent) -> Vec<Step<'_>> {
         Step::run("mypy", types, "Correct the types of the recorder, or of a figure's service."),
         Step::run("recorder", recorder, "Correct guide/recorder."),
         Step::call("readme", || readme::check(tree), output),
-        Step::call("manual", || manual::check(tree), output),
-        chore(tree, "guide", guide::run, &["--check"], texts),
+        chore(tree, "manual", manual::run, &pages, output),
+        chore(tree, "guide", guide::run, &[&["--check"], &chapters[..]].concat(), texts),
         Step::run("rustdoc", rustdoc, "A link leads nowhere, or its markup is wrong."),
     ]
 }

@@ -57,9 +57,11 @@ pub(super) fn table(rows: &[Row], wall: Duration) -> String {
     }
     text += &line("in all", "", [wall, rows.iter().filter_map(|row| row.cpu).sum()].map(seconds));
     let samples = rows.iter().flat_map(|row| row.samples.iter().map(|sample| (row.name, sample)));
-    let samples: String = samples.map(|(name, it)| format!("  {name:<10}{it}\n")).collect();
+    let samples: String = samples.map(|(name, it)| wrapped(name, it)).collect();
     if !samples.is_empty() {
-        text += &format!("\nOnly samples were tested here; --full tests all:\n{samples}");
+        text += &format!(
+            "\nOnly samples were tested here; --wide tests more, and --full all:\n{samples}"
+        );
     }
     let failed: Vec<&str> = rows.iter().filter(|row| !row.is_well()).map(|row| row.name).collect();
     let again: Vec<&str> = failed.iter().copied().filter(|name| *name != "build").collect();
@@ -67,6 +69,18 @@ pub(super) fn table(rows: &[Row], wall: Duration) -> String {
         return text + "\nci: passed\n";
     }
     text + &format!("\nci: failed. To repeat what has failed: cargo xtask ci {}\n", again.join(" "))
+}
+
+/// A sample after the name of its part, in lines that fit a terminal.
+fn wrapped(part: &str, sample: &str) -> String {
+    let (mut text, mut line) = (String::new(), format!("  {part:<9}"));
+    for word in sample.split(' ') {
+        if line.len() + word.len() >= 80 {
+            text += &(std::mem::replace(&mut line, " ".repeat(13)) + "\n");
+        }
+        line += &format!(" {word}");
+    }
+    text + &line + "\n"
 }
 
 #[cfg(test)]
@@ -95,7 +109,7 @@ web         FAILED
 bugs        passed       beside        2.0
 in all                      3.0        4.0
 
-Only samples were tested here; --full tests all:
+Only samples were tested here; --wide tests more, and --full all:
   bugs      1 of 9
 
 ci: failed. To repeat what has failed: cargo xtask ci lint web

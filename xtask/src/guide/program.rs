@@ -128,7 +128,7 @@ impl Program {
 }
 
 /// The names of the figures of a page: `abd` for `![...](figures/abd.svg)`.
-pub(super) fn figures(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn figures(text: &str) -> impl Iterator<Item = &str> {
     let pictures = text.lines().filter(|line| line.starts_with("!["));
     pictures.filter_map(|line| line.rsplit_once("](figures/")?.1.strip_suffix(".svg)"))
 }

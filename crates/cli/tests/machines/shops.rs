@@ -58,7 +58,7 @@ fn hunt(shop: &Path, build: &str, sample: usize) {
 fn the_shop_in_javascript() {
     let shop = copy("express");
     sh(&shop, "npm ci --no-audit --no-fund --ignore-scripts; npm run check");
-    hunt(&shop, "true", 1);
+    hunt(&shop, "true", usize::from(std::env::var_os("SPLITBRAIN_SAMPLE").is_none()));
 }
 
 #[test]

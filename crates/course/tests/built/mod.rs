@@ -1,6 +1,7 @@
 //! The programs of the course as the tests compile and grade them: as `splitbrain check` does.
 //!
 //! `SPLITBRAIN_BUGS=abd,echo/no-reply` chooses some exercises, and single programs of others.
+//! With `SPLITBRAIN_SAMPLE=abd,store-log`, the gate leaves out the other exercises and steps.
 
 #![expect(clippy::disallowed_methods, reason = "the user of the tests chooses what is tested")]
 
@@ -146,6 +147,12 @@ pub(crate) fn chosen() -> Option<Vec<String>> {
     Some(names)
 }
 
+/// Whether the gate's sample has this exercise or step, if it has a sample.
+pub(crate) fn is_in_sample(folder: &Folder) -> bool {
+    let is_named = |name: &str| [folder.name, home(folder)].contains(&name);
+    std::env::var("SPLITBRAIN_SAMPLE").ok().is_none_or(|names| names.split(',').any(is_named))
+}
+
 /// Whether the tests may take long.
 pub(crate) fn is_slow() -> bool {
     std::env::var_os("SLOW").is_some()
@@ -159,12 +166,20 @@ pub(crate) fn note_sample(sample: &str) {
     }
 }
 
+/// [`check_all`] for the programs of the gate's sample.
+pub(crate) fn check_each(
+    programs: impl IntoIterator<Item = Tested>,
+    check: impl Fn(&Tested) -> Result<String, String> + Sync,
+) {
+    check_all(programs.into_iter().filter(|it| is_in_sample(it.folder)), check);
+}
+
 /// Runs a check for each chosen program, on two threads. Prints a table of the results.
 ///
 /// # Panics
 /// If a check fails.
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "the results are for people")]
-pub(crate) fn check_each(
+pub(crate) fn check_all(
     programs: impl IntoIterator<Item = Tested>,
     check: impl Fn(&Tested) -> Result<String, String> + Sync,
 ) {

@@ -12,7 +12,7 @@ use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
 use splitbrain_lab::grade::{Medal, Standing};
 
-use crate::built::{COURSE, LIBRARY, Tested, check_each, chosen, is_slow, note_sample};
+use crate::built::{COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow, note_sample};
 use crate::exercises::{ONE_THREAD, TWO_THREADS, lacks_in_text, salted, salts};
 
 const LINES_MAX: usize = 100;
@@ -127,7 +127,7 @@ fn the_skeleton_and_each_stage_have_no_warnings() {
     let mut all = vec![Tested::of_store(first, "skeleton", &project().skeleton())];
     all.extend(second().map(|files| Tested::of_store(first, "second", &files)));
     all.extend(stages().map(|it| Tested::of_store(&it.steps[0], &it.name, &adopted(it))));
-    check_each(all, |tested| {
+    check_all(all, |tested| {
         let mut program = tested.program.clone();
         program.main.insert_str(0, OF_A_SERVER);
         program.lint(&LIBRARY).map(|()| String::new()).map_err(|why| format!("{why:#}"))
@@ -188,7 +188,7 @@ fn each_stage_passes_the_steps_up_to_its_end() {
 
 #[test]
 fn with_the_interface_each_step_is_lost_before_its_lines_and_won_with_them() {
-    note_sample("the interface in one step of each stage");
+    note_sample("the interface in at most one step of each stage");
     let steps = project().steps().enumerate().filter(|(_, step)| {
         let middle = step.stage().map(|stage| stage.steps[stage.steps.len() / 2].name);
         is_slow() || chosen().is_some_and(|it| it != [STORE]) || middle == Some(step.name)

@@ -3,8 +3,8 @@
 //! PROBLEM     Planted bugs show that an exercise finds the mistakes of which its author thought. A
 //!             learner who misreads a sentence makes another kind of mistake: the whole design is
 //!             wrong.
-//! IDEA        `course/WRONG.md` lists such programs, each with its sentence. Every commit is
-//!             tested with a few of them; `cargo xtask wrong` tests all.
+//! IDEA        `course/WRONG.md` lists such programs, each with its sentence. The gate
+//!             tests a few of them; `cargo xtask wrong` tests all.
 //! RULES       1. A program misses the medal that it declares, by a finding that it declares.
 //!             2. `unnoticed.toml` of the exercise lists each program that wins all medals, with
 //!                the reason. There are at most a few of them in the whole course.
@@ -27,7 +27,7 @@ use splitbrain_course::folder::exercises;
 use splitbrain_course::project::project;
 use splitbrain_lab::grade::{Graded, Medal, Standing};
 
-use crate::built::{COURSE, Tested, check_each, chosen, home, is_slow, note_sample};
+use crate::built::{COURSE, Tested, check_each, chosen, home, is_in_sample, is_slow, note_sample};
 use programs::Wrong;
 
 /// The number of wrong programs that may win all medals, in all exercises together. Each of them
@@ -73,6 +73,7 @@ fn every_wrong_program_misses_its_medal() {
     let reports = std::env::var_os("REPORTS");
     let all = programs::all();
     let wanted = all.iter().filter(|wrong| wrong.is_in_gate || is_slow() || chosen().is_some());
+    let wanted = wanted.filter(|wrong| is_in_sample(wrong.folder));
     note_sample(&format!("{} of {} wrong programs", wanted.clone().count(), all.len()));
     check_each(wanted.map(|it| it.program.clone()), |tested| {
         let Tested { folder, name, .. } = tested;

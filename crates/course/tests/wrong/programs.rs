@@ -8,8 +8,8 @@
 //!                patch. Its headers are lines `# key: value`.
 //!             2. Any other design is a whole program. Its headers are in the comment at its
 //!                beginning, as `//! key: value`; a value may continue on the next lines.
-//!             3. The keys are `sentence`, `reading` and `misses`. With `gate: yes`, every commit
-//!                is tested with the program.
+//!             3. The keys are `sentence`, `reading` and `misses`. With `gate: yes`, the gate
+//!                grades the program with its exercise.
 //!             4. A wrong program of the project is a patch of the whole solution. It may change
 //!                several files, and names its `step`.
 
@@ -44,7 +44,7 @@ pub(super) struct Wrong {
     pub(super) medal: Option<Medal>,
     /// The findings and limits by which it misses the medal; one of them must appear.
     pub(super) by: Vec<String>,
-    /// Whether every commit is tested with it.
+    /// Whether the gate grades it with its exercise.
     pub(super) is_in_gate: bool,
 }
 

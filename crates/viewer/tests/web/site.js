@@ -16,16 +16,22 @@ import { PROGRAM } from './served.js';
 import { doTasks } from './tasks.js';
 
 const SITE = process.env.SPLITBRAIN_SITE;
+/** `whole`, `sample`, or `built` for a sample of a site that has only some modules. */
+const EXTENT = process.env.SPLITBRAIN_SITE_EXTENT ?? 'whole';
 /**
  * To compare a node with the native program, that must be compiled. A sample takes one node for each
  * kind of figure: steps of the explorer, a script, and a load with sliders.
  */
 const isCompared = ({ node }) =>
-  process.env.SPLITBRAIN_SITE_EXTENT !== 'sample' || ['raft', 'raft-basic', 'overload'].includes(node);
+  EXTENT === 'whole' || ['raft', 'raft-basic', 'overload'].includes(node);
 const AXE = new URL('../../../../target/web/node_modules/axe-core/axe.min.js', import.meta.url);
 
 const json = path => JSON.parse(readFileSync(join(SITE, path), 'utf8'));
-const pieces = json('stage/pieces.json').map(([id]) => ({ id, ...json(`stage/${id}.json`) }));
+const listed = json('stage/pieces.json').map(([id]) => ({ id, ...json(`stage/${id}.json`) }));
+const canPlay = ({ modules }) =>
+  EXTENT !== 'built' ||
+  Object.values(modules).every(name => existsSync(join(SITE, `stage/${name}.wasm.gz`)));
+const pieces = listed.filter(canPlay);
 const chapters = readdirSync(SITE).filter(
   name =>
     name.endsWith('.html') &&
@@ -97,7 +103,7 @@ function clicks({ header, states: { nodes }, beat, isStepped }, seed) {
 }
 
 test('each piece has its modules', () => {
-  const lacking = pieces.filter(({ node, bugs, modules }) =>
+  const lacking = listed.filter(({ node, bugs, modules }) =>
     [[node], ...bugs].some(([name]) => !modules[name]));
   assert.deepEqual(lacking.map(({ id }) => id), []);
 });
@@ -206,7 +212,7 @@ test('any run can be drawn in each view that fits it', async () => {
       drawn.add(view);
     }
   }
-  assert.equal(drawn.size, 13, [...drawn].join());
+  assert.ok(EXTENT === 'built' ? drawn.size > 3 : drawn.size === 13, [...drawn].join());
 });
 
 /** A figure's stage, or its offer until it is loaded. Figures may be loaded in any order. */
@@ -273,7 +279,7 @@ function figures(chapter) {
   const found = readFileSync(join(SITE, chapter), 'utf8').matchAll(/src="figures\/([\w-]+)\.svg"/g);
   const names = [...found].map(([, name]) => name).filter(it => !it.startsWith('recorded-'));
   const ids = new Set(names.map(name => `figure/${name}`));
-  return [...ids].map(id => pieces.find(piece => piece.id === id));
+  return [...ids].map(id => listed.find(piece => piece.id === id));
 }
 
 const moduleBytes = ({ modules, plant, node }) =>
@@ -281,10 +287,11 @@ const moduleBytes = ({ modules, plant, node }) =>
 
 test('every figure is in a chapter', () => {
   const shown = chapters.flatMap(figures);
-  assert.deepEqual(pieces.filter(it => it.id.startsWith('figure/') && !shown.includes(it)), []);
+  assert.deepEqual(listed.filter(it => it.id.startsWith('figure/') && !shown.includes(it)), []);
 });
 
 for (const [at, chapter] of chapters.entries()) {
+  if (!figures(chapter).every(canPlay)) continue;
   test(`${chapter}: each figure plays, takes a move by keyboard, and has tasks that work`, async () => {
     const [width, height] = at % 2 ? [390, 844] : [1280, 800], all = figures(chapter), wrong = [];
     await page.leave();
