@@ -70,10 +70,15 @@ impl Recipe {
     /// compaction, again and again: see `World::sync`.
     fn aim_at_compactions(&mut self) {
         const THRESHOLD: &str = "entries";
+        const QUICK_SYNC: u64 = 5_000_000;
         let rng = &mut self.key().derive(stream::PARAMETERS).derive(0).rng();
         let is_set = self.deployment.iter().any(|it| it.parameters.contains_key(THRESHOLD));
         if rng.below(3) > 0 && !is_set {
-            self.parameters.insert(THRESHOLD.into(), *rng.pick(&[1, 2, 3, 5, 8, 13]));
+            let threshold = *rng.pick(&[1, 2, 3, 5, 8, 13]);
+            // Each compaction takes a sync. So many would overload a slow disk, in any design.
+            if self.config.sync.usual() <= QUICK_SYNC {
+                self.parameters.insert(THRESHOLD.into(), threshold);
+            }
         }
         if rng.below(3) > 0 {
             return;
