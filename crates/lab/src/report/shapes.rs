@@ -8,6 +8,7 @@
 //!             information depends on colour. A trace without shapes gives no line.
 //! READ NEXT   shapes/timeline.rs → shapes/moment.rs → shapes/figure.rs → shapes/log.rs
 
+mod cut;
 mod figure;
 mod log;
 mod lost_entry;
@@ -24,6 +25,7 @@ use splitbrain_judges::show::visible::{clock, shown, width};
 use crate::report::evidence::{Evidence, Threads};
 use crate::report::run_step::RunStep;
 use crate::report::style::{COLUMNS, Ink, Line, Style, page_width, write};
+pub(crate) use cut::last_cut;
 use figure::Figure;
 pub(crate) use lost_entry::{Holds, LostEntry};
 use timeline::Timeline;

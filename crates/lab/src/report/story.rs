@@ -406,6 +406,9 @@ impl<'a> StoryBuilder<'a> {
             self.add_ways_to_step(step, &finding.sentence);
             self.add_earlier_writers(step);
         }
+        if let Some(panic) = finding.events.last().filter(|_| finding.id == "NODE-PANIC") {
+            self.add_cut(*panic);
+        }
         if symptom.is_omission() {
             self.add_stopped_timers();
         }

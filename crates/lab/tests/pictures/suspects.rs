@@ -22,10 +22,14 @@ fn now(world: &World) -> u64 {
 }
 
 /// The screen of a run in which this handler breaks a rule, with single blanks between its words.
-fn broken(mut world: World, handler: EventId) -> String {
+fn broken(world: World, handler: EventId) -> String {
+    failed(world, handler, "ALWAYS-VIOLATED")
+}
+
+fn failed(mut world: World, handler: EventId, id: &'static str) -> String {
     let (text, lane) = (world.text("rule"), world.trace.events[handler.index()].lane);
     let event = world.event(now(&world), lane, Some(handler), EventKind::Violated { text });
-    world.findings.push(Finding::new("ALWAYS-VIOLATED", "a rule is broken").events([event]));
+    world.findings.push(Finding::new(id, "a rule is broken").events([event]));
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
     Vec::from_iter(screen(&world, &verdict).render(Style::PLAIN).split_whitespace()).join(" ")
 }
@@ -96,7 +100,7 @@ fn an_answer_before_the_sync() {
 
 #[test]
 fn an_entry_that_is_dropped_or_overlooked() {
-    let story = |is_dropped: bool| {
+    let story = |is_dropped: bool, shows_votes: bool| {
         let mut world = World::new(3, 0);
         show(&mut world, EventId(2), 2, "log", &log(&[], 20));
         let stored = pass(&mut world, EventId(0), 1, "Append");
@@ -108,16 +112,37 @@ fn an_entry_that_is_dropped_or_overlooked() {
             show(&mut world, beat, 1, "log", &log(&[], 20));
         }
         let vote = pass(&mut world, beat, 2, "Vote { yes: true }");
-        change(&mut world, vote, "votes", ["", "n2"]);
+        if shows_votes {
+            change(&mut world, vote, "votes", ["", "n2"]);
+        }
         world.role(now(&world), 2, vote, "leader");
         let rival = pass(&mut world, beat, 2, "Stored");
         show(&mut world, rival, 2, "log", &log(&[(2, "x=2")], 21));
         broken(world, rival)
     };
-    let (dropped, overlooked) = (story(true), story(false));
+    let (dropped, overlooked) = (story(true, true), story(false, true));
     assert!(dropped.contains("Beat of n1 reaches n2 n2 drops entry 21 of its log"), "{dropped}");
     assert!(overlooked.contains("n2 has entry 21, and says {yes: true}"), "{overlooked}");
     assert!(!dropped.contains("n2 has entry") && !overlooked.contains("drops"));
+    // A library keeps its votes to itself.
+    let foreign = story(false, false);
+    assert!(foreign.contains("after Vote of n2") && foreign.contains("n2 has entry"), "{foreign}");
+}
+
+#[test]
+fn a_panic_after_a_cut_of_the_log() {
+    let story = |later: &[(u64, &str)]| {
+        let mut world = World::new(2, 0);
+        let stored = pass(&mut world, EventId(0), 1, "Append");
+        show(&mut world, stored, 1, "log", &log(&[(1, "x=1"), (1, "x=2")], 20));
+        let again = pass(&mut world, EventId(0), 1, "Append");
+        show(&mut world, again, 1, "log", &log(later, 20));
+        let last = pass(&mut world, EventId(0), 1, "Stored");
+        failed(world, last, "NODE-PANIC")
+    };
+    assert!(story(&[(1, "x=1")]).contains("n2 cuts its log from entry 22 on"));
+    assert!(story(&[(2, "x=3"), (2, "x=4")]).contains("n2 cuts its log from entry 21 on"));
+    assert!(!story(&[(1, "x=1"), (1, "x=2"), (2, "x=3")]).contains("cuts"));
 }
 
 #[test]

@@ -12,7 +12,7 @@ use splitbrain_judges::show::visible::listed;
 
 use super::{Bearing, StoryBuilder, joined};
 use crate::report::evidence::Flight;
-use crate::report::shapes::{Holds, LostEntry};
+use crate::report::shapes::{Holds, LostEntry, last_cut};
 
 impl<'a> StoryBuilder<'a> {
     /// Adds the steps in which a lost entry was committed, dropped, overlooked and replaced.
@@ -34,6 +34,13 @@ impl<'a> StoryBuilder<'a> {
             Some((role, handler)) => self.add_election(&entry, role, handler, is_dropped),
             None => self.add_rival(&entry),
         }
+    }
+
+    /// Adds the last cut of the log of a node that panics: its code may still rely on the entries.
+    pub(super) fn add_cut(&mut self, panic: EventId) {
+        let Some((cut, index)) = last_cut(self.threads.trace, panic) else { return };
+        let name = self.threads.name(self.threads.lane(cut));
+        self.add(Bearing::Flow, cut, &format!("{name} cuts its log from entry {index} on"), None);
     }
 
     /// Adds the commit. It is the mistake if no majority has the entry, and nobody has dropped it.
@@ -81,11 +88,8 @@ impl<'a> StoryBuilder<'a> {
         if let Some(step) =
             entry.steps.iter().rfind(|it| it.lane == lane && it.after == Holds::Another)
         {
-            self.add_step(
-                Bearing::Error,
-                step.event,
-                &format!("gets another entry {}", entry.index),
-            );
+            let what = format!("gets another entry {}", entry.index);
+            self.add_step(Bearing::Error, step.event, &what);
             self.add_handler(Bearing::Flow, entry.end);
         }
     }
@@ -169,7 +173,8 @@ impl<'a> StoryBuilder<'a> {
         for id in own.take_while(|id| {
             !matches!(threads.kind(*id), EventKind::Role { .. } | EventKind::Start)
         }) {
-            let flight = threads.flight(id).filter(|_| !self.changes.of(id).is_empty());
+            let flight =
+                threads.flight(id).filter(|_| id == last || !self.changes.of(id).is_empty());
             if let Some(flight) = flight.filter(|it| Some(threads.label(it)) == kind) {
                 votes.entry(flight.from).or_insert(flight);
             }
