@@ -18,7 +18,7 @@ fn order<H: BuildHasher + Default>() -> String {
 
 static COUNTER: AtomicU64 = AtomicU64::new(0);
 
-const SOURCES: [fn() -> String; 11] = [
+const SOURCES: [fn() -> String; 12] = [
     order::<RandomState>,
     || rand08::random::<u64>().to_string(),
     || rand09::random::<u64>().to_string(),
@@ -30,6 +30,10 @@ const SOURCES: [fn() -> String; 11] = [
     || format!("{:p}", &COUNTER),
     || COUNTER.fetch_add(1, Ordering::Relaxed).to_string(),
     || std::process::id().to_string(),
+    || {
+        splitbrain::story::logged(file!(), line!(), COUNTER.fetch_add(1, Ordering::Relaxed).to_string());
+        String::new()
+    },
 ];
 
 /// With each request, it sends itself what a source gives.
@@ -89,6 +93,11 @@ fn an_ordinary_test_names_the_source_too() {
         screen.contains("NODE-NONDET") && screen.contains("likely source: a static"),
         "{screen}"
     );
+}
+
+#[test]
+fn what_a_library_logs_may_differ() {
+    Test::<Teller<11>>::new().seeds(0..3).run().assert_valid();
 }
 
 #[test]

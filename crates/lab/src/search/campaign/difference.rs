@@ -4,12 +4,26 @@ use splitbrain_core::{Event, EventKind, Trace};
 use splitbrain_judges::show::visible::clock;
 use splitbrain_sim::advice_on_order;
 
-/// Says how two runs of the same recipe differ.
-pub fn first_difference(one: &Trace, other: &Trace) -> String {
+/// Whether two runs have the same events, operations and states. What the nodes log or print does
+/// not count: a library may log the time of day, or a warning only once in a process.
+pub(super) fn are_alike(one: &Trace, other: &Trace) -> bool {
+    one == other
+        || equal_events(one, other) == one.events.len().max(other.events.len())
+            && one.operations == other.operations
+            && one.state_changes().eq(other.state_changes())
+}
+
+/// The number of events with which both runs begin.
+fn equal_events(one: &Trace, other: &Trace) -> usize {
     let same = |(event, again): &(&Event, &Event)| {
         event == again && said(one, event) == said(other, again)
     };
-    let at = one.events.iter().zip(&other.events).take_while(same).count();
+    one.events.iter().zip(&other.events).take_while(same).count()
+}
+
+/// Says how two runs of the same recipe differ.
+pub fn first_difference(one: &Trace, other: &Trace) -> String {
+    let at = equal_events(one, other);
     let (first, second) = (one.events.get(at), other.events.get(at));
     let Some(event) = first.or(second) else {
         return "two runs of the same recipe have the same events, but different texts".into();

@@ -11,7 +11,7 @@ use splitbrain_core::{EventKind, Finding, Trace, Validity};
 use splitbrain_judges::show::visible::shown;
 use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Run, Subject, run, run_afresh};
 
-use super::difference::first_difference;
+use super::difference::{are_alike, first_difference};
 use super::{Draw, Failure, Plan, shrunk};
 use crate::report::screen::ADVICE;
 
@@ -133,7 +133,8 @@ fn beginning(recipe: &Recipe) -> Recipe {
 /// Whether two runs of the same recipe show no difference. A run that was cut off shows none.
 fn is_same(one: &Run, other: &Run) -> bool {
     let is_cut_off = one.is_cut_off() || other.is_cut_off();
-    is_cut_off || (one.digest == other.digest && one.trace == other.trace)
+    let traces = one.trace.as_ref().zip(other.trace.as_ref());
+    is_cut_off || one.digest == other.digest && traces.is_none_or(|it| are_alike(it.0, it.1))
 }
 
 fn failure(recipe: Recipe, finding: Finding, mut run: Run) -> Failure {
