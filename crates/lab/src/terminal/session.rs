@@ -419,7 +419,7 @@ fn measured(metrics: &splitbrain_sim::Metrics, account: Option<&Account>) -> Met
     let error = error.filter(|(_, times)| times * 100 >= metrics.operations * PERCENT_MIN);
     let error = error.map(|(text, times)| {
         format!(
-            "{} of {} got the error: {text}",
+            "{} answers to {} are the error: {text}",
             count(times),
             plural(metrics.operations, "request")
         )
