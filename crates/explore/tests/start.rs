@@ -64,3 +64,29 @@ fn a_scenario_reports_a_node_that_cannot_start() {
     let played = broken.play(&scenario).unwrap();
     assert_eq!(played.findings[0].id, "NODE-PANIC", "{:?}", played.findings);
 }
+
+/// A node that reports its own number as the number of the cluster.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Founder;
+
+impl Node for Founder {
+    type Api = Echo;
+    type Message = ();
+    type Timer = ();
+    type Disk = ();
+
+    fn start(cx: &mut Context<Self>) -> Self {
+        cx.agree("one cluster", 0, cx.id().0.into());
+        Self
+    }
+
+    fn on_request(&mut self, _: &mut Context<Self>, _: RequestId, _: Request) {}
+    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
+}
+
+#[test]
+fn nodes_must_agree_on_what_they_report_in_their_first_start() {
+    assert!(Model::<Founder>::new(1).run().unwrap().counterexample.is_none());
+    let found = Model::<Founder>::new(2).run().unwrap().counterexample.unwrap();
+    assert!(found.finding.sentence.starts_with("n2 breaks \"one cluster\""), "{found:?}");
+}

@@ -92,7 +92,7 @@ fn first_states(
 ) -> Result<(Vec<Vec<u32>>, Option<Violation>), ExploreError> {
     let mut error = None;
     let (record, requests) = cluster.first_record();
-    let mut states: Vec<(Vec<u32>, Vec<u32>)> = vec![(Vec::new(), requests)];
+    let mut states: Vec<(Vec<u32>, u32, Vec<u32>)> = vec![(Vec::new(), record, requests)];
     for id in NodeId::all(layout.node_count()) {
         let down = cluster.down(id);
         let mut longer = Vec::new();
@@ -104,16 +104,18 @@ fn first_states(
                 error.get_or_insert(Violation::Step(reaction.error));
                 continue;
             }
-            for (seats, sent) in &states {
-                let (mut seats, mut sent) = (seats.clone(), sent.clone());
+            for (mut seats, mut record, mut sent) in states.iter().cloned() {
                 seats.push(reaction.seat);
                 sent.extend(&reaction.sent);
-                longer.push((seats, sent));
+                for fact in &reaction.answers {
+                    record = cluster.record_after(record, *fact).map_or(record, |it| it.0);
+                }
+                longer.push((seats, record, sent));
             }
         }
         states = longer;
     }
-    let whole = |(mut state, mut sent): (Vec<u32>, Vec<u32>)| {
+    let whole = |(mut state, record, mut sent): (Vec<u32>, u32, Vec<u32>)| {
         cluster.summaries().sort_messages(layout.bounds.order, &mut sent);
         state.extend([record, 0]);
         state.extend(sent);
