@@ -3,13 +3,14 @@
 //! IDEA        `cargo-semver-checks` compares the documentation of two versions of a crate, as
 //!             JSON. This chore makes that JSON for all crates at once, which takes a tenth of the
 //!             time that the tool needs for one crate after another.
-//! CAVEATS     The tool takes ten minutes to build, so this is no step of the gate. It does not see
-//!             into other crates: if an item moves to another crate and is re-exported, it reports
-//!             a removal. It does not compare the types of arguments and results.
+//! RULES       The tool does not see into other crates: if an item moves to one and is re-exported,
+//!             it reports a removal. That is no break if the test `released.rs` imports the item.
+//! CAVEATS     The tool takes ten minutes to build, so this is no step of the gate. It does not
+//!             compare the types of arguments and results.
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
@@ -17,6 +18,8 @@ use crate::tree::Tree;
 
 /// The last release: see docs/compatibility.md.
 const RELEASE: &str = "a5dfad50";
+/// A program that uses the moved items of the release. `cargo test` compiles it.
+const PROGRAM: &str = "crates/cli/tests/released.rs";
 
 /// Compares each published crate of the release. Returns whether none has a break.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
@@ -31,7 +34,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         document(tree, &packages, &target).map(|()| target.join("doc"))
     });
     let (old, new, now) = (old?, new?, published(tree)?);
-    let mut broken = Vec::new();
+    let (mut broken, program) = (Vec::new(), tree.text(PROGRAM)?);
     for Package { name, features } in &packages {
         let kept = now.iter().find(|package| package.name == *name).map(|it| &it.features);
         let lost = features.iter().filter(|feature| !kept.is_some_and(|it| it.contains(feature)));
@@ -42,13 +45,36 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         fs::write(new.join(&file), shown)?;
         let mut check = tree.cargo(&["semver-checks", "--release-type", "minor"]);
         check.arg("--baseline-rustdoc").arg(old.join(&file));
-        if !check.arg("--current-rustdoc").arg(new.join(&file)).status()?.success() {
+        check.arg("--current-rustdoc").arg(new.join(&file)).stderr(Stdio::inherit());
+        let output = check.arg("--color=never").output()?;
+        let report = String::from_utf8_lossy(&output.stdout);
+        if are_only_moved(&report, &program) {
+            println!("{name}: the missing items have only moved, as {PROGRAM} shows");
+        } else if !output.status.success() {
+            print!("{report}");
             broken.push(format!("{name} has a break: see above"));
         }
     }
     broken.iter().for_each(|what| println!("{what}"));
     println!("semver: {} crates of {release}, {} breaks", packages.len(), broken.len());
     Ok(broken.is_empty())
+}
+
+/// Whether the tool's report has failures, and each is a missing item that the program imports.
+fn are_only_moved(report: &str, program: &str) -> bool {
+    let is_imported = |path: &str| {
+        let Some((module, name)) = path.rsplit_once("::") else { return false };
+        let beginning = format!("use {module}::");
+        let mut lists = program.split(&beginning).skip(1).filter_map(|it| it.split(';').next());
+        lists.any(|list| list.split([' ', '\n', ',', '{', '}']).any(|it| it == name))
+    };
+    let is_moved = |line: &str| {
+        let item = line.trim().split_once(", previously in file").map(|it| it.0);
+        item.and_then(|it| it.split_once(' ')).is_some_and(|(_, path)| is_imported(path))
+    };
+    let lists = report.split("Failed in:\n").skip(1);
+    let mut failures = lists.flat_map(|it| it.lines().take_while(|it| !it.is_empty())).peekable();
+    failures.peek().is_some() && failures.all(is_moved)
 }
 
 /// A published crate with a library.
@@ -81,4 +107,24 @@ fn document(tree: &Tree, packages: &[Package], target: &Path) -> Result<()> {
     cargo.envs([("RUSTC_BOOTSTRAP", "1"), ("RUSTDOCFLAGS", FLAGS)]);
     ensure!(cargo.status()?.success(), "{} cannot be documented", tree.root.display());
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::are_only_moved;
+
+    #[test]
+    fn a_missing_item_has_moved_only_if_the_program_imports_it() {
+        let program = "use a::store::{Op,\n host};\nuse a::store::host::Place;\nuse b::Gone;";
+        let moved = |lines: &[&str]| {
+            let failure = |it: &&str| format!("--- failure ---\n\nFailed in:\n  {it}\n\n");
+            are_only_moved(&lines.iter().map(failure).collect::<String>(), program)
+        };
+        let op = "enum a::store::Op, previously in file op.rs:19";
+        assert!(moved(&[op, "struct a::store::host::Place, previously in file place.rs:1"]));
+        assert!(!moved(&[]));
+        assert!(!moved(&[op, "struct a::store::Place, previously in file place.rs:1"]));
+        assert!(!moved(&[op, "struct a::Gone, previously in file lib.rs:1"]));
+        assert!(!moved(&[op, "field Executed.more in op.rs:70"]));
+    }
 }

@@ -31,7 +31,6 @@ use splitbrain_sim::{Config, Duty, Metrics, Variety};
 mod moved {
     use splitbrain::encoded::exercise;
     use splitbrain::load::sessions;
-    use splitbrain::store::{host, storage};
     use splitbrain::task::{Draw, Failed, Passed, Task, error_budget, main, placement, test};
     use splitbrain_core::{Api, Data, Described};
     use splitbrain_lab::exercise::{Ask, PROGRESS, Prover, SHRINK, Without, prover, what_if};
@@ -52,6 +51,30 @@ macro_rules! some_fields {
     ($name:ident { $($field:ident: $type:ty),* $(,)? }) => {
         let _ = |it: $name| -> ($($type),*) { ($(it.$field),*) };
     };
+}
+
+mod store {
+    use std::collections::BTreeMap;
+    use std::io;
+
+    use splitbrain::store::host::{Action, Answer, Host, Place};
+    use splitbrain::store::storage::{Folder, WriteAheadLog, checksum};
+    use splitbrain::store::{Executed, Op, Request, Response, Store, Value, execute, host};
+    use splitbrain::{ErrorCode, Node, NodeId, RequestId};
+
+    fn operations(id: NodeId, op: &Op) -> Result<Executed, ErrorCode> {
+        let _ = [Request::Txn(Vec::<Op>::new()), Request::Join(id), Request::Leave(id)];
+        let _ = [Response::TxnOk(Vec::<Value>::new()), Response::JoinOk, Response::LeaveOk];
+        let _: (&str, bool) = (op.key(), op.is_read());
+        let _ = |it: Executed| -> (Vec<Value>, BTreeMap<String, Value>) { (it.results, it.writes) };
+        execute(&[], |_: &str| None)
+    }
+
+    fn hosts<N: Node<Api = Store>, L: WriteAheadLog>(_: &dyn Folder, _: &Host<N>) {
+        let _: fn(NodeId, usize, &[NodeId]) -> io::Result<Place> = host::Place::new;
+        let _: fn(&[u8]) -> u32 = checksum;
+        let _: Option<(RequestId, Answer, Action<N::Timer>)> = None;
+    }
 }
 
 type Tell<'a> = &'a (dyn Fn(Progress) + Sync);
