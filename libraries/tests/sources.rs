@@ -31,7 +31,8 @@ const SOURCES: [fn() -> String; 12] = [
     || COUNTER.fetch_add(1, Ordering::Relaxed).to_string(),
     || std::process::id().to_string(),
     || {
-        splitbrain::story::logged(file!(), line!(), COUNTER.fetch_add(1, Ordering::Relaxed).to_string());
+        let count = COUNTER.fetch_add(1, Ordering::Relaxed);
+        splitbrain::story::logged(file!(), line!(), count.to_string());
         String::new()
     },
 ];

@@ -70,7 +70,7 @@ mod store {
         execute(&[], |_: &str| None)
     }
 
-    fn hosts<N: Node<Api = Store>, L: WriteAheadLog>(_: &dyn Folder, _: &Host<N>) {
+    fn hosts<N: Node<Api = Store>>(_: &dyn Folder, _: &impl WriteAheadLog, _: &Host<N>) {
         let _: fn(NodeId, usize, &[NodeId]) -> io::Result<Place> = host::Place::new;
         let _: fn(&[u8]) -> u32 = checksum;
         let _: Option<(RequestId, Answer, Action<N::Timer>)> = None;
