@@ -41,8 +41,8 @@ const MISTAKES: [Mistake; 10] = [
         name: "loops forever",
         code: "while !echo.is_empty() { std::hint::black_box(&echo); }\n\
                cx.reply(id, Response::EchoOk { echo });",
-        status: 3,
-        says: &["handler", "loop"],
+        status: 1,
+        says: &["NODE-SPIN", "a handler has not returned"],
     },
     Mistake {
         name: "allocates without end",
@@ -55,9 +55,10 @@ const MISTAKES: [Mistake; 10] = [
     },
     Mistake {
         name: "prints",
-        code: "println!(\"asked {echo}\");\ncx.reply(id, Response::EchoOk { echo });",
-        status: 0,
-        says: &["your node printed", "cx.note"],
+        code: "println!(\"asked {echo}\");\n\
+               cx.reply(id, Response::EchoOk { echo: \"?\".into() });",
+        status: 1,
+        says: &["printed", "n1: asked Please echo"],
     },
     Mistake {
         name: "sends to itself",
