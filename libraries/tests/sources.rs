@@ -10,7 +10,7 @@ use std::time::{Instant, SystemTime};
 
 use splitbrain::own::OpaqueNode;
 use splitbrain::workload::echo::{Echo, Request, Response};
-use splitbrain::{Context, NodeId, RequestId, Test};
+use splitbrain::{Context, NodeId, RequestId, Shapes, Test};
 
 fn order<H: BuildHasher + Default>() -> String {
     format!("{:?}", HashSet::<u8, H>::from_iter(0..20))
@@ -18,7 +18,7 @@ fn order<H: BuildHasher + Default>() -> String {
 
 static COUNTER: AtomicU64 = AtomicU64::new(0);
 
-const SOURCES: [fn() -> String; 12] = [
+const SOURCES: [fn() -> String; 11] = [
     order::<RandomState>,
     || rand08::random::<u64>().to_string(),
     || rand09::random::<u64>().to_string(),
@@ -30,11 +30,6 @@ const SOURCES: [fn() -> String; 12] = [
     || format!("{:p}", &COUNTER),
     || COUNTER.fetch_add(1, Ordering::Relaxed).to_string(),
     || std::process::id().to_string(),
-    || {
-        let count = COUNTER.fetch_add(1, Ordering::Relaxed);
-        splitbrain::story::logged(file!(), line!(), count.to_string());
-        String::new()
-    },
 ];
 
 /// With each request, it sends itself what a source gives.
@@ -96,9 +91,33 @@ fn an_ordinary_test_names_the_source_too() {
     );
 }
 
+/// It answers wrongly, always in the same way. What it logs and shows differs in each run.
+struct Mute(u64);
+
+impl OpaqueNode for Mute {
+    type Api = Echo;
+    type Message = ();
+    type Timer = ();
+    type Disk = ();
+
+    fn start(_: &mut Context<Self>) -> Self {
+        Self(0)
+    }
+    fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, _: Request) {
+        self.0 = COUNTER.fetch_add(1, Ordering::Relaxed);
+        splitbrain::story::logged(file!(), line!(), self.0.to_string());
+        cx.reply(id, Response::EchoOk { echo: Default::default() });
+    }
+    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
+    fn show_shapes(&self, (): &(), shapes: &mut Shapes) {
+        shapes.value("requests", self.0);
+    }
+}
+
 #[test]
-fn what_a_library_logs_may_differ() {
-    Test::<Teller<11>>::new().seeds(0..3).run().assert_valid();
+fn what_a_node_logs_and_shows_hides_no_finding() {
+    let screen = Test::<Mute>::new().seeds(0..3).run().to_string();
+    assert!(screen.starts_with("✗ Mute  ECHO-"), "{screen}");
 }
 
 #[test]

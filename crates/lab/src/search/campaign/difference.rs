@@ -4,13 +4,12 @@ use splitbrain_core::{Event, EventKind, Trace};
 use splitbrain_judges::show::visible::clock;
 use splitbrain_sim::advice_on_order;
 
-/// Whether two runs have the same events, operations and states. What the nodes log or print does
-/// not count: a library may log the time of day, or a warning only once in a process.
+/// Whether two runs have the same events and operations. What the nodes log, print or show does not
+/// count: only a run that fails records it, so a difference there would hide the real finding.
 pub(super) fn are_alike(one: &Trace, other: &Trace) -> bool {
     one == other
         || equal_events(one, other) == one.events.len().max(other.events.len())
             && one.operations == other.operations
-            && one.state_changes().eq(other.state_changes())
 }
 
 /// The number of events with which both runs begin.
