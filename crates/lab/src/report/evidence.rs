@@ -295,9 +295,19 @@ impl<'a> Threads<'a> {
         self.trace.lanes.get(usize::from(lane)).is_some_and(|lane| lane.kind == LaneKind::Client)
     }
 
+    /// Whether a client sends or receives the message.
+    pub(crate) fn has_client(&self, flight: &Flight) -> bool {
+        self.is_client(flight.from) || self.is_client(flight.to)
+    }
+
     /// A lane's name, cut to the width that a diagram has room for.
     pub(crate) fn name(&self, lane: u16) -> String {
         shown(self.trace.lane(lane), 12)
+    }
+
+    /// The name of the lane at which an event happens.
+    pub(crate) fn name_at(&self, id: EventId) -> String {
+        self.name(self.lane(id))
     }
 
     /// Whether the message is a response: its sender was handling a message from its receiver.
@@ -307,15 +317,20 @@ impl<'a> Threads<'a> {
         })
     }
 
+    /// The message's type, and its whole text.
+    pub(crate) fn text(&self, flight: &Flight) -> (&'a str, &'a str) {
+        self.trace.message(flight.message)
+    }
+
     /// The whole message if it is short, otherwise its type.
     pub(crate) fn brief(&self, flight: &Flight) -> String {
-        let (label, body) = self.trace.message(flight.message);
+        let (label, body) = self.text(flight);
         let is_short = body.starts_with(label) && body.len() <= 12;
         shown(if is_short { body } else { label }, 24)
     }
 
     /// The message's type.
     pub(crate) fn label(&self, flight: &Flight) -> String {
-        shown(self.trace.message(flight.message).0, 24)
+        shown(self.text(flight).0, 24)
     }
 }

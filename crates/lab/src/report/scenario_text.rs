@@ -389,17 +389,17 @@ impl<'a> Stage<'a> {
         };
         let says = match kind {
             EventKind::Complete { .. } => {
-                format!("{} gives up waiting", self.threads.name(self.threads.lane(id)))
+                format!("{} gives up waiting", self.threads.name_at(id))
             }
             EventKind::Note { text } => shown(self.threads.trace.text(text), 60),
             EventKind::Role { text } => {
                 let role = shown(self.threads.trace.text(text), 24);
-                format!("{} becomes {role}", self.threads.name(self.threads.lane(id)))
+                format!("{} becomes {role}", self.threads.name_at(id))
             }
             EventKind::TimerFire { timer } => {
                 let timer = shown(self.threads.trace.text(timer), 24);
                 let timer = timer.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
-                format!("{}: {timer} expires", self.threads.name(self.threads.lane(id)))
+                format!("{}: {timer} expires", self.threads.name_at(id))
             }
             _ => sentence(&self.threads, id)?,
         };

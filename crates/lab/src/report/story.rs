@@ -98,8 +98,7 @@ impl Story {
 
     /// Selects the events for a reader who has more room than a screen, with longer details.
     pub fn whole(evidence: &Evidence<'_>) -> Self {
-        let threads = Threads::new(evidence);
-        let mut story = Self::select(evidence, &threads, Changes::in_full(&threads), WHOLE);
+        let mut story = Self::select(evidence, Changes::in_full(&Threads::new(evidence)), WHOLE);
         story.lines.shared_sort_by_key(|line| line.event);
         story
     }
@@ -107,16 +106,10 @@ impl Story {
     /// Selects the `least` most important events, and then others that are worth reading, up to
     /// `most` in all. The lines are in the order of their importance.
     pub(crate) fn ranked(evidence: &Evidence<'_>, least: usize, most: usize) -> Self {
-        let threads = Threads::new(evidence);
-        Self::select(evidence, &threads, Changes::new(&threads), least..=most.max(least))
+        Self::select(evidence, Changes::new(&Threads::new(evidence)), least..=most.max(least))
     }
 
-    fn select<'a>(
-        evidence: &'a Evidence<'a>,
-        threads: &'a Threads<'a>,
-        changes: Changes<'a>,
-        lines: RangeInclusive<usize>,
-    ) -> Self {
+    fn select(evidence: &Evidence<'_>, changes: Changes<'_>, lines: RangeInclusive<usize>) -> Self {
         // A verdict that is read without its trace has findings, but no events to tell of.
         let is_known = |it: &TurningPoint| it.event.index() < evidence.trace.events.len();
         let first = evidence.findings.first().filter(|it| it.turning_point.iter().all(is_known));
@@ -129,7 +122,7 @@ impl Story {
             .collect();
         operations.shared_sort();
         operations.dedup();
-        let mut builder = StoryBuilder::new(evidence, threads, changes, operations, &first.events);
+        let mut builder = StoryBuilder::new(evidence, changes, operations, &first.events);
         builder.explain(first);
         let lines = builder.strongest(lines);
         Self { operations: builder.operations, lines }
@@ -170,8 +163,9 @@ struct StoryBuilder<'a> {
     /// The last time that a node became the leader, if a request has no answer: this node should
     /// have received it.
     last_leader: Option<EventId>,
-    /// The end of the story: later events are ignored.
+    /// The last event of the story, and its time: later events are ignored.
     end: EventId,
+    ended: Time,
     /// Whether something was counted too often. Missed messages cannot explain that. Repeated
     /// deliveries can, and so can lost answers, after which a sender repeats its message.
     is_surplus: bool,
@@ -181,12 +175,12 @@ struct StoryBuilder<'a> {
 impl<'a> StoryBuilder<'a> {
     fn new(
         evidence: &'a Evidence<'a>,
-        threads: &'a Threads<'a>,
         changes: Changes<'a>,
         operations: Vec<OperationId>,
         named: &[EventId],
     ) -> Self {
-        let last = EventId(u32::try_from(threads.trace.events.len()).unwrap_or(u32::MAX));
+        let (threads, events) = (changes.threads, &changes.threads.trace.events);
+        let last = EventId(u32::try_from(events.len()).unwrap_or(u32::MAX));
         let answered = operations.iter().filter_map(|id| threads.completed(*id));
         let end = answered.chain(named.iter().copied()).max().unwrap_or(last).min(last);
         let answer = |id: &OperationId| answer_before(threads, threads.completed(*id)?);
@@ -216,6 +210,7 @@ impl<'a> StoryBuilder<'a> {
             last_roles: BTreeSet::new(),
             last_leader: None,
             end,
+            ended: events.get(end.index()).or(events.last()).map_or(Time::ZERO, |it| it.at),
             is_surplus: false,
             lines: Vec::new(),
         };
@@ -349,10 +344,9 @@ impl<'a> StoryBuilder<'a> {
         self.remove_repeated_details(&mut lines);
         for line in &mut lines {
             let logged = self.handler_of(line.event).and_then(|it| self.logged(it));
-            let parts = line.says.lines().map(String::from).take(1).chain(logged);
-            let parts: Vec<String> =
-                parts.chain(line.says.lines().skip(1).map(String::from)).collect();
-            line.says = parts.join("\n");
+            let mut details = line.says.lines().map(String::from);
+            let first = details.next();
+            line.says = Vec::from_iter(first.into_iter().chain(logged).chain(details)).join("\n");
         }
         lines
     }
@@ -444,11 +438,8 @@ impl<'a> StoryBuilder<'a> {
             let request = self.arrival(id).filter(|it| self.threads.cause(answer) == Some(*it));
             self.detail(request.and_then(|request| self.changes.in_words(request, "")));
             let last = self.threads.cause(answer).filter(|_| request.is_none());
-            let label =
-                last.and_then(|it| self.threads.flight(it)).map(|it| self.threads.label(it));
-            let quorum = label.zip(last.and_then(|last| self.quorum(last)));
             self.detail(
-                quorum.map(|(label, from)| from.replacen(" it ", &format!(" {label} "), 1)),
+                last.and_then(|it| self.quorum(it, &self.threads.label(self.threads.flight(it)?))),
             );
         }
     }
@@ -507,11 +498,8 @@ impl<'a> StoryBuilder<'a> {
                 let is_last = later == 0 && self.is_long_ago(note);
                 let last =
                     is_last.then(|| format!("this is the last note of {}", threads.name(lane)));
-                self.tell(
-                    Bearing::Context,
-                    note,
-                    last.into_iter().chain(self.changes_of_note(note)),
-                );
+                let details = last.into_iter().chain(self.changes_of_note(note));
+                self.tell(Bearing::Context, note, details);
             }
         }
     }
@@ -544,7 +532,7 @@ impl<'a> StoryBuilder<'a> {
                     let sentence = match &why {
                         // The other client has only seen a value. That value is the information.
                         _ if !answer.is_empty() => {
-                            let from = self.threads.name(self.threads.lane(asked));
+                            let from = self.threads.name_at(asked);
                             format!("{name} hears nothing from {from} after {}", shown(&what, 24))
                         }
                         Some(why) => format!("{name} cannot know of {}: {why}", shown(&what, 24)),
@@ -574,7 +562,7 @@ impl<'a> StoryBuilder<'a> {
         let mut reached = BTreeMap::from([(threads.lane(start), start)]);
         for id in (start.0..).map(EventId).take_while(|id| *id < self.end) {
             let EventKind::Deliver { from, .. } = threads.kind(id) else { continue };
-            let Some(flight) = threads.flight(id).filter(|flight| !self.between_clients(flight))
+            let Some(flight) = threads.flight(id).filter(|flight| !threads.has_client(flight))
             else {
                 continue;
             };
@@ -632,7 +620,7 @@ impl<'a> StoryBuilder<'a> {
 
     /// Adds a change of role with its reason. An important one also gets the changes of the state.
     fn add_role(&mut self, bearing: Bearing, id: EventId, role: &str) {
-        let (name, handler) = (self.threads.name(self.threads.lane(id)), self.handler_of_role(id));
+        let (name, handler) = (self.threads.name_at(id), self.handler_of_role(id));
         let why = handler.and_then(|handler| input(self.threads, handler));
         let why = why.map_or_else(String::new, |why| format!(": {why}"));
         self.add(bearing, id, &format!("{name} becomes {}{why}", shown(role, 24)), None);
@@ -664,11 +652,8 @@ impl<'a> StoryBuilder<'a> {
             (0, Some(_)) => Bearing::Context,
             (0, None) => Bearing::Background,
         };
-        self.tell(
-            bearing,
-            crash,
-            forgotten.into_iter().chain(self.changes.lost_writes(crash, lost)),
-        );
+        self.tell(bearing, crash, forgotten);
+        self.detail(self.changes.lost_writes(crash, lost));
     }
 
     /// Whether a run has many crashes, and this one comes before the operations of the finding.
@@ -676,7 +661,7 @@ impl<'a> StoryBuilder<'a> {
         let first = self.operations.first().and_then(|id| self.threads.invoked(*id));
         self.operations.len() > 1
             && first.is_some_and(|first| crash < first)
-            && self.changes.restarts() > FEW_CRASHES
+            && self.changes.restarts.len() > FEW_CRASHES
     }
 
     /// Whether nothing else in the trace shows the fault. A crash, a pause and a lie have events of
@@ -684,13 +669,10 @@ impl<'a> StoryBuilder<'a> {
     fn is_silent(&self, injection: u32) -> bool {
         use splitbrain_core::Fault::{Crash, Lie, Link, Partition, Pause};
         let fault = self.evidence.faults.get(injection as usize).map(|injection| &injection.fault);
-        let shows = |fault: &splitbrain_core::Fault| {
-            matches!(
-                fault,
-                Crash { .. } | Lie { .. } | Link { .. } | Partition { .. } | Pause { .. }
-            )
-        };
-        !fault.is_some_and(shows)
+        !matches!(
+            fault,
+            Some(Crash { .. } | Lie { .. } | Link { .. } | Partition { .. } | Pause { .. })
+        )
     }
 
     /// Whether a node becomes the leader here, and as such contradicts what another node has said.
@@ -715,15 +697,11 @@ impl<'a> StoryBuilder<'a> {
 
     fn is_last_role_before_answer(&self, id: EventId) -> bool {
         let lane = self.threads.lane(id);
-        let changes = |from: EventId, to: EventId| {
-            self.threads.trace.events[from.index() + 1..to.index()]
-                .iter()
-                .any(|event| event.lane == lane && matches!(event.kind, EventKind::Role { .. }))
-        };
-        let is_erring = self.answers.is_empty() && self.erring.contains(&lane);
-        is_erring && !changes(id, self.end)
-            || (self.answers.iter())
-                .any(|(answer, by)| *by == lane && id < *answer && !changes(id, *answer))
+        let is_role = |it: &Event| it.lane == lane && matches!(it.kind, EventKind::Role { .. });
+        let later = &self.threads.trace.events[id.index() + 1..];
+        let lasts = |end: EventId| !later[..end.index() - id.index() - 1].iter().any(is_role);
+        self.answers.is_empty() && self.erring.contains(&lane) && lasts(self.end)
+            || self.answers.iter().any(|&(answer, by)| by == lane && id < answer && lasts(answer))
     }
 
     /// Whether the event follows from one of the finding's operations.
@@ -738,14 +716,10 @@ impl<'a> StoryBuilder<'a> {
             Some(root) => Some(root).filter(|root| self.operations.binary_search(root).is_ok()),
             None => {
                 let flight = self.threads.flight(id)?;
-                let (_, body) = self.threads.trace.message(flight.message);
+                let (_, body) = self.threads.text(flight);
                 self.values.iter().find(|(_, value)| carries(body, value)).map(|(id, _)| *id)
             }
         }
-    }
-
-    fn between_clients(&self, flight: &Flight) -> bool {
-        self.threads.is_client(flight.from) || self.threads.is_client(flight.to)
     }
 
     fn sentence(&self, id: EventId) -> Option<String> {

@@ -120,7 +120,7 @@ pub fn steps(evidence: &Evidence<'_>, lines: usize, style: Style) -> (String, Ve
 fn mark(scene: &Scene<'_>, row: &Row<'_>) -> String {
     match row {
         Row::Item(Item { event, kind: ItemKind::Mark { what, .. }, .. }) => {
-            format!("{}: {what}", scene.threads.name(scene.threads.lane(*event)))
+            format!("{}: {what}", scene.threads.name_at(*event))
         }
         Row::Item(_) | Row::Arrival(..) => String::new(),
     }

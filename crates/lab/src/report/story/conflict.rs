@@ -37,13 +37,8 @@ impl StoryBuilder<'_> {
             .first()
             .is_some_and(|it| it.sentence.contains('…') || it.sentence.contains("another one"));
         if let Some(fields) = self.disagreement([before, cause]).filter(|_| has_hashes) {
-            let names = [before, cause].map(|it| threads.name(threads.lane(it)));
-            self.add(
-                Bearing::Suspect,
-                broken,
-                &format!("{} and {} disagree", names[0], names[1]),
-                None,
-            );
+            let [one, other] = [before, cause].map(|it| threads.name_at(it));
+            self.add(Bearing::Suspect, broken, &format!("{one} and {other} disagree"), None);
             self.detail([fields]);
         }
         let (before, cause) = (self.decider(before), self.decider(cause));
@@ -58,7 +53,7 @@ impl StoryBuilder<'_> {
         // The finding's sentence already names the broken rule.
         let [first, second] = [one, other].map(|id| threads.flight(id).map(|flight| flight.from));
         for (id, last) in [(one, before), (other, cause)] {
-            if first == second || self.quorum(last).is_some() {
+            if first == second || self.quorum(last, "it").is_some() {
                 self.add_vote(id, last);
             } else {
                 self.add_handler(Bearing::Flow, id);
@@ -103,7 +98,7 @@ impl StoryBuilder<'_> {
         const SHORT: usize = 60;
         let threads = self.threads;
         let EventKind::Note { text } = threads.kind(lie) else { return };
-        let (name, note) = (threads.name(threads.lane(lie)), threads.trace.text(text));
+        let (name, note) = (threads.name_at(lie), threads.trace.text(text));
         let short = excerpt(note, "", TEXT);
         let Some((whom, what)) = note.split_once(": ").filter(|_| short.len() > SHORT) else {
             return self.add(bearing, lie, &format!("{name} {short}"), None);
@@ -114,7 +109,7 @@ impl StoryBuilder<'_> {
             .filter(|_| Remark::of(note) != Some(Remark::Withheld));
         let label = sent.map_or_else(String::new, |sent| format!(" in {}", threads.label(sent)));
         self.add(bearing, lie, &format!("{name} {whom}{label}"), None);
-        let forged = sent.and_then(|sent| forgery(what, threads.trace.message(sent.message).1));
+        let forged = sent.and_then(|sent| forgery(what, threads.text(sent).1));
         self.detail([excerpt(forged.as_deref().unwrap_or(what), "", TEXT)]);
         self.detail(sent.and_then(|sent| self.changes.body(sent.send, "")));
     }
@@ -123,12 +118,9 @@ impl StoryBuilder<'_> {
     /// made for it.
     fn add_vote(&mut self, arrival: EventId, last: EventId) {
         let Some(flight) = self.threads.flight(arrival) else { return };
-        let counted = joined([self.changes.body(arrival, ""), self.quorum(last)], "; ");
-        self.tell(
-            Bearing::Flow,
-            arrival,
-            counted.into_iter().chain(self.changes_of_sender(flight)),
-        );
+        let counted = joined([self.changes.body(arrival, ""), self.quorum(last, "it")], "; ");
+        let details = counted.into_iter().chain(self.changes_of_sender(flight));
+        self.tell(Bearing::Flow, arrival, details);
         // The receiver has only counted the vote, unless it says more.
         if !self.citations.has_decided(arrival) {
             self.cite(flight.source.map(|it| self.threads.trace.text(it)));
@@ -212,19 +204,16 @@ impl StoryBuilder<'_> {
 
     /// The crash that made a sender forget its first message before it sent the second one.
     fn crash_between(&self, one: EventId, other: EventId) -> Option<EventId> {
-        let [first, second] = [one, other].map(|id| self.threads.flight(id));
-        let (first, second) = (first?, second?);
+        let (first, second) = (self.threads.flight(one)?, self.threads.flight(other)?);
         let between = first.send.min(second.send).0..first.send.max(second.send).0;
-        let is_crash = |id: &EventId| {
-            let event = &self.threads.trace.events[id.index()];
-            event.lane == first.from && matches!(event.kind, EventKind::Crash { .. })
-        };
-        between.map(EventId).find(is_crash).filter(|_| first.from == second.from)
+        let mut own = between.map(EventId).filter(|id| self.threads.lane(*id) == first.from);
+        let crash = own.find(|id| matches!(self.threads.kind(*id), EventKind::Crash { .. }));
+        crash.filter(|_| first.from == second.from)
     }
 
     /// The nodes from which the receiver has the same message, if it has it more than once: the
     /// quorum on which it has acted.
-    pub(super) fn quorum(&self, last: EventId) -> Option<String> {
+    pub(super) fn quorum(&self, last: EventId, what: &str) -> Option<String> {
         let threads = self.threads;
         let senders = self.senders_of_same_message(last);
         let name = |(from, arrivals): (&u16, &Vec<EventId>)| match arrivals.len() {
@@ -233,10 +222,10 @@ impl StoryBuilder<'_> {
         };
         let names: Vec<String> = senders.iter().map(name).collect();
         let is_several = senders.values().map(Vec::len).sum::<usize>() > 1;
-        let receiver = threads.name(threads.lane(last));
+        let receiver = threads.name_at(last);
         let is_own = senders.contains_key(&threads.lane(last));
         let from = if is_own || senders.len() == 1 { "from" } else { "from its peers" };
-        is_several.then(|| format!("{receiver} has it {from} {}", listed(&names)))
+        is_several.then(|| format!("{receiver} has {what} {from} {}", listed(&names)))
     }
 
     /// The nodes that sent the same message as `last` to its receiver since its start, each with
@@ -245,9 +234,9 @@ impl StoryBuilder<'_> {
         let threads = self.threads;
         let said = |id: EventId| {
             let flight = threads.flight(id)?;
-            Some(threads.trace.message(flight.message).1.replace(&threads.name(flight.from), ""))
+            Some(threads.text(flight).1.replace(&threads.name(flight.from), ""))
         };
-        let body = |id: EventId| threads.flight(id).map(|it| threads.trace.message(it.message).1);
+        let body = |id: EventId| threads.flight(id).map(|it| threads.text(it).1);
         let (lane, without_sender) = (threads.lane(last), said(last));
         let mut senders: BTreeMap<u16, Vec<EventId>> = BTreeMap::new();
         for id in (0..=last.0).map(EventId).filter(|id| threads.lane(*id) == lane) {

@@ -64,7 +64,7 @@ impl<'a> Citations<'a> {
     }
 
     /// The line and the words of each decision of a handler, the last one first.
-    fn decisions(&self, handler: EventId) -> impl Iterator<Item = (&'a str, &'a str)> {
+    fn decisions(&self, handler: EventId) -> impl DoubleEndedIterator<Item = (&'a str, &'a str)> {
         self.of(handler).iter().rev().filter_map(|it| match it.cited {
             Cited::Decision(words) => Some((it.source, words)),
             _ => None,
@@ -73,25 +73,18 @@ impl<'a> Citations<'a> {
 
     /// Each decision before this event, in their order: its handler, its line and its words.
     pub(super) fn all_decisions(&self, end: EventId) -> Vec<(EventId, &'a str, &'a str)> {
-        let citations = self.by_handler.range(..end).flat_map(|(_, citations)| citations);
-        let decision = |it: &Citation<'a>| match it.cited {
-            Cited::Decision(words) => Some((it.handler, it.source, words)),
-            _ => None,
-        };
-        citations.filter_map(decision).collect()
+        let of = |id| self.decisions(id).rev().map(move |(line, words)| (id, line, words));
+        self.by_handler.range(..end).flat_map(|(id, _)| of(*id)).collect()
     }
 
-    /// The line and the words of each entry that a handler has written to a library's log.
-    fn logs(&self, handler: EventId) -> impl DoubleEndedIterator<Item = (&'a str, &'a str)> {
-        self.of(handler).iter().filter_map(|it| match it.cited {
+    /// The line and the words of the entries that a handler has written to a library's log, and
+    /// that say most: those whose lines the run executes least often.
+    fn rarest_logs(&self, handler: EventId) -> Vec<(&'a str, &'a str)> {
+        let logged = |it: &Citation<'a>| match it.cited {
             Cited::Log(words) => Some((it.source, words)),
             _ => None,
-        })
-    }
-
-    /// The entries of a handler that say most: those whose lines the run executes least often.
-    fn rarest_logs(&self, handler: EventId) -> Vec<(&'a str, &'a str)> {
-        let mut logs: Vec<_> = self.logs(handler).rev().collect();
+        };
+        let mut logs: Vec<_> = self.of(handler).iter().rev().filter_map(logged).collect();
         logs.shared_sort_by_key(|(line, _)| self.handlers.get(line).map(BTreeSet::len));
         logs.dedup_by_key(|(line, _)| *line);
         logs.truncate(SHOWN_MAX);
@@ -152,7 +145,7 @@ impl<'a> StoryBuilder<'a> {
         let mut words: Vec<&str> =
             self.citations.decisions(handler).take(SHOWN_MAX).map(|it| it.1).collect();
         words.reverse();
-        let name = self.threads.name(self.threads.lane(handler));
+        let name = self.threads.name_at(handler);
         (!words.is_empty()).then(|| shown(&format!("{name} {}", words.join("; ")), 200))
     }
 

@@ -20,11 +20,11 @@ pub(super) const POSTPONED: Duration = Duration::from_millis(2);
 
 /// The changes of the nodes' states in a run.
 pub(crate) struct Changes<'a> {
-    threads: &'a Threads<'a>,
+    pub(super) threads: &'a Threads<'a>,
     /// In the order of their events.
     pub(crate) all: Vec<StateChange<'a>>,
     /// For each crash, the restart after it.
-    restarts: BTreeMap<EventId, EventId>,
+    pub(super) restarts: BTreeMap<EventId, EventId>,
     /// The fields that only collect the work of a batch: a timer soon takes their changes back.
     buffers: BTreeSet<&'a str>,
     /// The factor for the lengths of texts.
@@ -72,14 +72,14 @@ impl<'a> Changes<'a> {
         &self.all[begin..self.all.partition_point(|change| change.event <= event)]
     }
 
+    /// The same, without the changes of buffers.
+    pub(super) fn kept(&self, event: EventId) -> impl Iterator<Item = &StateChange<'a>> {
+        self.of(event).iter().filter(|it| !self.is_buffer(it.field))
+    }
+
     /// Whether the field only collects the work of a batch.
     pub(super) fn is_buffer(&self, field: &str) -> bool {
         self.buffers.contains(field)
-    }
-
-    /// The number of restarts in the run.
-    pub(super) fn restarts(&self) -> usize {
-        self.restarts.len()
     }
 
     /// The restart after this event, if the event is a crash.
@@ -100,9 +100,8 @@ impl<'a> Changes<'a> {
     /// The content of the event's message, if it is one between nodes, and more than its name.
     pub(crate) fn body(&self, event: EventId, value: &str) -> Option<String> {
         let threads = self.threads;
-        let is_between_nodes = |lanes: [u16; 2]| !lanes.iter().any(|lane| threads.is_client(*lane));
-        let flight = threads.flight(event).filter(|it| is_between_nodes([it.from, it.to]))?;
-        let (label, body) = threads.trace.message(flight.message);
+        let flight = threads.flight(event).filter(|it| !threads.has_client(it))?;
+        let (label, body) = threads.text(flight);
         // The line above the detail has the name of the message.
         let content = body.strip_prefix(label).unwrap_or(body);
         let content =
@@ -133,7 +132,7 @@ impl<'a> Changes<'a> {
             let is_other = !contains(change.before, value) && !contains(change.after, value);
             (is_other, is_restart && is_increment(change), length(change) / VALUE)
         });
-        let name = self.threads.name(self.threads.lane(event));
+        let name = self.threads.name_at(event);
         let after = if is_restart { " after the restart" } else { "" };
         Some(shown(&format!("{name}{after}: {}", self.listed(&changes, value)), self.room(DETAIL)))
     }
@@ -166,11 +165,7 @@ impl<'a> Changes<'a> {
 
     /// One change, after the name of its node.
     pub(super) fn one(&self, change: &StateChange<'_>) -> String {
-        format!(
-            "{}: {}",
-            self.threads.name(self.threads.lane(change.event)),
-            self.listed(&[change], "")
-        )
+        format!("{}: {}", self.threads.name_at(change.event), self.listed(&[change], ""))
     }
 
     pub(crate) fn listed(&self, changes: &[&StateChange<'_>], value: &str) -> String {

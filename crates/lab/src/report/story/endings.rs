@@ -111,7 +111,7 @@ impl StoryBuilder<'_> {
         let mut words = sentence.split(' ').skip(2);
         let (Some(field), Some(node)) = (words.next(), words.nth(1)) else { return };
         let is_its = |it: &&StateChange<'_>| {
-            self.threads.name(self.threads.lane(it.event)) == node && overlap(it.field, field)
+            self.threads.name_at(it.event) == node && overlap(it.field, field)
         };
         let changes: Vec<_> = self.changes.all.iter().filter(is_its).copied().collect();
         let removals = || changes.iter().filter(|it| it.after.is_empty());

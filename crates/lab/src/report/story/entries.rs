@@ -39,20 +39,17 @@ impl<'a> StoryBuilder<'a> {
     /// Adds the last cut of the log of a node that panics: its code may still rely on the entries.
     pub(super) fn add_cut(&mut self, panic: EventId) {
         let Some((cut, index)) = last_cut(self.threads.trace, panic) else { return };
-        let name = self.threads.name(self.threads.lane(cut));
+        let name = self.threads.name_at(cut);
         self.add(Bearing::Flow, cut, &format!("{name} cuts its log from entry {index} on"), None);
     }
 
     /// Adds the commit. It is the mistake if no majority has the entry, and nobody has dropped it.
     fn add_commit(&mut self, entry: &LostEntry, is_dropped: bool) {
-        let (threads, index, commit) = (self.threads, entry.index, entry.commit);
+        let (name, index, commit) = (self.threads.name_at(entry.commit), entry.index, entry.commit);
         let (copies, logs) = (entry.copies(commit), entry.logs());
         let is_right = copies * 2 > logs || is_dropped;
         let bearing = if is_right { Bearing::Obstacle } else { Bearing::Suspect };
-        let sentence = format!(
-            "{} commits entry {index}, held by {copies} of {logs} nodes",
-            threads.name(threads.lane(commit))
-        );
+        let sentence = format!("{name} commits entry {index}, held by {copies} of {logs} nodes");
         self.add(bearing, commit, &sentence, None);
         let input = joined([self.sentence(commit), self.changes.body(commit, "")], ": ");
         self.detail(input.map(|input| format!("when {input}")));
@@ -74,11 +71,8 @@ impl<'a> StoryBuilder<'a> {
         });
         let Some(step) = drops.min_by_key(|step| step.event) else { return false };
         let does = if step.after == Holds::Nothing { "drops" } else { "replaces" };
-        self.add_step(
-            Bearing::Suspect,
-            step.event,
-            &format!("{does} entry {} of its log", entry.index),
-        );
+        let what = format!("{does} entry {} of its log", entry.index);
+        self.add_step(Bearing::Suspect, step.event, &what);
         true
     }
 
@@ -118,8 +112,7 @@ impl<'a> StoryBuilder<'a> {
         is_dropped: bool,
     ) {
         let threads = self.threads;
-        let (leader, index, votes) =
-            (threads.name(threads.lane(role)), entry.index, self.votes(handler));
+        let (leader, index, votes) = (threads.name_at(role), entry.index, self.votes(handler));
         let names: Vec<String> = votes.keys().map(|it| threads.name(*it)).collect();
         let bearing = if is_dropped { Bearing::Flow } else { Bearing::Error };
         self.add(bearing, role, &format!("{leader} leads without entry {index}"), None);
@@ -133,12 +126,8 @@ impl<'a> StoryBuilder<'a> {
             votes.values().filter(|it| entry.has(it.from, it.send)).max_by_key(|it| it.arrival())
         {
             let (name, label) = (threads.name(vote.from), threads.label(vote));
-            self.add(
-                Bearing::Error,
-                vote.send,
-                &format!("{name} sends {label} to {leader}"),
-                vote.source,
-            );
+            let sentence = format!("{name} sends {label} to {leader}");
+            self.add(Bearing::Error, vote.send, &sentence, vote.source);
             let grounds = self.author(vote.send).and_then(|it| self.decided(it));
             let body = self.changes.body(vote.send, "").unwrap_or(label);
             self.detail([
@@ -154,11 +143,8 @@ impl<'a> StoryBuilder<'a> {
         });
         if let Some(step) = broken {
             let label = threads.label(votes[&step.lane]);
-            self.add_step(
-                Bearing::Error,
-                step.event,
-                &format!("takes entry {index} after its {label} to {leader}"),
-            );
+            let what = format!("takes entry {index} after its {label} to {leader}");
+            self.add_step(Bearing::Error, step.event, &what);
         }
     }
 
@@ -184,7 +170,7 @@ impl<'a> StoryBuilder<'a> {
 
     /// Adds a handler with what it does to the log, unless the node says that in its own words.
     fn add_step(&mut self, bearing: Bearing, handler: EventId, what: &str) {
-        let name = self.threads.name(self.threads.lane(handler));
+        let name = self.threads.name_at(handler);
         let what = (!self.citations.has_decided(handler)).then(|| format!("{name} {what}"));
         self.add_remarked(bearing, handler, what);
     }

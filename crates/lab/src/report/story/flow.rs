@@ -76,8 +76,7 @@ impl StoryBuilder<'_> {
     pub(super) fn add_earlier_writers(&mut self, step: EventId) {
         let earlier =
             |change: &StateChange<'_>| self.last_change(step, |it| overlap(it.field, change.field));
-        let own = self.changes.of(step).iter().filter(|it| !self.changes.is_buffer(it.field));
-        if let Some(writer) = own.filter_map(earlier).max() {
+        if let Some(writer) = self.changes.kept(step).filter_map(earlier).max() {
             self.add_handler(Bearing::Context, writer);
         }
     }
@@ -87,8 +86,7 @@ impl StoryBuilder<'_> {
         let (threads, mut way) = (self.threads, Vec::new());
         for _ in 0..STEPS_MAX {
             let stores = self.changes.of(step).iter().any(|it| self.gains(it, value));
-            let message =
-                threads.flight(step).filter(|it| value.is_in(threads.trace.message(it.message)));
+            let message = threads.flight(step).filter(|it| value.is_in(threads.text(it)));
             let source = match message {
                 Some(flight) if threads.is_client(flight.from) => None,
                 Some(flight) => self.author(flight.send),
@@ -134,21 +132,16 @@ impl StoryBuilder<'_> {
         let is_there = |id: &EventId| lanes.contains(&threads.lane(*id));
         let mut steps = (0..end.0).rev().map(EventId).filter(is_there);
         let last = steps.find_map(|step| {
-            let changes =
-                self.changes.of(step).iter().filter(|it| !self.changes.is_buffer(it.field));
-            let around: Vec<[bool; 2]> = changes.map(|it| value.around(it)).collect();
+            let around: Vec<_> = self.changes.kept(step).map(|it| value.around(it)).collect();
             let is_delivery = matches!(threads.kind(step), EventKind::Deliver { .. });
-            let has_got = threads.flight(step).filter(|_| is_delivery);
-            let has_got = has_got.is_some_and(|it| value.is_in(threads.trace.message(it.message)));
+            let message = threads.flight(step).filter(|_| is_delivery);
+            let has_got = message.is_some_and(|it| value.is_in(threads.text(it)));
             let (loses, keeps) = (around.contains(&[true, false]), around.iter().any(|it| it[1]));
             (loses || has_got || keeps).then_some((step, keeps))
         });
         if let Some((step, keeps)) = last.filter(|_| !self.changes.all.is_empty()) {
-            self.add_with_value(
-                if keeps { Bearing::Context } else { Bearing::Flow },
-                step,
-                &value.text,
-            );
+            let bearing = if keeps { Bearing::Context } else { Bearing::Flow };
+            self.add_with_value(bearing, step, &value.text);
         }
     }
 
@@ -164,15 +157,14 @@ impl StoryBuilder<'_> {
         let ends = [self.answers.iter().max().copied(), self.answers.iter().min().copied()];
         for (earlier, (answer, _)) in (0..).zip(ends.into_iter().flatten()) {
             let flight = threads.cause(answer).and_then(|it| threads.flight(it));
-            let Some(flight) = flight.filter(|it| !self.between_clients(it)) else { continue };
+            let Some(flight) = flight.filter(|it| !threads.has_client(it)) else { continue };
             let Some(author) = self.author(flight.send) else { continue };
-            let to =
-                if flight.to == flight.from { "itself".into() } else { threads.name(flight.to) };
-            let sentence =
-                format!("{} sends {} to {to}", threads.name(flight.from), threads.label(flight));
+            let [from, to] = [flight.from, flight.to].map(|lane| threads.name(lane));
+            let to = if flight.to == flight.from { "itself" } else { &to };
+            let sentence = format!("{from} sends {} to {to}", threads.label(flight));
             let mut bearing = if earlier == 0 { Bearing::Context } else { Bearing::Hint };
             // The history already shows the wrong answer, so its only source takes its rank.
-            let is_only = flight.arrival().is_some_and(|it| self.quorum(it).is_none());
+            let is_only = flight.arrival().is_some_and(|it| self.quorum(it, "it").is_none());
             if let Some((other, _)) = self
                 .lines
                 .iter_mut()
@@ -195,7 +187,7 @@ impl StoryBuilder<'_> {
         let is_changed = |field: &str| {
             steps.iter().flat_map(|it| self.changes.of(*it)).any(|it| overlap(it.field, field))
         };
-        let [first, second] = steps.map(|step| threads.name(threads.lane(step)));
+        let [first, second] = steps.map(|step| threads.name_at(step));
         let fields =
             one.iter().filter(|(field, _)| is_changed(field) && !self.changes.is_buffer(field));
         let parts = fields.filter_map(|(field, its)| {

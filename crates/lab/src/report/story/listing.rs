@@ -163,9 +163,8 @@ fn operation_of(
     threads: &Threads<'_>,
     flight: &Flight,
 ) -> Option<OperationId> {
-    let talks_to_client = threads.is_client(flight.from) || threads.is_client(flight.to);
-    let known = |id: &OperationId| talks_to_client && id.index() < evidence.operations.len();
-    threads.root(flight.send).filter(known)
+    let is_known = |id: &OperationId| id.index() < evidence.operations.len();
+    threads.root(flight.send).filter(|id| threads.has_client(flight) && is_known(id))
 }
 
 /// The maximum width of a message's text, in columns.
@@ -178,12 +177,12 @@ fn said(evidence: &Evidence<'_>, threads: &Threads<'_>, flight: &Flight) -> Stri
         let text = match (threads.is_client(flight.from), operation.end) {
             (true, _) => &operation.request,
             (false, End::Ok) if operation.answer.is_empty() => "ok",
-            (false, _) if operation.answer.is_empty() => threads.trace.message(flight.message).0,
+            (false, _) if operation.answer.is_empty() => threads.text(flight).0,
             (false, _) => &operation.answer,
         };
         return shown(text, 60);
     }
-    let (label, body) = threads.trace.message(flight.message);
+    let (label, body) = threads.text(flight);
     let says = if body.starts_with(label) {
         shown(body, SAID)
     } else {
@@ -338,7 +337,7 @@ fn told(threads: &Threads<'_>, item: &Item, lines: usize) -> Vec<Line> {
             [first.flush_right(ink, end)].into_iter().chain(more).collect()
         }
         ItemKind::Mark { mark, ink, what, why } => {
-            let name = threads.name(threads.lane(item.event));
+            let name = threads.name_at(item.event);
             let line =
                 line.then(Ink::Plain, format!("{name} ")).then(*ink, format!("{mark} {what}"));
             let why = if why.is_empty() { String::new() } else { format!("({why})") };

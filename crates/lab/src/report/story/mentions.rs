@@ -45,7 +45,7 @@ impl StoryBuilder<'_> {
         }
         told.shared_sort_by_key(|(bearing, handler, ..)| (*bearing, *handler));
         for (bearing, handler, source, words) in told.into_iter().rev().take(TOLD_MAX) {
-            let name = threads.name(threads.lane(handler));
+            let name = threads.name_at(handler);
             self.add(bearing, handler, &format!("{name} {words}"), None);
             self.cite(Some(source));
             self.lines.last_mut().into_iter().for_each(|(_, line)| line.says.clear());

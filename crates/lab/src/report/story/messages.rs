@@ -29,7 +29,7 @@ impl StoryBuilder<'_> {
         for flight in &self.threads.flights {
             let (from, to) = (self.threads.name(flight.from), self.threads.name(flight.to));
             let label = self.threads.brief(flight);
-            if self.between_clients(flight) || flight.send > self.end {
+            if self.threads.has_client(flight) || flight.send > self.end {
                 continue;
             }
             // What a node sends to itself explains little.
@@ -53,11 +53,7 @@ impl StoryBuilder<'_> {
             // A sender that retries may deliver a message twice, as if the network had duplicated
             // it.
             let is_again = matches!(flight.fate, Fate::Arrived(_))
-                && !heard.insert((
-                    flight.from,
-                    flight.to,
-                    self.threads.trace.message(flight.message),
-                ));
+                && !heard.insert((flight.from, flight.to, self.threads.text(flight)));
             match (flight.fate, flight.copies.first()) {
                 (Fate::Arrived(arrival), _) if missed(arrival) && !self.is_surplus => {
                     let when = clock(self.threads.at(arrival));
@@ -134,9 +130,7 @@ impl StoryBuilder<'_> {
                     starts.insert(event.lane, id);
                     continue;
                 }
-                (EventKind::Deliver { .. }, Some(flight)) if !self.between_clients(flight) => {
-                    flight
-                }
+                (EventKind::Deliver { .. }, Some(flight)) if !threads.has_client(flight) => flight,
                 _ => continue,
             };
             // A response belongs to the message that it answers.
@@ -147,7 +141,7 @@ impl StoryBuilder<'_> {
                 (Some(asked), Some(start)) if asked < *start => {
                     format!(
                         "it answers a message from before the restart of {}",
-                        threads.name(event.lane)
+                        threads.name_at(id)
                     )
                 }
                 _ if flight.sent + OUTDATED <= event.at => {
@@ -164,11 +158,8 @@ impl StoryBuilder<'_> {
             if outdated.len() <= 2 * RARE_MAX { Bearing::Obstacle } else { Bearing::Hint };
         outdated.shared_sort();
         for (_, arrival, when) in outdated.into_iter().rev().take(RARE_MAX - 1) {
-            self.tell(
-                bearing,
-                arrival,
-                joined([Some(when), self.changes.in_words(arrival, "")], "; "),
-            );
+            let changes = self.changes.in_words(arrival, "");
+            self.tell(bearing, arrival, joined([Some(when), changes], "; "));
             self.detail(self.changes.body(arrival, ""));
         }
     }
@@ -213,7 +204,7 @@ impl StoryBuilder<'_> {
             (lost(None) <= RARE_MAX, lost(Some(DropReason::Loss)) <= RARE_MAX);
         for ((from, label, reason, operation), flights) in groups {
             let first = flights[0];
-            let body = self.threads.trace.message(first.message).1;
+            let body = self.threads.text(first).1;
             if is_carried && operation.is_none() && body.starts_with('{') {
                 continue;
             }
@@ -227,7 +218,7 @@ impl StoryBuilder<'_> {
                 DropReason::Down | DropReason::NoSuchNode => false,
             };
             let bearing = match self.is_surplus {
-                _ if is_rare && !self.between_clients(first) && !self.changes.all.is_empty() => {
+                _ if is_rare && !self.threads.has_client(first) && !self.changes.all.is_empty() => {
                     Bearing::Obstacle
                 }
                 true if is_response => Bearing::Hint,
@@ -241,16 +232,15 @@ impl StoryBuilder<'_> {
             let from = self.threads.name(from);
             let sentence = format!("{label} of {from} {}", loss(&names, &again, reason));
             self.add(bearing, first.send, &sentence, first.source);
-            self.detail(
-                self.changes.body(first.send, "").filter(|_| label == self.threads.label(first)),
-            );
+            let is_cut = label == self.threads.label(first);
+            self.detail(self.changes.body(first.send, "").filter(|_| is_cut));
         }
     }
 
     /// The number of messages to each receiver, if there are several. Equal ones are `7 times`.
     fn how_many(&self, flights: &[&Flight], receivers: usize) -> String {
         let (times, first) = (flights.len() / receivers.max(1), flights[0]);
-        let says = |flight: &Flight| self.threads.trace.message(flight.message);
+        let says = |flight| self.threads.text(flight);
         let is_repeat = flights.iter().all(|it| it.to != first.to || says(it) == says(first));
         let unit = if is_repeat { "times" } else { "messages" };
         if times > 1 { format!(" ({times} {unit})") } else { String::new() }

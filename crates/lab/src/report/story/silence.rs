@@ -27,9 +27,7 @@ const NAMED_MAX: usize = 2;
 impl StoryBuilder<'_> {
     /// Whether the story goes on for a long time after this event.
     pub(super) fn is_long_ago(&self, event: EventId) -> bool {
-        let events = &self.threads.trace.events;
-        let end = events.get(self.end.index()).or(events.last());
-        end.is_some_and(|end| self.threads.at(event) + SILENCE <= end.at)
+        self.threads.at(event) + SILENCE <= self.ended
     }
 
     /// Adds the last message of each node whose answer is wrong or missing, if the node was silent
@@ -40,7 +38,7 @@ impl StoryBuilder<'_> {
         for lane in self.erring.clone() {
             let is_its = |flight: &&Flight| {
                 [flight.from, flight.to].contains(&lane)
-                    && !self.between_clients(flight)
+                    && !threads.has_client(flight)
                     && flight.send <= self.end
             };
             let Some(last) = threads.flights.iter().filter(is_its).max_by_key(|it| it.send) else {
@@ -73,7 +71,7 @@ impl StoryBuilder<'_> {
         let is_its = |flight: &&Flight| {
             flight.from == lane
                 && (since..self.end).contains(&flight.send)
-                && !self.between_clients(flight)
+                && !threads.has_client(flight)
         };
         let receivers: BTreeSet<u16> =
             threads.flights.iter().filter(is_its).map(|it| it.to).collect();

@@ -20,9 +20,7 @@ impl StoryBuilder<'_> {
     /// Adds the reasons why requests stay without an answer.
     pub(super) fn add_standstill(&mut self) {
         let threads = self.threads;
-        let end = threads.trace.events.get(self.end.index()).or(threads.trace.events.last());
-        let end = end.map_or(0, |event| event.at.as_nanos());
-        let since = Time::from_nanos(end.saturating_sub(LAST_MOMENTS));
+        let since = Time::from_nanos(self.ended.as_nanos().saturating_sub(LAST_MOMENTS));
         self.add_floods(since, FLOODS_MAX, Bearing::Obstacle);
         self.add_futile_messages(since);
         self.add_last_changes("");
@@ -30,7 +28,7 @@ impl StoryBuilder<'_> {
         let request = self.operations.last().and_then(|id| self.arrival(*id));
         if let Some(request) = request.filter(|it| self.are_ignored(&BTreeSet::from([*it]))) {
             self.add_handler(Bearing::Obstacle, request);
-            self.detail([format!("{} does nothing", threads.name(threads.lane(request)))]);
+            self.detail([format!("{} does nothing", threads.name_at(request))]);
         }
     }
 
@@ -38,16 +36,11 @@ impl StoryBuilder<'_> {
     pub(super) fn add_forgotten_request(&mut self) {
         let threads = self.threads;
         let request = self.operations.first().copied();
-        let is_its = |flight: &&Flight| {
-            threads.root(flight.send) == request && !self.between_clients(flight)
-        };
-        let first = threads.flights.iter().find(is_its).map(|flight| flight.message);
+        let is_its =
+            |flight: &&Flight| threads.root(flight.send) == request && !threads.has_client(flight);
+        let first = threads.flights.iter().find(is_its).map(|flight| threads.text(flight));
         let last = threads.flights.iter().filter(is_its).filter_map(Flight::arrival).max();
-        let is_same = |flight: &&Flight| {
-            first.is_some_and(|first| {
-                threads.trace.message(first) == threads.trace.message(flight.message)
-            })
-        };
+        let is_same = |flight: &&Flight| first == Some(threads.text(flight));
         let arrivals = threads.flights.iter().filter(is_same).filter_map(Flight::arrival);
         let again: BTreeSet<EventId> = arrivals.skip(1).collect();
         if let Some(event) = again.first().filter(|_| self.are_ignored(&again)) {
@@ -135,7 +128,7 @@ impl StoryBuilder<'_> {
         let threads = self.threads;
         let mut groups: BTreeMap<_, BTreeMap<u16, Vec<&Flight>>> = BTreeMap::new();
         for flight in threads.flights.iter().filter(|it| it.sent >= since && it.send <= self.end) {
-            if !self.between_clients(flight) && !threads.is_response(flight) {
+            if !threads.has_client(flight) && !threads.is_response(flight) {
                 let kind = (flight.from, threads.label(flight), flight.source);
                 groups.entry(kind).or_default().entry(flight.to).or_default().push(flight);
             }
@@ -204,18 +197,13 @@ impl StoryBuilder<'_> {
         let part = |(role, names): (&&str, &Vec<String>)| {
             format!("{} {}", names.join(" "), shown(role, 24))
         };
-        let parts: Vec<String> = nodes.iter().map(part).collect();
+        let parts = Vec::from_iter(nodes.iter().map(part)).join(", ");
         for (bearing, line) in &mut self.lines {
             if matches!(threads.kind(line.event), EventKind::Role { .. }) {
                 *bearing = (*bearing).min(Bearing::Remote);
             }
         }
-        self.add(
-            Bearing::Obstacle,
-            last,
-            &format!("roles from now on: {}", parts.join(", ")),
-            None,
-        );
+        self.add(Bearing::Obstacle, last, &format!("roles from now on: {parts}"), None);
     }
 
     /// Whether the handlers of these events have neither changed nor sent anything.

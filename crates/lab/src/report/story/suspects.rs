@@ -39,11 +39,7 @@ impl StoryBuilder<'_> {
         let is_own = |it: &&StateChange<'_>| {
             since < it.event && it.event < again && self.threads.lane(it.event) == lane
         };
-        let filled = self
-            .changes
-            .of(again)
-            .iter()
-            .filter(|it| matches!(it.before, "" | "None") && !self.changes.is_buffer(it.field));
+        let filled = self.changes.kept(again).filter(|it| matches!(it.before, "" | "None"));
         let emptied = filled.filter_map(|filled| {
             // The entry of a map may come back with another value.
             let key = filled.after.split_inclusive([')', '}']).next().unwrap_or_default();
@@ -83,11 +79,8 @@ impl StoryBuilder<'_> {
             let is_telling =
                 self.lateness(fall.event).is_some() && !self.citations.has_decided(fall.event);
             let remark = format!("{}, although it usually grows", self.changes.one(&fall));
-            self.add_remarked(
-                if is_telling { Bearing::Suspect } else { Bearing::Context },
-                fall.event,
-                Some(remark),
-            );
+            let bearing = if is_telling { Bearing::Suspect } else { Bearing::Context };
+            self.add_remarked(bearing, fall.event, Some(remark));
         }
     }
 
@@ -115,11 +108,8 @@ impl StoryBuilder<'_> {
             .map(|(it, [old, new])| format!("{} {old} → {new}", last_name(it.field)))
             .collect();
         let restart = last[0].0.event;
-        let sentence = format!(
-            "{} restarts: {}",
-            threads.name(threads.lane(restart)),
-            Vec::from_iter(words).join(", ")
-        );
+        let sentence =
+            format!("{} restarts: {}", threads.name_at(restart), Vec::from_iter(words).join(", "));
         self.add(Bearing::Obstacle, restart, &sentence, None);
     }
 
@@ -129,9 +119,8 @@ impl StoryBuilder<'_> {
         let threads = self.threads;
         let counts = self.changes.all.iter().filter(|it| self.is_restart(it) && is_increment(it));
         let counts: BTreeSet<&str> = counts.map(|it| last_name(it.field)).collect();
-        let between_nodes = threads.flights.iter().filter(|it| !self.between_clients(it));
-        let kinds: BTreeMap<&str, &str> =
-            between_nodes.map(|it| threads.trace.message(it.message)).collect();
+        let between_nodes = threads.flights.iter().filter(|it| !threads.has_client(it));
+        let kinds: BTreeMap<&str, &str> = between_nodes.map(|it| threads.text(it)).collect();
         let names = |body| {
             numbers("", body)
                 .into_iter()
@@ -152,9 +141,8 @@ impl StoryBuilder<'_> {
             let event = changes[0].event;
             let fields = current.entry(threads.lane(event)).or_default();
             let flight =
-                threads.flight(event).filter(|it| event < self.end && !self.between_clients(it));
-            let first = flight
-                .and_then(|it| numbers("", threads.trace.message(it.message).1).into_iter().next());
+                threads.flight(event).filter(|it| event < self.end && !threads.has_client(it));
+            let first = flight.and_then(|it| numbers("", threads.text(it).1).into_iter().next());
             if let Some((name, number)) = first.as_ref().filter(|_| self.has_effect(event)) {
                 let above =
                     fields.iter().filter(|(field, own)| number < own && is_named(field, name));
@@ -176,13 +164,10 @@ impl StoryBuilder<'_> {
         earlier.dedup_by_key(|(event, ..)| *event);
         let is_rare = earlier.len() <= EXCEPTIONS_MAX;
         if let Some((event, field, said, own)) = earlier.pop() {
-            let (name, field) = (threads.name(threads.lane(event)), field_name(field));
+            let (name, field) = (threads.name_at(event), field_name(field));
             let remark = format!("it has {said}, and changes {name}, which has {field} {own}");
-            self.add_remarked(
-                if is_rare { Bearing::Suspect } else { Bearing::Context },
-                event,
-                Some(remark),
-            );
+            let bearing = if is_rare { Bearing::Suspect } else { Bearing::Context };
+            self.add_remarked(bearing, event, Some(remark));
         }
     }
 
@@ -218,9 +203,8 @@ impl StoryBuilder<'_> {
 
     /// Whether a handler changes its node. A refusal that waits in an outbox does not count.
     pub(super) fn has_effect(&self, handler: EventId) -> bool {
-        let changes = self.changes.of(handler);
-        changes.iter().any(|it| !self.changes.is_buffer(it.field))
-            && changes.len() > usize::from(self.citations.has_queued(handler))
+        self.changes.kept(handler).next().is_some()
+            && self.changes.of(handler).len() > usize::from(self.citations.has_queued(handler))
     }
 
     /// Whether the new value is one that a client has written: these have no order.

@@ -62,14 +62,7 @@ impl Symptom {
 
     /// Whether something that should happen does not.
     pub(super) const fn is_omission(self) -> bool {
-        matches!(
-            self,
-            Self::Lost(..)
-                | Self::Standstill
-                | Self::Unanswered
-                | Self::Unfinished
-                | Self::NeedlessElection
-        )
+        !matches!(self, Self::Surplus | Self::Relation | Self::Wrong | Self::Runaway | Self::Growth)
     }
 }
 

@@ -46,7 +46,7 @@ impl<'a> StoryBuilder<'a> {
             }
         }
         for (event, names) in stopped.into_iter().rev().take(STOPPED_MAX) {
-            let node = self.threads.name(self.threads.lane(event));
+            let node = self.threads.name_at(event);
             let names = listed(&names);
             if self.threads.kind(event) == EventKind::Start {
                 let sentence = format!("{node} restarts, and never sets timer {names} again");
@@ -100,8 +100,8 @@ impl<'a> StoryBuilder<'a> {
     /// The handler that has changed a role. A node that works in batches announces the change
     /// later, when the timer of the batch expires.
     pub(super) fn handler_of_role(&self, role: EventId) -> Option<EventId> {
-        let (threads, cause) =
-            (self.threads, before_syncs(self.threads, self.threads.cause(role)?));
+        let threads = self.threads;
+        let cause = before_syncs(threads, threads.cause(role)?);
         let (Some(first), EventKind::Role { text }) =
             (self.postponed_by(cause), threads.kind(role))
         else {

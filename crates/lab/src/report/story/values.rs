@@ -54,11 +54,8 @@ impl StoryBuilder<'_> {
             self.threads.lane(*event) == lane || self.changes.of(*event).iter().any(is_it)
         });
         for (later, event) in (0..).zip(removals.into_iter().rev().take(HANDLERS_MAX)) {
-            self.add_with_value(
-                if later == 0 { Bearing::Flow } else { Bearing::Obstacle },
-                event,
-                value,
-            );
+            let bearing = if later == 0 { Bearing::Flow } else { Bearing::Obstacle };
+            self.add_with_value(bearing, event, value);
         }
         self.add_last_chance(&element, lane, &holders);
         // The node has heard of the value, and has not put it where its answers come from.
@@ -87,9 +84,8 @@ impl StoryBuilder<'_> {
 
     /// Adds the first handler before `end` that removed something which this handler had added.
     pub(super) fn add_undone(&mut self, bearing: Bearing, handler: EventId, end: EventId) {
-        let added = self.changes.of(handler).iter().filter(|it| {
-            it.before.is_empty() && !is_task(it.after) && !self.changes.is_buffer(it.field)
-        });
+        let added =
+            self.changes.kept(handler).filter(|it| it.before.is_empty() && !is_task(it.after));
         let undone = added.filter_map(|added| {
             let mut later = self.changes.all.iter().filter(|it| (handler..end).contains(&it.event));
             later.find(|change| self.removes(change, added))
@@ -125,12 +121,12 @@ impl StoryBuilder<'_> {
                 && since.is_some_and(|since| (*since..self.end).contains(&flight.send))
         };
         let chances: Vec<&Flight> = threads.flights.iter().filter(is_chance).collect();
-        let has_it = |flight: &&&Flight| element.is_in(threads.trace.message(flight.message));
+        let has_it = |flight: &&&Flight| element.is_in(threads.text(flight));
         // A node that asks others for its answer need not have the value itself.
         let asks = self.answers.iter().max().is_some_and(|(it, _)| self.asked_for(*it).is_some());
         let brings = |flight: &&Flight| match (flight.fate, holders.get(&flight.to)) {
             (Fate::Arrived(arrival), Some(fields)) => {
-                !self.between_clients(flight) && fields.values().any(|since| *since == arrival)
+                !threads.has_client(flight) && fields.values().any(|since| *since == arrival)
             }
             _ => false,
         };

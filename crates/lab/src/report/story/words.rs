@@ -29,7 +29,7 @@ pub fn told(evidence: &Evidence<'_>, id: EventId) -> Option<String> {
 /// An event in words; `None` if the event is of no interest on its own.
 pub(crate) fn sentence(threads: &Threads<'_>, id: EventId) -> Option<String> {
     let trace = threads.trace;
-    let name = threads.name(threads.lane(id));
+    let name = threads.name_at(id);
     let text = |index: u32| shown(trace.text(index), 60);
     Some(match threads.kind(id) {
         EventKind::Crash { why, lost } => crashed(&name, trace.text(why), lost),

@@ -147,7 +147,7 @@ pub(super) fn lines(
     let is_known = |line: &&StoryLine| line.event.index() < threads.trace.events.len();
     let told: Vec<StoryLine> = about.story.iter().filter(is_known).cloned().collect();
     let line = |event: EventId| {
-        let name = threads.name(threads.lane(event));
+        let name = threads.name_at(event);
         let sentence = match threads.kind(event) {
             EventKind::Invoke { operation } => evidence
                 .operations
