@@ -69,12 +69,13 @@ impl<C: Command> Raft<C> {
             leader.round += 1;
             if lease.is_some() {
                 leader.rounds.push_back((leader.round, now)); // rule 4
+                self.confirm_rounds(); // the only voter gets no answers
             }
         }
         wanted
     }
 
-    /// Updates the lease after the answer of a follower.
+    /// Updates the lease with the rounds that a majority has answered.
     pub(super) fn confirm_rounds(&mut self) {
         let confirmed = self.confirmed_round();
         let leader = self.role.as_leader_mut();

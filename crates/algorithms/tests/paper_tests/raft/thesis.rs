@@ -182,6 +182,21 @@ fn s6_4_1_a_lease_answers_reads_at_once_until_it_ends() {
     assert!(!cluster.reads(leader).contains(&3), "after it");
 }
 
+#[test]
+fn s6_4_1_the_only_voter_forgets_the_rounds_of_its_leases() {
+    let lease = Some(Duration::from_millis(120));
+    let mut cluster = Cluster::new(1, Options { lease, ..THESIS }, 4);
+    cluster.agree(1, 1);
+    let leader = cluster.wait_for_leader();
+    for token in 0..3 {
+        cluster.read(leader, token);
+        cluster.run(200);
+    }
+    assert_eq!(cluster.reads(leader).len(), 3);
+    let state = format!("{:?}", cluster.raft(leader));
+    assert!(state.contains("rounds: []"), "{state}");
+}
+
 /// [raft fig. 13] [thesis §5]
 #[test]
 fn s7_a_snapshot_replaces_what_it_covers_and_keeps_what_follows() {
