@@ -46,7 +46,8 @@ pub trait Judge: Workload {
     /// The further errors that only somebody can see who knows the true faults, such as a member
     /// that is declared dead while it is healthy. The simulator calls it after
     /// [`judge`](Self::judge). A crash lasts from the moment at which its node stopped until the
-    /// node started again, even if the cause was a panic.
+    /// node started again, even if the cause was a panic. A usual loss of more than one message in
+    /// ten is a fault of all links, for the whole run.
     fn judge_faults(history: &History<Self>, faults: &[Injection]) -> Verdict {
         let _ = (history, faults);
         Verdict::NOTHING

@@ -9,7 +9,7 @@
 //!                [`SHORT_PAUSE`] or one bad link is no reason to remove it.
 //!             3. A node that works answers, and lists itself.
 //! CAVEATS     Only the simulator knows the faults; elsewhere, only the end of rule 3 is checked.
-//!             The judge does not know the usual loss and latency of the network, nor the number of
+//!             The judge does not know the usual latency of the network, nor the number of
 //!             nodes: it takes the highest node that was asked, listed or stopped. A limit on the
 //!             remark `highest-listed` finds a node that does not exist.
 //! READ NEXT   membership/truth.rs → membership/judge.rs

@@ -339,14 +339,27 @@ fn random_faults_spare_a_reliable_part() {
     assert_eq!(crashed.collect::<BTreeSet<_>>(), [0, 1, 2].into());
 }
 
+/// A judge with one finding for each fault that it learns of.
+fn tell(_: &History<LinKv>, faults: &[Injection]) -> Verdict {
+    let say = |it: &Injection| {
+        Finding::new("TRUTH", format!("{} to {}: {}", it.at, it.ends(), it.fault.kind()))
+    };
+    Verdict { findings: faults.iter().map(say).collect(), ..Verdict::NOTHING }
+}
+
+#[test]
+fn a_judge_learns_of_heavy_losses() {
+    for (percent, expected) in [(10, 0), (11, 1)] {
+        let mut recipe = recipe(&json!({}));
+        recipe.config.links.loss = splitbrain_core::Ratio(percent, 100);
+        let run = run(&shop().knowing_faults(tell), &recipe, Detail::Verdict).unwrap();
+        let is_it = |it: &&Finding| it.id == "TRUTH" && it.sentence.ends_with(": link");
+        assert_eq!(run.verdict.findings.iter().filter(is_it).count(), expected, "{percent} %");
+    }
+}
+
 #[test]
 fn a_judge_learns_when_nodes_were_really_down() {
-    fn tell(_: &History<LinKv>, faults: &[Injection]) -> Verdict {
-        let say = |it: &Injection| {
-            Finding::new("TRUTH", format!("{} to {}: {}", it.at, it.ends(), it.fault.kind()))
-        };
-        Verdict { findings: faults.iter().map(say).collect(), ..Verdict::NOTHING }
-    }
     let incident =
         |fault, at_ms| json!({"fault": fault, "part": "store", "at_ms": at_ms, "lasts_ms": 1_000});
     let incidents = [incident("crash", 1_000), incident("crash", 1_500), incident("cut", 4_000)];

@@ -51,7 +51,7 @@ impl Judge for Membership {
             }
         }
         if judged == 0 && history.operations.iter().any(|it| list(it).is_some()) {
-            verdict.undecided.push("all lists were shown too soon after a fault".into());
+            verdict.undecided.push("all lists were shown during a fault, or too soon after".into());
         }
         verdict.remarks.push(("lists judged".into(), judged.to_string()));
         let listed = history.operations.iter().filter_map(list).flatten();

@@ -550,7 +550,7 @@ impl<'a> World<'a> {
             return verdict;
         }
         let mut verdict = self.cluster.operations().judge();
-        verdict.merge(self.cluster.operations().judge_faults(&self.true_faults()));
+        verdict.merge(self.cluster.operations().judge_faults(&self.faults_to_judge()));
         verdict
     }
 

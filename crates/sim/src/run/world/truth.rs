@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use splitbrain_core::{DiskLoss, Fault, Injection, Moment, NodeId, SharedSort, Target, Time};
+use splitbrain_core::{
+    DiskLoss, Fault, Injection, LinkFault, Moment, NodeId, SharedSort, Target, Time,
+};
 
 use super::World;
 
@@ -52,5 +54,15 @@ impl World<'_> {
         }
         faults.shared_sort_by_key(|fault| fault.at);
         faults
+    }
+
+    /// The same for a judge. A network that usually loses more than one message in ten has a fault
+    /// for the whole run: no deadline holds in it, and no failure detector is right.
+    pub(super) fn faults_to_judge(&self) -> Vec<Injection> {
+        let loss = self.recipe.config.links.loss;
+        let is_heavy = u64::from(loss.0) * 10 > u64::from(loss.1);
+        let fault = Fault::Link { from: Vec::new(), to: Vec::new(), fault: LinkFault::Loss(loss) };
+        let heavy = Injection { at: Time::ZERO, lasts: Duration::from_nanos(self.now), fault };
+        is_heavy.then_some(heavy).into_iter().chain(self.true_faults()).collect()
     }
 }
