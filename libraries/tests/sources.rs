@@ -2,6 +2,7 @@
 //! about the others.
 
 #![cfg(feature = "sources")]
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "they are what it tests")]
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, RandomState};

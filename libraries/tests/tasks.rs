@@ -37,7 +37,7 @@ impl<const BUG: u8> AsyncNode for Server<BUG> {
 
     async fn on_request(&self, id: RequestId, request: Request) -> Answer {
         let reply = self.0.call(NodeId(0), Command(id, request)).await;
-        reply.unwrap_or_else(|Disconnected| Err(ErrorCode::TIMEOUT))
+        reply.map_err(|Disconnected| ErrorCode::TIMEOUT)?
     }
 
     async fn on_call(&self, _: NodeId, command: Command) -> Option<Answer> {

@@ -53,7 +53,7 @@ const KNOWN: [Known; 3] = [
     },
 ];
 
-/// Runs the tests, or shows the known bugs. Returns whether all is as expected.
+/// Runs the tests and clippy, or shows the known bugs. Returns whether all is as expected.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     let has = |option: &str| options.iter().any(|it| it == option);
     if has("--known-bugs") {
@@ -66,7 +66,10 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         (false, false) => &["--all-features", "--examples", "--tests"],
     };
     let mut test = cargo(tree, FOLDER, &["test", "--locked"]);
-    Ok(test.args(chosen).status().context("start cargo")?.success())
+    let mut clippy =
+        cargo(tree, FOLDER, &["clippy", "--locked", "--all-features", "--all-targets"]);
+    Ok(test.args(chosen).status().context("start cargo")?.success()
+        && (has("--sample") || clippy.args(["--", "-D", "warnings"]).status()?.success()))
 }
 
 /// Runs the same clusters on both releases. Returns whether only the old one fails, in its way.

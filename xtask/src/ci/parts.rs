@@ -64,11 +64,14 @@ pub(super) static PARTS: [Part; 17] = [
     Part {
         name: "libraries",
         about: "libraries and async code of other authors, in the simulator",
+        tools: &[CLIPPY],
         inputs: &["libraries/", "crates/splitbrain/", "docs/test/", "docs/reference/"],
         needs_programs: false,
         only_computes: true,
         samples: &["not omnipaxos, openraft, crdts and plumtree"],
-        narrowed: |_| Some("only foca and the sources of randomness; no async node".into()),
+        narrowed: |_| {
+            Some("only foca and the sources of randomness; no async node, no clippy".into())
+        },
         steps: |tree, extent| {
             let remedy = "A library or an async node fails: see docs/test/library.md.";
             let options: &[&str] = match extent {
