@@ -81,7 +81,6 @@ pub(super) static PARTS: [Part; 17] = [
             };
             vec![chore(tree, "libraries", libraries::run, options, remedy)]
         },
-        ..USUAL
     },
     Part {
         name: "macos",
