@@ -1,72 +1,66 @@
-# `cargo test`, and each part of `cargo xtask ci` in a job of its own. The other workflows call it.
+# Runs every CI job, with one machine for each group of jobs. The release workflow calls it.
 name: gate
 on:
+  workflow_dispatch:
   workflow_call:
-    inputs:
-      rust:
-        description: A version or a channel of Rust, in place of that of .github/actions/rust
-        type: string
-        default: ''
-      full:
-        description: Whether nothing is sampled
-        type: boolean
-        default: false
 permissions:
   contents: read
 jobs:
-  test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/rust
-        with:
-          version: ${{ inputs.rust }}
-      - run: cargo test
-
   list:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     outputs:
-      parts: ${{ steps.list.outputs.parts }}
+      groups: ${{ steps.list.outputs.groups }}
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
-        with:
-          version: ${{ inputs.rust }}
       - id: list
         run: |
-          parts=$(cargo xtask ci --list)
-          echo "parts=${parts//$'\n'/}" >> "$GITHUB_OUTPUT"
+          groups=$(cargo xtask ci --list)
+          echo "groups=${groups//$'\n'/}" >> "$GITHUB_OUTPUT"
 
-  part:
-    name: ${{ matrix.part }}
+  group:
+    name: ${{ matrix.group }}
     needs: list
     runs-on: ubuntu-24.04
     # The ARM64 virtual machine is built from Debian's packages.
-    container: ${{ matrix.part == 'aarch64' && inputs.full && 'rust:1-bookworm' || '' }}
-    timeout-minutes: ${{ inputs.full && 360 || 90 }}
+    container: ${{ matrix.group == 'aarch64' && 'rust:1-bookworm' || '' }}
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.list.outputs.parts) }}
+        group: ${{ fromJSON(needs.list.outputs.groups) }}
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          fetch-depth: 0 # with the last release
       - uses: ./.github/actions/rust
-        with:
-          version: ${{ inputs.rust }}
-      # The projects need newer versions of Node.js and some servers than Ubuntu has.
-      - if: inputs.full && matrix.part == 'projects'
-        run: |
-          "$CONDA/bin/conda" create -y -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba
-          echo "$RUNNER_TEMP/mamba/bin" >> "$GITHUB_PATH"
       - run: .ci/install
-      - run: cargo xtask ci "$PART" ${{ inputs.full && '--full' || '--wide' }}
+      - run: cargo xtask ci --catch-up --full "$GROUP"
         env:
-          PART: ${{ matrix.part }}
+          GROUP: ${{ matrix.group }}
+
+  # The action, compiled from source, must find the wallet's bug on both architectures.
+  action:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: sudo apt-get update -q && sudo apt-get install -q -y postgresql python3-psycopg2
+      - id: wallet
+        uses: ./
+        continue-on-error: true
+        with:
+          file: demos/wallet/system.toml
+      - run: test "$CODE" = 1
+        env:
+          CODE: ${{ steps.wallet.outputs.exit-code }}

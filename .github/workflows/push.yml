@@ -9,5 +9,22 @@ concurrency:
   group: push-${{ github.ref }}
   cancel-in-progress: true
 jobs:
-  gate:
-    uses: ./.github/workflows/gate.yml
+  ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Users compile nodes with whatever Rust they have. Beta warns weeks before they get it.
+        rust: ['', stable, beta]
+    continue-on-error: ${{ matrix.rust != '' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+          fetch-depth: 0 # with the commits in .ci/passed
+      - uses: ./.github/actions/rust
+        with:
+          version: ${{ matrix.rust }}
+      # The aarch64 job needs Debian. gate.yml runs it in a container.
+      - run: .ci/run --except=aarch64

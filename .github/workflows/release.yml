@@ -8,22 +8,6 @@ permissions:
 jobs:
   gate:
     uses: ./.github/workflows/gate.yml
-    with:
-      full: true
-
-  semver:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0 # with the last release
-          persist-credentials: false
-      - uses: ./.github/actions/rust
-        with:
-          version: stable # the newest tool reads the documentation of the newest Rust
-      - run: cargo install --locked cargo-semver-checks
-      - run: cargo xtask semver
 
   dist:
     strategy:
@@ -65,8 +49,8 @@ jobs:
 
   # A platform that has failed has left no archive. Without any archive, there is no release.
   release:
-    needs: [gate, semver, dist]
-    if: ${{ !cancelled() && needs.gate.result == 'success' && needs.semver.result == 'success' }}
+    needs: [gate, dist]
+    if: ${{ !cancelled() && needs.gate.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

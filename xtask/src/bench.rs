@@ -87,8 +87,8 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     match suites[..] {
         [_, _, ..] => bail!("run one benchmark at a time, not {}", suites.join(" and ")),
         [suite @ ("planted" | "releases")] => return search::findings::run(tree, suite, options),
-        _ if has("--fixed") => {
-            bail!("--fixed only applies to `bench planted` and `bench releases`")
+        _ if has("--fixed") || has("--check") => {
+            bail!("--fixed and --check only apply to `bench planted` and `bench releases`")
         }
         ["catches"] => return search::catches::run(tree, options),
         ["live"] => return live::run(tree, options, peers, quick),

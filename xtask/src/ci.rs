@@ -1,98 +1,71 @@
 //! `cargo xtask ci`: runs the checks that a change must pass before it reaches main.
 //!
-//! CI is divided into [`parts`]. [`changes`] finds what has changed, [`selection`] picks the parts
-//! and [`items`] that this affects, [`runner`] runs their [`steps`], and [`coverage`] reports what
-//! was left to the nightly run.
+//! CI consists of [`jobs`]. The core jobs always run. The others wait in a [`queue`], and the
+//! [`runner`] starts them until time runs out. The [`report`] lists those that did not run.
 
-mod changes;
-mod coverage;
-mod items;
-mod manifests;
-mod packages;
-mod parts;
-mod results;
+mod jobs;
+mod queue;
+mod report;
 mod runner;
-mod scope;
-mod selection;
 mod steps;
 #[cfg(test)]
 mod tests;
-mod tools;
 
+use std::env;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 
 use crate::plan;
 use crate::tree::Tree;
-use changes::{BASE_FILE, Changes};
-use parts::PARTS;
-use results::{Outcome, Row};
-use runner::Runner;
-use scope::{Extent, Scope};
-use selection::{BUDGET, Project, Selection};
+use jobs::Job;
+use queue::{CatchUp, Entry};
+use runner::{Outcome, Runner};
 
-/// A backstop for a very slow machine or outdated estimates: no optional part starts after this.
-const TIME_LIMIT: Duration = Duration::from_secs(60 * 60);
+/// Queued jobs start until this minute, unless `--minutes` is given.
+const DEFAULT_MINUTES: u32 = 45;
+/// The variable in which `.ci/run` passes the seconds that it has already used.
+const ELAPSED: &str = "SPLITBRAIN_CI_ELAPSED";
 
-/// The name and description of each part.
-pub(crate) fn parts() -> impl Iterator<Item = (&'static str, &'static str)> {
-    PARTS.iter().map(|part| (part.name, part.about))
-}
-
-/// The names of all parts.
-pub(crate) fn names() -> Vec<&'static str> {
-    parts().map(|(name, _)| name).collect()
-}
-
-/// Runs the affected parts, or those that the options name. Returns whether all of them passed.
+/// Runs the core and the queue, or the jobs that the options name. Returns whether none failed.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
-    let options = Options(options);
+    let (options, all) = (Options(options), jobs::all(tree)?);
+    let selected = options.select(&all)?;
     if options.has("--list") {
-        println!("{}", serde_json::json!(names()));
+        let mut groups = Vec::from_iter(selected.iter().map(|job| job.group()));
+        groups.dedup();
+        println!("{}", serde_json::json!(groups));
         return Ok(true);
     }
-    if options.has(runner::STEPS) {
-        let named: Vec<_> = PARTS.iter().filter(|part| options.names(part.name)).collect();
-        let [part] = named[..] else { bail!("{} needs exactly one part", runner::STEPS) };
-        let scope = Scope::from_environment(options.extent());
-        return Ok(plan::follow(part.name, (part.steps)(tree, &scope)));
+    if options.has("--steps") {
+        let [job] = selected[..] else { bail!("--steps needs exactly one job") };
+        return Ok(plan::follow(&job.name, job.steps(tree)?));
     }
-    let project = Project::read(tree)?;
-    let changes = Changes::find(tree, &project.packages, options.value("--changed="));
-    let seed = changes::head(tree).unwrap_or_default();
-    let mut selection = options.select(&project, changes.as_ref().ok(), &seed)?;
-    let basis = describe_basis(&changes, options.extent());
-    println!("{basis}\n\n{}", coverage::selected(&selection));
-    if !options.is_forced() && options.includes_all() {
-        println!("Estimated CPU time: {} s on a slow machine; budget: {BUDGET} s", selection.cost);
+
+    let mut entries = queue::order(tree, &selected)?;
+    if options.has("--changed") {
+        entries.retain(|entry| entry.job.is_core || entry.may_have_changed());
+    }
+    let catch_up = options.has("--catch-up").then(|| CatchUp::new(tree, options.has("--full")));
+    if let Some(catch_up) = &catch_up {
+        catch_up.resume(&mut entries)?;
     }
     if options.has("--plan") {
-        print!("{}", coverage::left_out(&project, &selection, ""));
+        print!("{}", report::by_status(&entries));
         return Ok(true);
     }
 
-    let (commit, start) = (changes::clean_head(tree), Instant::now());
-    let parts: Vec<_> = PARTS.iter().filter(|it| selection.parts.contains_key(it.name)).collect();
-    let deadline = options.is_limited().then(|| start + TIME_LIMIT);
-    let rows = Runner::new(tree, &selection.scope, deadline)?.run(&parts)?;
-    for row in rows.iter().filter(|row| row.outcome == Outcome::Deferred) {
-        selection.parts.remove(row.name);
-        selection.deferred_parts.push(row.name);
+    let outcomes = execute(tree, &options, &entries, catch_up.as_ref())?;
+    print!("{}", report::summary(&entries, &outcomes));
+    let is_complete = outcomes.iter().all(|outcome| *outcome == Outcome::Passed);
+    let Some(catch_up) = catch_up else { return Ok(!outcomes.contains(&Outcome::Failed)) };
+    if !is_complete {
+        println!("The catch-up is incomplete. Run the same command again to continue.");
+    } else if options.names().is_empty() {
+        catch_up.finish()?;
     }
-    print!("{}", coverage::left_out(&project, &selection, &results::samples(&rows)));
-    print!("\n{basis}\n\n{}", results::table(&rows, start.elapsed()));
-
-    let passed = rows.iter().all(Row::is_ok);
-    let knows_changes = changes.is_ok() && options.value("--changed=").is_none();
-    let is_complete = options.includes_all()
-        && (knows_changes || options.extent() != Extent::Sample)
-        && selection.deferred_parts.is_empty()
-        && selection.deferred_items.is_empty();
-    if let Some(commit) = commit.filter(|_| passed && is_complete) {
-        println!("To skip these changes in later runs: echo {commit} > {BASE_FILE}");
-    }
-    Ok(passed)
+    Ok(is_complete)
 }
 
 /// `cargo xtask campaign`: the same as `ci --full`.
@@ -100,80 +73,77 @@ pub(crate) fn full(tree: &Tree, _: &[String]) -> Result<bool> {
     run(tree, &["--full".into()])
 }
 
-fn describe_basis(changes: &Result<Changes>, extent: Extent) -> String {
-    match changes {
-        _ if extent != Extent::Sample => "Testing every item of each selected part.".into(),
-        Ok(Changes { base, files }) => format!("Files changed since {base}: {}", files.len()),
-        Err(why) => format!(
-            "warning: cannot tell what changed: {why:#}\n\
-             Testing a sample that rotates with the commit. To fix this, fetch the whole history,\n\
-             or write a commit that has passed CI to {BASE_FILE}."
-        ),
-    }
+fn execute(
+    tree: &Tree,
+    options: &Options<'_>,
+    entries: &[Entry<'_>],
+    catch_up: Option<&CatchUp<'_>>,
+) -> Result<Vec<Outcome>> {
+    let xtask = env::current_exe()?;
+    let command = |job: &Job| {
+        let mut command = Command::new(&xtask);
+        command.args(["ci", &job.name, "--steps"]);
+        // These would change what a job tests, or let it rewrite what it should check.
+        for variable in [steps::ONLY, steps::SAMPLE, steps::SLOW, "UPDATE"] {
+            command.env_remove(variable);
+        }
+        command.envs(options.has("--full").then_some((steps::SLOW, "1")));
+        command
+    };
+    let elapsed = env::var(ELAPSED).map_or(Ok(0), |seconds| seconds.parse()).context(ELAPSED)?;
+    let runner = Runner {
+        tree,
+        start: Instant::now() - Duration::from_secs(elapsed),
+        limit: options.time_limit()?,
+        interrupt: splitbrain_interrupt::Interrupt::on_signals()?,
+        catch_up,
+        command: &command,
+    };
+    runner.run(&Vec::from_iter(entries.iter().map(|entry| entry.job)))
 }
 
 /// The command-line options.
 struct Options<'a>(&'a [String]);
 
 impl Options<'_> {
-    /// Applies the options to the default selection.
-    fn select(
-        &self,
-        project: &Project<'_>,
-        changes: Option<&Changes>,
-        seed: &str,
-    ) -> Result<Selection> {
-        let budget = if self.is_limited() { BUDGET } else { u32::MAX };
-        let mut selection = project.select(changes, seed, budget)?;
-        selection.scope.extent = self.extent();
-        if self.is_forced() {
-            selection.parts = PARTS.iter().map(|part| (part.name, "requested".into())).collect();
-            selection.scope.skipped_packages.clear();
+    fn select<'j>(&self, all: &'j [Job]) -> Result<Vec<&'j Job>> {
+        let names = self.names();
+        let excepted = Vec::from_iter(self.values("--except=").flat_map(|list| list.split(',')));
+        for name in names.iter().chain(&excepted) {
+            ensure!(
+                all.iter().any(|job| job.matches(name)),
+                "there is no job `{name}`; `cargo xtask ci --plan` lists all jobs"
+            );
         }
-        selection.parts.retain(|name, _| self.includes(name));
-        Ok(selection)
+        let is_in = |names: &[&str], job: &Job| names.iter().any(|name| job.matches(name));
+        let named = all.iter().filter(|job| names.is_empty() || is_in(&names, job));
+        let selected = Vec::from_iter(named.filter(|job| !is_in(&excepted, job)));
+        ensure!(!selected.is_empty(), "--except leaves no job to run");
+        Ok(selected)
     }
 
-    fn extent(&self) -> Extent {
-        match (self.has("--full"), self.has("--wide")) {
-            (true, _) => Extent::Full,
-            (false, true) => Extent::Wide,
-            (false, false) => Extent::Sample,
-        }
+    fn time_limit(&self) -> Result<Option<Duration>> {
+        let unlimited = ["--catch-up", "--full", "--no-limit", "--wide"];
+        let minutes = match self.values("--minutes=").last() {
+            Some(minutes) => minutes.parse().context("--minutes must be a whole number")?,
+            None if self.names().is_empty() && !unlimited.iter().any(|it| self.has(it)) => {
+                DEFAULT_MINUTES
+            }
+            None => return Ok(None),
+        };
+        Ok(Some(Duration::from_secs(60) * minutes))
     }
 
-    /// Whether parts run even if no change affects them.
-    fn is_forced(&self) -> bool {
-        self.value("--changed").is_none() && (self.names_any() || self.extent() != Extent::Sample)
-    }
-
-    fn is_limited(&self) -> bool {
-        self.extent() == Extent::Sample && !self.is_forced() && !self.has("--no-limit")
-    }
-
-    fn includes(&self, part: &str) -> bool {
-        let lists = self.0.iter().filter_map(|option| option.strip_prefix("--except="));
-        let is_excepted = lists.flat_map(|list| list.split(',')).any(|name| name == part);
-        !is_excepted && (self.names(part) || !self.names_any())
-    }
-
-    fn includes_all(&self) -> bool {
-        PARTS.iter().all(|part| self.includes(part.name))
-    }
-
-    fn names(&self, part: &str) -> bool {
-        self.has(part) || self.has("--quick") && ["lint", "unit"].contains(&part)
-    }
-
-    fn names_any(&self) -> bool {
-        PARTS.iter().any(|part| self.names(part.name))
+    fn names(&self) -> Vec<&str> {
+        let names = self.0.iter().map(String::as_str).filter(|it| !it.starts_with('-'));
+        names.chain(["lint", "unit"].into_iter().filter(|_| self.has("--quick"))).collect()
     }
 
     fn has(&self, option: &str) -> bool {
         self.0.iter().any(|it| it == option)
     }
 
-    fn value(&self, prefix: &str) -> Option<&str> {
-        self.0.iter().find_map(|option| option.strip_prefix(prefix))
+    fn values(&self, prefix: &str) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(move |option| option.strip_prefix(prefix))
     }
 }

@@ -67,6 +67,13 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     Ok(found.is_empty())
 }
 
+/// Builds the targets without optimization or coverage, to check that they compile and link.
+pub(crate) fn debug_build(tree: &Tree) -> Command {
+    let mut command = tree.cargo(&["build", "--examples", "--locked", "--target-dir=target/fuzz"]);
+    command.arg("--manifest-path=tools/fuzz/Cargo.toml").env("RUSTFLAGS", "--cfg fuzzing");
+    command
+}
+
 fn cargo(tree: &Tree, what: &str) -> Command {
     let mut command = tree.cargo(&[what, "--release", "--locked"]);
     command.args(["--manifest-path", "tools/fuzz/Cargo.toml", "--target-dir", "target/fuzz"]);

@@ -46,33 +46,28 @@ exec 'HOME/libexec/rustc' "$@"
 const TAKEN_OVER: &str = "will be built with cargo";
 const REMEDY: &str = "See docs/internals/release.md.";
 
-/// The newest layout, with all that needs only the library of `cargo splitbrain`. The other parts
-/// of the gate have the usual layout.
-pub(crate) fn newest(tree: &Tree) -> Step<'_> {
-    let newest = move || {
-        User::new(tree, Way::Newest)?.begins()?;
+/// The CI jobs in the `layouts` group.
+pub(crate) const NAMES: [&str; 4] = ["newest", "course", "usual", "broken"];
+
+/// The steps of one of these jobs.
+pub(crate) fn steps<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    let way = match name {
+        "newest" => Way::Newest,
+        "usual" => Way::Usual,
+        "broken" => Way::Broken,
+        _ => return vec![course(tree)],
+    };
+    let commands = move || {
+        let user = User::new(tree, way)?;
+        user.begins()?;
+        user.builds_the_store()?;
         Ok(true)
     };
-    Step::call("newest", newest, REMEDY)
-}
-
-/// All ways, each with a step of the store.
-pub(crate) fn all(tree: &Tree) -> Vec<Step<'_>> {
-    let step = |(name, way)| {
-        let all = move || {
-            let user = User::new(tree, way)?;
-            user.begins()?;
-            user.builds_the_store()?;
-            Ok(true)
-        };
-        Step::call(name, all, REMEDY)
-    };
-    let ways = [("usual", Way::Usual), ("newest", Way::Newest), ("broken", Way::Broken)];
-    ways.into_iter().map(step).chain([course(tree)]).collect()
+    vec![Step::call("commands", commands, REMEDY)]
 }
 
 /// `cargo xtask course`, with the newest layout.
-pub(crate) fn course(tree: &Tree) -> Step<'_> {
+fn course(tree: &Tree) -> Step<'_> {
     let walk = move || {
         let mut xtask = User::new(tree, Way::Newest)?.command(std::env::current_exe()?);
         Ok(xtask.arg("course").status()?.success())

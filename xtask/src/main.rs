@@ -69,19 +69,20 @@ const NODES: &[(&str, &str)] = &[
 const CHORES: [Chore; 21] = [
     Chore {
         name: "ci",
-        about: "the checks for everything that has changed since the commit in .ci/base",
+        about: "the core jobs, then as many queued jobs as time allows",
         options: &[
-            ("PART...", "run these parts, whether or not they are affected: see below"),
-            ("--plan", "print what would run and why, without running it"),
-            ("--except=PARTS", "leave out these parts: `unit,web`"),
-            ("--no-limit", "run everything that is affected, however long it takes"),
-            ("--wide", "run all parts, with every node, exercise and page"),
-            ("--full", "sample nothing, like the nightly run; this takes hours"),
-            ("--changed", "with PART, --wide or --full: skip unaffected parts"),
-            ("--changed=COMMIT", "the same, but compare with this commit instead of .ci/base"),
-            ("--quick", "the parts lint and unit"),
-            ("--list", "print the names of the parts as JSON"),
-            ("--steps", "take the steps of one part, without a look at its tools and programs"),
+            ("JOB...", "run only these jobs or groups: `lint node/raft projects core`"),
+            ("--plan", "list the jobs in order, without running them"),
+            ("--minutes=N", "start no queued job after N minutes; 45 by default"),
+            ("--catch-up", "run every job and update .ci/passed; run it again to resume"),
+            ("--except=JOBS", "leave out these jobs or groups: `unit,web`"),
+            ("--changed", "skip queued jobs whose files have not changed since they passed"),
+            ("--no-limit", "run every job, without recording the results"),
+            ("--wide", "the same as --no-limit"),
+            ("--full", "the same, with more seeds and repetitions"),
+            ("--quick", "the jobs lint and unit"),
+            ("--list", "print the groups and the ungrouped jobs as JSON"),
+            ("--steps", "run the steps of one job in this process"),
         ],
         run: ci::run,
     },
@@ -158,6 +159,7 @@ const CHORES: [Chore; 21] = [
             ("releases", "instead: CPU seconds to find each bug in demos/releases"),
             ("--program=FILE", "with these four: use this binary; repeat to compare (except live)"),
             ("--fixed", "with planted or releases: test the fixed versions"),
+            ("--check", "with planted or releases: fail unless each bug is found"),
             ("--sim=OPTIONS", "with catches, planted or releases: options for `splitbrain sim`"),
             ("--peers", "also measure the similar projects in `tools/peers/`, and print ratios"),
             (
@@ -305,18 +307,17 @@ fn help() -> String {
             text += &format!("    {option:<20} {about}\n");
         }
     }
-    text += "\nThe parts of ci:\n";
-    text.extend(ci::parts().map(|(name, about)| format!("  {name:<22} {about}\n")));
     text + "\nExample: cargo xtask ci lint unit\n"
 }
 
 fn wrong_option(chore: &Chore, options: &[String]) -> Option<String> {
-    let words = |option| if option == "PART..." { ci::names() } else { vec![option] };
-    let known: Vec<&str> = chore.options.iter().flat_map(|(option, _)| words(*option)).collect();
+    let known: Vec<&str> = chore.options.iter().map(|(option, _)| *option).collect();
+    // `ci` checks job names itself.
+    let is_job = |option: &str| known.contains(&"JOB...") && !option.starts_with('-');
     // The text after `=` is a value, and can be anything.
     let name = |option: &str| option.split_inclusive('=').next().unwrap_or("").to_owned();
     let is_known = |option: &&String| known.iter().any(|known| name(known) == name(option));
-    let wrong = options.iter().find(|option| !is_known(option))?;
+    let wrong = options.iter().find(|option| !is_known(option) && !is_job(option))?;
     let advice = if known.is_empty() {
         "it takes none".to_owned()
     } else {
@@ -373,7 +374,6 @@ mod tests {
         assert_eq!(wrong(0, "--quick"), None);
         assert!(wrong(0, "--quik").is_some_and(|text| text.contains("did you mean `--quick`?")));
         assert_eq!(wrong(0, "servers"), None);
-        assert!(wrong(0, "server").is_some_and(|text| text.contains("did you mean `servers`?")));
         assert!(wrong(1, "--fast").is_some_and(|text| text.contains("it takes none")));
     }
 

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use regex_lite::Regex;
 
-use crate::bench::search::harness::{Measurement, copy, limited, measure, select};
+use crate::bench::search::harness::{Measurement, copy, limited, lock, measure, select};
 use crate::cost::seconds;
 use crate::tree::Tree;
 use manifest::Project;
@@ -122,9 +122,11 @@ impl Installation {
         let root = root(tree);
         let directory = root.join("projects").join(name);
         let mut bins = project.install.install(&directory)?;
+        let lock = lock(&root)?;
         for source in ["releases/shared", "projects/shared", &format!("projects/{name}")] {
             copy(tree, &format!("demos/{source}"), &root.join(source))?;
         }
+        drop(lock);
         if let Some(build) = &project.build {
             let mut command = limited(Path::new("sh"), &directory, &bins)?;
             command.args(["-c", build]).env("CARGO_TARGET_DIR", root.join("cargo"));

@@ -24,7 +24,7 @@ struct Installation {
 
 /// Returns whether every bug was found, every fix passed, and every driver's traffic was decoded.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
-    let names = select(&[&DEMOS.map(|it| it.0)[..], &["drivers"]].concat(), options)?;
+    let names = select(&names(), options)?;
     let installation = Installation::new(tree, options)?;
     let (directory, mut results) = (&installation.directory, Vec::new());
     for (name, fault, shown) in DEMOS.into_iter().filter(|it| names.contains(&it.0)) {
@@ -53,6 +53,11 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         results.push(raw.inspect(|it| println!("✗ not decoded, or not redacted: {it}")).is_none());
     }
     Ok(!results.contains(&false))
+}
+
+/// The names that `--only` accepts.
+pub(crate) fn names() -> Vec<&'static str> {
+    DEMOS.iter().map(|demo| demo.0).chain(["drivers"]).collect()
 }
 
 impl Installation {

@@ -5,8 +5,7 @@
 //!             time that the tool needs for one crate after another.
 //! RULES       The tool does not see into other crates: if an item moves to one and is re-exported,
 //!             it reports a removal. That is no break if the test `released.rs` imports the item.
-//! CAVEATS     The tool takes ten minutes to build, so this is no step of the gate. It does not
-//!             compare the types of arguments and results.
+//! CAVEATS     The tool does not compare the types of arguments and results.
 
 use std::fs;
 use std::path::Path;
@@ -17,14 +16,15 @@ use anyhow::{Context, Result, ensure};
 use crate::tree::Tree;
 
 /// The last release: see docs/compatibility.md.
-const RELEASE: &str = "01ac46c7";
+const RELEASE: &str = "7a8a1563";
+/// Each version of the tool reads the rustdoc output of only a few Rust versions.
+const TOOL: &str = "cargo-semver-checks@0.51.0";
 /// A program that uses the moved items of the release. `cargo test` compiles it.
 const PROGRAM: &str = "crates/cli/tests/released.rs";
 
 /// Compares each published crate of the release. Returns whether none has a break.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
-    let has_tool = tree.cargo(&["semver-checks", "--version"]).output()?.status.success();
-    ensure!(has_tool, "install the tool first: cargo install --locked cargo-semver-checks");
+    let tool = install(tree)?;
     let release = options.iter().find_map(|it| it.strip_prefix("--release=")).unwrap_or(RELEASE);
     let folder = tree.root.join("target/semver");
     let released = tree.at(release, &folder.join(release))?;
@@ -43,7 +43,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         // A replaced name is hidden in the documentation, and must still be there.
         let shown = fs::read_to_string(new.join(&file))?.replace("doc(hidden)", "doc(inline)");
         fs::write(new.join(&file), shown)?;
-        let mut check = tree.cargo(&["semver-checks", "--release-type", "minor"]);
+        let mut check = tree.program(&tool, &["semver-checks", "--release-type", "minor"]);
         check.arg("--baseline-rustdoc").arg(old.join(&file));
         check.arg("--current-rustdoc").arg(new.join(&file)).stderr(Stdio::inherit());
         let output = check.arg("--color=never").output()?;
@@ -58,6 +58,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     broken.iter().for_each(|what| println!("{what}"));
     println!("semver: {} crates of {release}, {} breaks", packages.len(), broken.len());
     Ok(broken.is_empty())
+}
+
+/// Installs the tool if necessary, and returns its path. Optimizing it would take longer than it
+/// saves.
+fn install(tree: &Tree) -> Result<String> {
+    const ROOT: &str = "target/semver/tool";
+    let mut cargo = tree.cargo(&["install", "--locked", "--debug", "--root", ROOT, TOOL]);
+    ensure!(cargo.status()?.success(), "failed to install {TOOL}");
+    Ok(format!("{}/{ROOT}/bin/cargo-semver-checks", tree.root.display()))
 }
 
 /// Whether the tool's report has failures, and each is a missing item that the program imports.

@@ -14,8 +14,7 @@ use splitbrain_lab::grade::{Clusters, Exercise, Graded, Medal, Proof, Standing};
 use splitbrain_sim::measures::Limit;
 
 use crate::built::{
-    COURSE, LIBRARY, SWITCH, Tested, check_all, check_each, chosen, is_slow, note_sample, program,
-    text,
+    COURSE, LIBRARY, SWITCH, Tested, check_all, check_each, chosen, is_slow, program, text,
 };
 
 /// The maximum number of words in a text: it can be read in ten minutes.
@@ -125,8 +124,6 @@ fn sampled(exercise: &Exercise) -> Exercise {
 fn every_solution_wins_all_medals_and_does_the_same_everywhere() {
     let is_whole = is_slow() || chosen().is_some();
     let seconds = second_solutions().filter(|_| is_whole);
-    note_sample(&format!("0 of {} second solutions", second_solutions().count()));
-    note_sample("a fifth of the clusters of a last medal, if they have no limits");
     check_each(solutions().chain(seconds), |solution| {
         let folder = solution.folder;
         // Two solutions are graded at a time. With two threads each, two processors stay busy when
@@ -204,9 +201,6 @@ const COSTS_WITHIN: u64 = 50;
 
 #[test]
 fn every_bug_dies_by_what_it_declares() {
-    note_sample(&format!(
-        "{COSTS_WITHIN} of {KILL_WITHIN} clusters for a bug that exceeds a limit"
-    ));
     check_each(exercises().iter().flat_map(bugs), |tested| {
         let bug = tested.folder.bugs.iter().find(|bug| bug.name == tested.name);
         let breaks = bug.expect("the bug is listed").breaks;

@@ -74,7 +74,7 @@ impl Bench<'_> {
         let count = if saves { 1 } else { jobs.len().div_ceil(JOBS_MAX).max(1) };
         let outcomes = std::thread::scope(|scope| {
             let start = |part: usize| {
-                // The CI parts `raft` and `nodes` may run the same program at the same time.
+                // Two CI jobs may run the same program at the same time.
                 let name = format!("{}-{}-{part}.json", program.label, std::process::id());
                 let list = self.folder.join(name);
                 let (file, jobs) = (&file, jobs.iter().skip(part).step_by(count));

@@ -6,6 +6,6 @@
 mod case;
 pub(super) mod catches;
 mod damage;
-pub(super) mod findings;
+pub(crate) mod findings;
 pub(crate) mod harness;
 pub(crate) mod packages;

@@ -1,118 +1,120 @@
-//! Runs the selected parts and measures them.
+//! Runs jobs in order, within a time limit.
 //!
-//! Each part has its own process, so it behaves the same alone as in a whole run, and a failure
-//! stops no other part. CPU-bound parts run in the background at the lowest priority, which uses
-//! the time that the others spend waiting.
+//! Each job has its own process group, so a failure stops no other job, and a job that runs out of
+//! time can be killed along with the processes that it started.
 
-use std::env;
 use std::fs::{self, File};
 use std::path::PathBuf;
-use std::process::{Child, Command};
-use std::time::Instant;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result};
+use anyhow::{Result, ensure};
+use splitbrain_interrupt::Interrupt;
+use splitbrain_process::Group;
 
-use super::parts::Part;
-use super::results::{Outcome, Row};
-use super::scope::Scope;
-use super::steps;
-use crate::cost::children;
+use super::jobs::Job;
+use super::queue::{CatchUp, clean_commit};
+use crate::cost::{children, seconds};
 use crate::tree::Tree;
 
-/// The variable that names a file in which tests can note that they only ran a sample.
-const SAMPLED: &str = "SPLITBRAIN_SAMPLED";
-/// The option that makes this program run the steps of a single part.
-pub(super) const STEPS: &str = "--steps";
+/// How many jobs run at once, if all of them allow it.
+const PARALLEL_JOBS: usize = 2;
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Outcome {
+    Passed,
+    Failed,
+    /// There was not enough time to start or finish the job.
+    NotRun,
+}
 
 pub(super) struct Runner<'a> {
-    tree: &'a Tree,
-    scope: &'a Scope,
-    /// No optional part starts after this time.
-    deadline: Option<Instant>,
-    xtask: PathBuf,
-    logs: PathBuf,
+    pub(super) tree: &'a Tree,
+    pub(super) start: Instant,
+    /// No queued job starts after this time. Running ones get another third of it to finish.
+    pub(super) limit: Option<Duration>,
+    pub(super) interrupt: Interrupt,
+    pub(super) catch_up: Option<&'a CatchUp<'a>>,
+    /// Returns the command that runs a job's steps.
+    pub(super) command: &'a dyn Fn(&Job) -> Command,
 }
 
-impl<'a> Runner<'a> {
-    pub(super) fn new(tree: &'a Tree, scope: &'a Scope, deadline: Option<Instant>) -> Result<Self> {
-        let logs = tree.root.join("target/ci");
+/// A job in progress. Dropping it kills its processes.
+struct Active<'a> {
+    job: &'a Job,
+    group: Group,
+    start: Instant,
+    commit: Option<String>,
+    log: Option<PathBuf>,
+}
+
+impl Runner<'_> {
+    /// Returns the outcome of each job. Core jobs must come first.
+    pub(super) fn run(&self, jobs: &[&Job]) -> Result<Vec<Outcome>> {
+        let logs = self.tree.root.join("target/ci");
         fs::create_dir_all(&logs)?;
-        Ok(Self { tree, scope, deadline, xtask: env::current_exe()?, logs })
-    }
-
-    pub(super) fn run(&self, parts: &[&'static Part]) -> Result<Vec<Row>> {
-        let (mut rows, mut background, mut is_built) = (Vec::new(), Vec::new(), None);
-        for (index, part) in parts.iter().enumerate() {
-            if let Some(outcome) = self.obstacle(part) {
-                rows.push(Row::untimed(part.name, outcome));
-                continue;
+        let mut outcomes = vec![Outcome::NotRun; jobs.len()];
+        let mut waiting = jobs.iter().enumerate().peekable();
+        let mut active = Vec::new();
+        loop {
+            ensure!(!self.interrupt.is_set(), "interrupted");
+            while let Some((index, job)) = waiting.next_if(|(_, job)| self.can_start(job, &active))
+            {
+                // A single job prints to the terminal instead.
+                let log = (jobs.len() > 1).then(|| logs.join(job.name.replace('/', "-") + ".log"));
+                println!("running {} ({} of {})", job.name, index + 1, jobs.len());
+                active.push((index, self.spawn(job, log)?));
             }
-            if part.needs_programs && is_built.is_none() {
-                println!("\n== build: the programs and slow tests for the following parts");
-                let targets: Vec<_> = parts.iter().filter_map(|part| part.test_target).collect();
-                let mut build = steps::build(self.tree, &targets);
-                rows.push(timed("build", || Ok(build.status()?.success()))?);
-                is_built = rows.last().map(Row::is_ok);
+            if active.is_empty() {
+                return Ok(outcomes);
             }
-            if part.needs_programs && is_built == Some(false) {
-                rows.push(Row::untimed(part.name, Outcome::Blocked("the build failed".into())));
-            } else if part.cpu_bound && index + 1 < parts.len() {
-                background.push((part, self.start_in_background(part)?));
-            } else {
-                println!("\n== {}: {}", part.name, part.about);
-                let mut command = self.command(Command::new(&self.xtask), part)?;
-                let row = timed(part.name, || Ok(command.status()?.success()))?;
-                rows.push(Row { samples: self.samples(part)?, ..row });
+            std::thread::sleep(POLL_INTERVAL);
+            for (index, mut job) in std::mem::take(&mut active) {
+                match self.poll(&mut job)? {
+                    Some(outcome) => outcomes[index] = outcome,
+                    None => active.push((index, job)),
+                }
             }
         }
-        for (part, mut child) in background {
-            println!("\n== {}: {}", part.name, part.about);
-            let row = timed(part.name, || Ok(child.wait()?.success()))?;
-            print!("{}", String::from_utf8_lossy(&fs::read(self.file(part, "log"))?));
-            rows.push(Row { wall: None, samples: self.samples(part)?, ..row });
+    }
+
+    fn can_start(&self, job: &Job, active: &[(usize, Active<'_>)]) -> bool {
+        active.len() < PARALLEL_JOBS
+            && active.iter().all(|(_, other)| job.is_parallel && other.job.is_parallel)
+            && (job.is_core || self.limit.is_none_or(|limit| self.start.elapsed() < limit))
+    }
+
+    fn spawn<'j>(&self, job: &'j Job, log: Option<PathBuf>) -> Result<Active<'j>> {
+        let mut command = (self.command)(job);
+        if let Some(file) = log.as_ref().map(File::create).transpose()? {
+            command.stdout(file.try_clone()?).stderr(file);
         }
-        Ok(rows)
+        let commit = self.catch_up.and_then(|_| clean_commit(self.tree));
+        let group = Group::spawn(command.stdin(Stdio::null()))?;
+        Ok(Active { job, group, start: Instant::now(), commit, log })
     }
 
-    /// The reason why a part cannot start, if there is one.
-    pub(super) fn obstacle(&self, part: &Part) -> Option<Outcome> {
-        if !part.always && self.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
-            return Some(Outcome::Deferred);
+    /// Reports and records a job's outcome, if it has one by now.
+    fn poll(&self, active: &mut Active<'_>) -> Result<Option<Outcome>> {
+        let (job, cpu_before) = (active.job, children());
+        let Some(status) = active.group.ended() else {
+            if job.is_core || self.limit.is_none_or(|limit| self.start.elapsed() < limit * 4 / 3) {
+                return Ok(None);
+            }
+            println!("stopped {}: out of time", job.name);
+            return Ok(Some(Outcome::NotRun));
+        };
+        let [wall, cpu] = [active.start.elapsed(), children() - cpu_before].map(seconds);
+        if !status.success() {
+            let log = active.log.as_ref().map(fs::read).transpose()?.unwrap_or_default();
+            println!("{} FAILED {} after {wall}", String::from_utf8_lossy(&log), job.name);
+            return Ok(Some(Outcome::Failed));
         }
-        let missing: Vec<_> = part.tools.iter().filter_map(|it| it.missing(self.tree)).collect();
-        (!missing.is_empty()).then(|| Outcome::Blocked(missing.join("\n")))
+        println!(" passed {} in {wall} ({cpu} of CPU time)", job.name);
+        if let Some(catch_up) = self.catch_up {
+            catch_up.record(job, active.commit.take())?;
+        }
+        Ok(Some(Outcome::Passed))
     }
-
-    fn start_in_background(&self, part: &Part) -> Result<Child> {
-        let log = File::create(self.file(part, "log"))?;
-        println!("\n== {} runs in the background: target/ci/{0}.log", part.name);
-        let mut nice = Command::new("nice");
-        nice.args(["-n", "19"]).arg(&self.xtask).stdout(log.try_clone()?).stderr(log);
-        self.command(nice, part)?.spawn().context("failed to start `nice`")
-    }
-
-    /// Adds a part's arguments and environment to a command that starts xtask.
-    fn command(&self, mut command: Command, part: &Part) -> Result<Command> {
-        fs::write(self.file(part, "sampled"), "")?;
-        command.args(["ci", part.name, STEPS]).env(SAMPLED, self.file(part, "sampled"));
-        self.scope.export(&mut command);
-        // These would narrow a part, or let it rewrite what it should check.
-        command.env_remove("SPLITBRAIN_BUGS").env_remove(steps::SAMPLE).env_remove("UPDATE");
-        Ok(command)
-    }
-
-    fn samples(&self, part: &Part) -> Result<Vec<String>> {
-        Ok(fs::read_to_string(self.file(part, "sampled"))?.lines().map(String::from).collect())
-    }
-
-    fn file(&self, part: &Part, extension: &str) -> PathBuf {
-        self.logs.join(format!("{}.{extension}", part.name))
-    }
-}
-
-fn timed(name: &'static str, work: impl FnOnce() -> Result<bool>) -> Result<Row> {
-    let (begun, before) = (Instant::now(), children());
-    let outcome = if work()? { Outcome::Passed } else { Outcome::Failed };
-    let (wall, cpu) = (Some(begun.elapsed()), Some(children() - before));
-    Ok(Row { wall, cpu, ..Row::untimed(name, outcome) })
 }

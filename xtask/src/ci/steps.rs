@@ -1,77 +1,56 @@
-//! The commands that each part of CI runs.
+//! The commands that each CI job runs.
 //!
-//! All tests are built with `--workspace` and the `dev` profile. Any other package set or profile
-//! would make Cargo compile the libraries again.
+//! All slow tests are built with `--workspace` and the `dev` profile. Any other package set or
+//! profile would make Cargo compile the libraries again.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 
-use super::items::Kind;
-use super::packages::Packages;
-use super::scope::{Extent, Scope};
+use crate::bench::search::findings;
 use crate::plan::Step;
 use crate::tidy::SLOW_TESTS;
 use crate::tree::Tree;
-use crate::{chaos, concordance, course, guide, layouts, libraries, macos, manual, nodes};
-use crate::{package, projects, readme, site, tidy, web};
+use crate::{chaos, concordance, course, dist, fuzz, guide, libraries, macos, manual, nodes};
+use crate::{package, projects, protocols, readme, semver, site, tidy, web};
 
-/// The variable that limits a test to some exercises, store steps or demo-shop cases.
+type Chore = fn(&Tree, &[String]) -> anyhow::Result<bool>;
+
+/// The variable that limits the tests to a quick check of some exercises or demo-shop cases.
 pub(super) const SAMPLE: &str = "SPLITBRAIN_SAMPLE";
+/// The variable that selects an exercise, with all its solutions and wrong programs.
+pub(super) const ONLY: &str = "SPLITBRAIN_BUGS";
+/// The variable that asks for more seeds and repetitions.
+pub(super) const SLOW: &str = "SLOW";
 
-// Nextest filters that divide a test target between parts.
-const BUGS: &str = "test(/^wrong::/) or test(every_bug_dies)";
-const STORE: &str = "test(/^project::/)";
-const SHOP: &str = "test(track::)";
+// The core's fixed samples.
+const NODES: &str = "--only=abd,broadcast,cache,chandy-lamport,g-counter,paxos,primary-backup,\
+                     raft-basic,read-committed,swim,two-phase-commit";
+pub(super) const EXERCISES: &str = "echo,election,framing,two-phase-commit,store-log,store-resp";
+const PAGES: &str = "--only=start/first-exercise,start/first-failure,test/any-language,test/node";
+const CHAPTERS: &str = "--only=preface.md,queues.md,retries.md";
+
+// Nextest filters that divide a test target between jobs.
+const SHOP: &str = "test(/^track::/)";
+const SHOP_EXERCISE: &str = "test(/^track::(skeletons_fail|wrong_|incidents_accept|the_failure)/)";
 const ANALYSIS: &str = "test(/^analysis::/)";
+const RUNTIMES: &str =
+    "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|^deploy::a_rename/)";
+const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";
-/// The tests of `machines` that need `--wide`.
-const SLOWEST_MACHINES: &str =
-    "^servers::(go|java|etcd)_is_sound|^stack::presets_have|^deploy::a_rename";
-
-/// Excludes the packages that are copies of other packages, with the same documentation.
-const COPIES: [&str; 2] = ["--exclude=splitbrain-check-units", "--exclude=splitbrain-serve-units"];
+const SUGGESTIONS: &str = "test(the_shop_gets_suggestions)";
+/// Leaves out the tests that the core runs for the whole course.
+const EXERCISE: &str = "not test(/no_warnings|given_node|_text|the_table|is_listed/)";
 
 const SEED: &str = "A randomized test prints its seed when it fails: rerun that test alone first.";
 const TRIALS: &str = "Each line with ✗ names a node and its trial: see nodes/README.md.";
+const OUTPUT: &str = "Update the output in the page, or correct the program.";
+const GUIDE: &str = "Run `cargo xtask guide`, and correct the pages that it reports.";
 
-/// Builds these slow test targets, and the programs that tests and examples start. A background
-/// part must not compile them itself, because it would hold Cargo's lock at the lowest priority.
-pub(super) fn build(tree: &Tree, targets: &[&str]) -> Command {
-    let tools = ["confine", "first", "site", "trials"].map(|name| format!("splitbrain-{name}"));
-    let mut examples = vec!["guest", "hopeful", "host", "supervisor"];
-    examples.extend(tools.iter().map(String::as_str));
-    examples.extend(targets.contains(&"servers").then_some("planted-server"));
-    let mut build = tree.cargo(&["build", "--workspace", "--bin", "splitbrain"]);
-    build.args(examples.iter().flat_map(|name| ["--example", name]));
-    build.args(SLOW_TESTS.iter().filter(|it| targets.contains(it)).flat_map(|it| ["--test", it]));
-    build
+pub(super) fn unit<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![Step::run("tests", tree.cargo(&["test", "--no-fail-fast"]), SEED)]
 }
 
-pub(super) fn libraries<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let remedy = "A library or an async node fails: see docs/test/library.md.";
-    let options: &[&str] = match scope.extent {
-        Extent::Sample => &["--sample"],
-        Extent::Wide => &["--short"],
-        Extent::Full => &[],
-    };
-    vec![chore(tree, "libraries", libraries::run, options, remedy)]
-}
-
-pub(super) fn macos<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
-    let remedy = "Put what only Linux has behind `#[cfg(target_os = \"linux\")]`.";
-    vec![Step::call("check", || macos::check(tree), remedy)]
-}
-
-pub(super) fn layouts<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    match scope.extent {
-        Extent::Sample => vec![layouts::newest(tree)],
-        Extent::Wide => vec![layouts::newest(tree), layouts::course(tree)],
-        Extent::Full => layouts::all(tree),
-    }
-}
-
-pub(super) fn lint<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
+pub(super) fn lint<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let all = ["--workspace", "--features", "splitbrain-cli/queue"];
     // Cargo counts only the tests of `cargo test` among all targets.
     let slow: Vec<&str> = SLOW_TESTS.iter().flat_map(|name| ["--test", name]).collect();
@@ -93,187 +72,231 @@ pub(super) fn lint<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
     ]
 }
 
-pub(super) fn learner<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
-    let remedy = "Learners build the program without default features: fix these warnings too.";
-    vec![clippy(tree, "clippy", &["-p", "splitbrain-cli", "--no-default-features"], remedy)]
+pub(super) fn nodes<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![chore(tree, "trials", nodes::run, &[NODES, "--lint"], TRIALS)]
 }
 
-pub(super) fn unit<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let [tests, mut doctests] = ["--tests", "--doc"].map(|targets| {
-        let mut cargo =
-            tree.cargo(&["test", targets, "--workspace", "--profile=dev", "--no-fail-fast"]);
-        cargo.args(scope.skipped_packages.iter().map(|name| format!("--exclude={name}")));
-        cargo
-    });
-    let doctests = move || {
-        // `--doc` ignores `doctest = false`, so filter the examples by their paths.
-        doctests.args(COPIES).arg("--");
-        let packages = Packages::read(tree)?;
-        doctests.args(packages.iter().filter(|it| it.has_doctests).map(|it| &it.directory));
-        Ok(doctests.status()?.success())
-    };
-    let remedy = "An example in the documentation does not do what it says.";
-    vec![Step::run("tests", tests, SEED), Step::call("doctests", doctests, remedy)]
+pub(super) fn course<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "course", "all()", &[(SAMPLE, EXERCISES)])
 }
 
-pub(super) fn raft<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
-    vec![chore(tree, "trials", nodes::run, &["--only=raft", "--recipes"], TRIALS)]
+pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let others = [SHOP, ANALYSIS, RUNTIMES, DEMO_TYPES, EXPRESS, AXUM, SUGGESTIONS];
+    tests(tree, "machines", &format!("not ({})", others.join(" or ")), &[])
 }
 
-pub(super) fn nodes<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let only = format!("--only={}", scope.list(Kind::Node));
-    let options: &[&str] = match scope.extent {
-        Extent::Sample => &[&only, "--lint"],
-        Extent::Wide => &[],
-        Extent::Full => &["--shrink", "--unnoticed"],
-    };
-    vec![chore(tree, "trials", nodes::run, options, TRIALS)]
+pub(super) fn smoke<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    express(tree, "lost-update")
 }
 
-pub(super) fn searches<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
-    vec![tests(tree, "searches", "all()", None)]
-}
-
-pub(super) fn servers<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
-    let logs = "The history and the logs of the servers are in target/tmp/chaos.";
+pub(super) fn docs<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     vec![
-        tests(tree, "servers", "all()", None),
-        chore(tree, "exercise", course::run, &["--serve"], "A learner's servers do not work."),
-        Step::call("chaos", || chaos::run(tree), logs),
+        build(tree),
+        Step::call("readme", || readme::check(tree), OUTPUT),
+        chore(tree, "manual", manual::run, &[PAGES], OUTPUT),
+        chore(tree, "guide", guide::run, &["--check", CHAPTERS], GUIDE),
     ]
 }
 
-pub(super) fn express<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    vec![tests(
-        tree,
-        "machines",
-        EXPRESS,
-        scope.if_sampled((SAMPLE, scope.list(Kind::ExpressCase))),
-    )]
+pub(super) fn raft<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![chore(tree, "trials", nodes::run, &["--only=raft", "--recipes"], TRIALS)]
 }
 
-pub(super) fn machines<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let mut filter = format!("not ({SHOP} or {EXPRESS} or {AXUM} or {ANALYSIS})");
-    filter.extend(scope.if_sampled(format!(" and not test(/{SLOWEST_MACHINES}/)")));
-    vec![tests(tree, "machines", &filter, scope.if_sampled((SAMPLE, String::new())))]
+pub(super) fn searches<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "searches", "all()", &[])
 }
 
-pub(super) fn axum<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    vec![tests(tree, "machines", AXUM, scope.if_sampled((SAMPLE, scope.list(Kind::AxumCase))))]
-}
-
-pub(super) fn shop<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let only = scope.if_sampled(("SPLITBRAIN_BUGS", scope.list(Kind::ShopExercise)));
-    vec![tests(tree, "machines", SHOP, only)]
-}
-
-pub(super) fn protocols<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let mut types = tree.program("mypy", &["--strict", "--cache-dir=target/mypy-protocols"]);
-    types.args(["--no-site-packages", "--disable-error-code=import", "demos/protocols"]);
-    let mut steps = vec![Step::run("mypy", types, "Fix the type errors in demos/protocols.")];
-    if scope.extent == Extent::Full {
-        let remedy = "Each line with ✗ names a command: run it in target/demos/protocols.";
-        steps.push(chore(tree, "demos", crate::protocols::run, &[], remedy));
-    }
+pub(super) fn servers<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let logs = "The history and the logs of the servers are in target/tmp/chaos.";
+    let planted = tree.cargo(&["build", "--workspace", "--example=planted-server"]);
+    let mut steps = vec![Step::run("planted", planted, "Update crates/serve/units/planted.")];
+    steps.extend(tests(tree, "servers", "all()", &[]));
+    steps.extend([
+        chore(tree, "exercise", course::run, &["--serve"], "A learner's servers do not work."),
+        Step::call("chaos", || chaos::run(tree), logs),
+    ]);
     steps
 }
 
-pub(super) fn projects<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let outdated = "The \"Bugs found\" page is outdated: run `cargo xtask projects --write-page`.";
-    let demos = ["demos/django/", "demos/failover/", "demos/payments/", "demos/projects/"];
-    let files = tree.ending(".py").filter(|file| demos.iter().any(|it| file.starts_with(it)));
-    let mut types = tree.program("sh", &["demos/projects/typecheck.sh"]);
-    types.args(BTreeSet::from_iter(files.filter_map(|file| Some(file.rsplit_once('/')?.0))));
-    let mut steps = vec![
-        Step::call("page", || projects::page::is_current(tree), outdated),
-        Step::run("mypy", types, "Fix the type errors in the demos."),
-    ];
-    if scope.extent == Extent::Full {
-        let remedy = "Each line with ✗ names a test and its log: see demos/projects/README.md.";
-        steps.push(chore(tree, "tests", projects::run, &[], remedy));
-    }
-    steps
+pub(super) fn commands<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "commands", "all()", &[])
 }
 
-pub(super) fn commands<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
-    vec![tests(tree, "commands", "all()", None)]
+pub(super) fn runtimes<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", RUNTIMES, &[])
 }
 
-pub(super) fn course<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    course_tests(tree, &format!("not ({BUGS}) and not {STORE}"), scope)
+pub(super) fn shop_lab<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", &format!("{SHOP} and not {SHOP_EXERCISE}"), &[(SLOW, "1")])
 }
 
-pub(super) fn bugs<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    course_tests(tree, BUGS, scope)
+pub(super) fn analysis<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", ANALYSIS, &[])
 }
 
-pub(super) fn store<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    course_tests(tree, STORE, scope)
-}
-
-pub(super) fn docs<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let all = [&["--workspace"][..], &COPIES].concat();
-    let mut rustdoc = tree.cargo(&["doc", "--no-deps"]);
-    rustdoc.args(scope.if_sampled(vec!["--package", "splitbrain"]).unwrap_or(all));
-    rustdoc.env("RUSTDOCFLAGS", "-D warnings");
-    let only = [Kind::Page, Kind::Chapter].map(|kind| format!("--only={}", scope.list(kind)));
-    let [pages, chapters] = only.each_ref().map(|it| Vec::from_iter(scope.if_sampled(it.as_str())));
-    let output = "Update the output in the page, or correct the program.";
-    let texts = "Run `cargo xtask guide`, and correct the texts that it reports.";
+pub(super) fn guide<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let mut types = tree.program("mypy", &["--strict", "--cache-dir=target/mypy-guide"]);
     types.arg("--ignore-missing-imports");
     types.args(tree.ending(".py").filter(|file| file.starts_with("guide/")));
     let recorder = tree.program("python3", &["-Bm", "unittest", "discover", "guide/recorder"]);
     vec![
+        build(tree),
         Step::run("mypy", types, "Correct the types of the recorder, or of a figure's service."),
         Step::run("recorder", recorder, "Correct guide/recorder."),
-        Step::call("readme", || readme::check(tree), output),
-        chore(tree, "manual", manual::run, &pages, output),
-        chore(tree, "guide", guide::run, &[&["--check"], &chapters[..]].concat(), texts),
-        Step::run("rustdoc", rustdoc, "A link leads nowhere, or its markup is wrong."),
+        chore(tree, "guide", guide::run, &["--check"], GUIDE),
     ]
 }
 
-pub(super) fn web<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let figure = "A figure does not play in the browser as it should: see docs/look/viewer.md.";
-    let only = format!("--only={}", scope.list(Kind::Chapter));
-    let options: &[&str] = match scope.extent {
-        Extent::Sample => &["--check", "--sample", &only],
-        Extent::Wide => &["--check", "--sample"],
-        Extent::Full => &["--check"],
-    };
-    vec![
-        chore(tree, "viewer", web::run, &[], "The scripts of the viewer are in crates/viewer/web."),
-        chore(tree, "site", site::run, options, figure),
-    ]
+pub(super) fn web<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![build(tree), chore(tree, "viewer", web::run, &[], "The scripts are in crates/viewer/web.")]
 }
 
-pub(super) fn analysis<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let sample = scope.if_sampled(" and not test(/guided|cargo/)").unwrap_or_default();
-    vec![tests(tree, "machines", &format!("{ANALYSIS}{sample}"), None)]
+pub(super) fn site<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "A figure does not play in the browser as it should: see docs/look/viewer.md.";
+    vec![build(tree), chore(tree, "site", site::run, &["--check"], remedy)]
 }
 
-pub(super) fn dist<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let options = [format!("--program={}", tree.file_of("splitbrain").display()), "--quick".into()];
-    let step =
-        Step::call("dist", move || crate::dist::run(tree, &options), "See the failed test above.");
-    Vec::from_iter((scope.extent != Extent::Sample).then_some(step))
+pub(super) fn demos<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let outdated = "The \"Bugs found\" page is outdated: run `cargo xtask projects --write-page`.";
+    let demos = ["demos/django/", "demos/failover/", "demos/payments/", "demos/projects/"];
+    let files = tree.ending(".py").filter(|file| demos.iter().any(|it| file.starts_with(it)));
+    let mut projects = tree.program("sh", &["demos/projects/typecheck.sh"]);
+    projects.args(BTreeSet::from_iter(files.filter_map(|file| Some(file.rsplit_once('/')?.0))));
+    let mut protocols = tree.program("mypy", &["--strict", "--cache-dir=target/mypy-protocols"]);
+    protocols.args(["--no-site-packages", "--disable-error-code=import", "demos/protocols"]);
+    let mut steps = tests(tree, "machines", DEMO_TYPES, &[]);
+    steps.extend([
+        Step::call("page", || projects::page::is_current(tree), outdated),
+        Step::run("projects", projects, "Fix the type errors in the demos."),
+        Step::run("protocols", protocols, "Fix the type errors in demos/protocols."),
+    ]);
+    steps
 }
 
-pub(super) fn aarch64<'a>(tree: &'a Tree, scope: &Scope) -> Vec<Step<'a>> {
-    let remedy = "The virtual machine's logs are in target/aarch64.";
-    let step = Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh"]), remedy);
-    Vec::from_iter((scope.extent == Extent::Full).then_some(step))
+pub(super) fn rustdoc<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let mut rustdoc = tree.cargo(&["doc", "--no-deps", "--workspace", "--keep-going"]);
+    // These are copies of other packages, with the same documentation.
+    rustdoc.args(["--exclude=splitbrain-check-units", "--exclude=splitbrain-serve-units"]);
+    rustdoc.env("RUSTDOCFLAGS", "-D warnings");
+    vec![Step::run("rustdoc", rustdoc, "A link leads nowhere, or its markup is wrong.")]
 }
 
-pub(super) fn package<'a>(tree: &'a Tree, _: &Scope) -> Vec<Step<'a>> {
+pub(super) fn learner<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "Learners build the program without default features: fix these warnings too.";
+    vec![clippy(tree, "clippy", &["-p", "splitbrain-cli", "--no-default-features"], remedy)]
+}
+
+pub(super) fn libraries<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "A library or an async node fails: see docs/test/library.md.";
+    vec![chore(tree, "libraries", libraries::run, &[], remedy)]
+}
+
+pub(super) fn macos<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "Put what only Linux has behind `#[cfg(target_os = \"linux\")]`.";
+    vec![Step::call("check", || macos::check(tree), remedy)]
+}
+
+pub(super) fn package<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let remedy = "A package must hold every file that it includes: see xtask/src/package.rs.";
     vec![chore(tree, "packages", package::run, &["--check"], remedy)]
 }
 
-fn course_tests<'a>(tree: &Tree, filter: &str, scope: &Scope) -> Vec<Step<'a>> {
-    let only = [Kind::Exercise, Kind::StoreStep].map(|kind| scope.list(kind)).join(",");
-    vec![tests(tree, "course", filter, scope.if_sampled((SAMPLE, only)))]
+pub(super) fn dist<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    with_program(tree, dist::run, &["--quick"], "See the failed test above.")
+}
+
+pub(super) fn fuzz<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![Step::run("build", fuzz::debug_build(tree), "Update tools/fuzz and its Cargo.lock.")]
+}
+
+pub(super) fn semver<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![chore(
+        tree,
+        "semver",
+        semver::run,
+        &[],
+        "Keep the released API: see docs/compatibility.md.",
+    )]
+}
+
+pub(super) fn aarch64<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "The virtual machine's logs are in target/aarch64.";
+    vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh"]), remedy)]
+}
+
+pub(super) fn suggestions<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", SUGGESTIONS, &[])
+}
+
+pub(super) fn node<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    let only = format!("--only={name}");
+    let options: &[&str] = if is_full() { &[&only, "--shrink", "--unnoticed"] } else { &[&only] };
+    vec![chore(tree, "trials", nodes::run, options, TRIALS)]
+}
+
+pub(super) fn exercise<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    tests(tree, "course", EXERCISE, &[(ONLY, name)])
+}
+
+pub(super) fn store<'a>(tree: &'a Tree, step: &str) -> Vec<Step<'a>> {
+    exercise(tree, &format!("store-{step}"))
+}
+
+pub(super) fn shop<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", SHOP_EXERCISE, &[(ONLY, &format!("shop-{name}")), (SLOW, "1")])
+}
+
+pub(super) fn express<'a>(tree: &'a Tree, case: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", EXPRESS, &[(SAMPLE, case)])
+}
+
+pub(super) fn axum<'a>(tree: &'a Tree, case: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", AXUM, &[(SAMPLE, case)])
+}
+
+pub(super) fn planted<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    known_bug(tree, |tree, options| findings::run(tree, "planted", options), name)
+}
+
+pub(super) fn release<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    known_bug(tree, |tree, options| findings::run(tree, "releases", options), name)
+}
+
+pub(super) fn project<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    let remedy = "Each line with ✗ names a test and its log: see demos/projects/README.md.";
+    with_program(tree, projects::run, &[&format!("--only={name}")], remedy)
+}
+
+pub(super) fn page<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    vec![build(tree), chore(tree, "manual", manual::run, &[&format!("--only={name}")], OUTPUT)]
+}
+
+pub(super) fn protocol<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    let remedy = "Each line with ✗ names a command: run it in target/demos/protocols.";
+    with_program(tree, protocols::run, &[&format!("--only={name}")], remedy)
+}
+
+fn known_bug<'a>(tree: &'a Tree, run: Chore, name: &str) -> Vec<Step<'a>> {
+    let (only, remedy) = (format!("--only={name}"), "Compare the report with the bug's case.toml.");
+    let mut steps = with_program(tree, run, &[&only, "--check"], remedy);
+    if is_full() {
+        steps.extend(with_program(tree, run, &[&only, "--fixed"], remedy));
+    }
+    steps
+}
+
+fn is_full() -> bool {
+    std::env::var_os(SLOW).is_some()
+}
+
+/// Builds the programs that tests and examples start.
+fn build(tree: &Tree) -> Step<'_> {
+    let mut build = tree.cargo(&["build", "--workspace", "--bin=splitbrain"]);
+    build.args(["guest", "hopeful", "host", "supervisor"].map(|it| format!("--example={it}")));
+    build.args(
+        ["confine", "first", "site", "trials"].map(|it| format!("--example=splitbrain-{it}")),
+    );
+    Step::run("build", build, "Fix the compiler's errors.")
 }
 
 fn clippy<'a>(tree: &Tree, name: &'static str, targets: &[&str], remedy: &'static str) -> Step<'a> {
@@ -284,24 +307,30 @@ fn clippy<'a>(tree: &Tree, name: &'static str, targets: &[&str], remedy: &'stati
 
 /// Runs the tests of a slow test target that match a filter. Nextest gives each test its own
 /// process, so that it inherits no file or socket from another test.
-fn tests<'a>(
-    tree: &Tree,
-    target: &str,
-    filter: &str,
-    variable: Option<(&str, String)>,
-) -> Step<'a> {
+fn tests<'a>(tree: &'a Tree, target: &str, filter: &str, env: &[(&str, &str)]) -> Vec<Step<'a>> {
     let mut tests = tree.cargo(&["nextest", "run", "--workspace", "--cargo-profile", "dev"]);
-    tests.args(["--no-fail-fast", "--test", target, "-E", filter]).envs(variable);
+    tests.args(["--no-fail-fast", "--no-tests=fail", "--test", target, "-E", filter]);
     // Real servers mostly wait.
-    tests.args((target == "servers").then_some("--test-threads=4"));
-    Step::run("tests", tests, SEED)
+    tests.args((target == "servers").then_some("--test-threads=4")).envs(env.iter().copied());
+    vec![build(tree), Step::run("tests", tests, SEED)]
+}
+
+/// Runs a chore on the tests' build of splitbrain, which saves a release build.
+fn with_program<'a>(
+    tree: &'a Tree,
+    run: Chore,
+    options: &[&str],
+    remedy: &'static str,
+) -> Vec<Step<'a>> {
+    let program = format!("--program={}", tree.file_of("splitbrain").display());
+    vec![build(tree), chore(tree, "tests", run, &[options, &[&program]].concat(), remedy)]
 }
 
 /// The step that runs another chore with these options.
 fn chore<'a>(
     tree: &'a Tree,
     name: &'static str,
-    run: fn(&Tree, &[String]) -> anyhow::Result<bool>,
+    run: Chore,
     options: &[&str],
     remedy: &'static str,
 ) -> Step<'a> {

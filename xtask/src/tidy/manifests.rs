@@ -107,7 +107,7 @@ const ARROWS: [(&str, &[&str]); 40] = [
     ("subjects", &["algorithms", "builder", "core", "judges", "runner", "sim"]),
     ("trials", &["core", "explore", "lab", "runner", "sim"]),
     ("site", &["builder", "viewer"]),
-    ("xtask", &["process"]),
+    ("xtask", &["interrupt", "process"]),
     ("benches", &["core", "algorithms", "judges", "explore", "sim", "lab", "maelstrom"]),
 ];
 

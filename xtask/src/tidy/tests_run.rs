@@ -1,4 +1,4 @@
-//! Checks that some command runs every test: `cargo test`, or a part of the gate.
+//! Checks that some command runs every test: `cargo test`, or a CI job.
 
 use std::collections::BTreeSet;
 
@@ -8,13 +8,11 @@ use toml::{Table, Value};
 use super::Complaint;
 use crate::tree::Tree;
 
-/// The names of the test programs that `cargo test` leaves out. The part of the gate with the same
+/// The names of the test programs that `cargo test` leaves out. The CI job with the same
 /// name runs them.
 pub(crate) const SLOW_TESTS: [&str; 5] = ["commands", "course", "machines", "searches", "servers"];
-/// The packages whose unit tests run in another one.
-const ELSEWHERE: [&str; 2] = ["crates/check", "crates/judges"];
 
-/// Each test program belongs to `cargo test` or to a part, and each file of tests to a program.
+/// Each test program belongs to `cargo test` or to a job, and each file of tests to a program.
 pub(super) fn all_are_run(tree: &Tree) -> Result<Vec<Complaint>> {
     let workspace: Table = tree.text("Cargo.toml")?.parse()?;
     let members = |key: &str| workspace["workspace"][key].as_array().context("a list of members");
@@ -23,14 +21,14 @@ pub(super) fn all_are_run(tree: &Tree) -> Result<Vec<Complaint>> {
         let file = format!("{folder}/Cargo.toml");
         let manifest: Table = tree.text(&file)?.parse()?;
         let mut complain = |what: String| complaints.push(Complaint::new(&file, 0, what));
-        let mut has_quick_tests = has_unit_tests(tree, folder)? && !ELSEWHERE.contains(&folder);
+        let mut has_quick_tests = has_unit_tests(tree, folder)?;
         let mut included = BTreeSet::new();
         for target in manifest.get("test").and_then(Value::as_array).into_iter().flatten() {
             let name = target["name"].as_str().context("a test has a name")?;
             if target.get("test") != Some(&false.into()) {
                 has_quick_tests = true;
             } else if !SLOW_TESTS.contains(&name) {
-                complain(format!("no part of the gate runs the test {name}"));
+                complain(format!("no CI job runs the test {name}"));
             }
             // The program carries packages without their tests. Cargo would look for the file.
             let path = format!("tests/{name}.rs");
@@ -58,7 +56,8 @@ pub(super) fn all_are_run(tree: &Tree) -> Result<Vec<Complaint>> {
 fn has_unit_tests(tree: &Tree, folder: &str) -> Result<bool> {
     let sources = format!("{folder}/src/");
     for file in tree.ending(".rs").filter(|file| file.starts_with(&sources)) {
-        if tree.text(file)?.contains("#[test]\n") {
+        let text = tree.text(file)?;
+        if ["#[test]\n", "/// ```\n", "//! ```\n"].iter().any(|it| text.contains(it)) {
             return Ok(true);
         }
     }

@@ -50,9 +50,9 @@ fn is_selected(case: &str) -> bool {
 /// Runs the correct shop and the selected bugs, and checks that all other patches still apply.
 fn test_shop(shop: &Path, build: &str) {
     let runs = match (is_full(), is_selected("correct")) {
-        (true, _) => 36,
+        (true, true) => 36,
         (false, true) => 7,
-        (false, false) => 2,
+        (_, false) => 2,
     };
     sh(shop, build);
     check(shop, &format!("sim system.toml --seeds 0..{runs}"), 0, &[]);
@@ -67,7 +67,10 @@ fn test_shop(shop: &Path, build: &str) {
 }
 
 /// Without its checks, the shop gets a suggestion for each bug that shows in PostgreSQL.
-fn test_suggestions(shop: &Path) {
+#[test]
+fn the_shop_gets_suggestions() {
+    let shop = &copy("shop-suggestions").with_file_name("express");
+    sh(shop, "npm ci --no-audit --no-fund --ignore-scripts");
     sh(shop, "sed -i '/^\\[checks/,$d' system.toml");
     assert!(!check(shop, "sim system.toml", 0, &[]).contains("suggestion"));
     for (bug, name) in [
@@ -88,9 +91,6 @@ fn the_shop_in_javascript() {
     sh(&shop, &format!("cp {ROOT}/guide/listings/*.js ."));
     sh(&shop, "npm ci --no-audit --no-fund --ignore-scripts; npm run check");
     test_shop(&shop, "true");
-    if is_full() {
-        test_suggestions(&shop);
-    }
 }
 
 #[test]

@@ -145,7 +145,7 @@ fn publish_a_postmortem(lab: &Path) {
     check(lab, "verify .", 1, &["post-mortem or runs were changed"]);
 }
 
-/// Every run checks that the patches still apply, and the nightly run grades them.
+/// Every run checks that the patches still apply, and `SLOW=1` grades them.
 #[test]
 fn incidents_accept_other_designs() {
     let lab = lab("track-designs");

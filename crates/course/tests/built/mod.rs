@@ -11,7 +11,6 @@ pub(crate) use store::share_a_program;
 
 use std::fmt::Write as _;
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -163,14 +162,6 @@ pub(crate) fn is_in_sample(folder: &Folder) -> bool {
 /// Whether the tests may take long.
 pub(crate) fn is_slow() -> bool {
     std::env::var_os("SLOW").is_some()
-}
-
-/// Tells `cargo xtask ci` that a test takes only this sample, unless it may take long.
-pub(crate) fn note_sample(sample: &str) {
-    if let Some(file) = std::env::var_os("SPLITBRAIN_SAMPLED").filter(|_| !is_slow()) {
-        let mut file = fs::File::options().append(true).open(file).expect("the gate has made it");
-        file.write_all(format!("{sample}\n").as_bytes()).expect("it can be written");
-    }
 }
 
 /// [`check_all`] for the programs of the gate's sample.

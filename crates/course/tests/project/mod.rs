@@ -12,7 +12,7 @@ use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
 use splitbrain_lab::grade::{Medal, Standing};
 
-use crate::built::{COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow, note_sample};
+use crate::built::{COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow};
 use crate::exercises::{ONE_THREAD, TWO_THREADS, lacks_in_text, salted, salts};
 
 const LINES_MAX: usize = 100;
@@ -163,10 +163,9 @@ fn the_skeleton_fails_in_each_step() {
 fn our_solution_wins_each_step() {
     let count = project().stages.len();
     let mut all = in_steps("solution", &project().solution(count), count);
-    if is_slow() {
+    if is_slow() || chosen().is_some() {
         all.extend(second().iter().flat_map(|files| in_steps("second", files, SECOND_STAGES)));
     }
-    note_sample("2 of 3 medals, for 1 of 2 solutions");
     let last = if is_slow() { Medal::Proven } else { Medal::Efficient };
     check_each(all, |tested| {
         for salt in 1..=salts() {
@@ -180,7 +179,6 @@ fn our_solution_wins_each_step() {
 #[test]
 fn each_stage_passes_the_steps_up_to_its_end() {
     let count = stages().count();
-    note_sample(&format!("the version at the end of 1 of {count} stages"));
     let versions = stages().take(if is_slow() { count } else { 1 });
     let all = versions.flat_map(|stage| in_steps(&stage.name, &adopted(stage), stage.number));
     check_each(all, |tested| wins(tested, Medal::Efficient, 0));
@@ -188,7 +186,6 @@ fn each_stage_passes_the_steps_up_to_its_end() {
 
 #[test]
 fn with_the_interface_each_step_is_lost_before_its_lines_and_won_with_them() {
-    note_sample("the interface in at most one step of each stage");
     let steps = project().steps().enumerate().filter(|(_, step)| {
         let middle = step.stage().map(|stage| stage.steps[stage.steps.len() / 2].name);
         is_slow() || chosen().is_some_and(|it| it != [STORE]) || middle == Some(step.name)

@@ -29,7 +29,7 @@ use splitbrain_course::project::project;
 use splitbrain_lab::grade::{Graded, Medal, Standing};
 
 use crate::built::{
-    COURSE, Tested, check_each, chosen, home, is_in_sample, is_slow, note_sample, share_a_program,
+    COURSE, Tested, check_each, chosen, home, is_in_sample, is_slow, share_a_program,
 };
 use programs::Wrong;
 
@@ -86,7 +86,6 @@ fn every_wrong_program_misses_its_medal() {
     let all = &*COMBINED;
     let wanted = all.iter().filter(|wrong| wrong.is_in_gate || is_slow() || chosen().is_some());
     let wanted = wanted.filter(|wrong| is_in_sample(wrong.folder));
-    note_sample(&format!("{} of {} wrong programs", wanted.clone().count(), all.len()));
     check_each(wanted.map(|it| it.program.clone()), |tested| {
         let Tested { folder, name, .. } = tested;
         let wrong = all.iter().find(|it| (it.folder.name, &it.name) == (folder.name, name));

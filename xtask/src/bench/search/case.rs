@@ -12,6 +12,8 @@ use crate::tree::Tree;
 pub(super) struct Case {
     upstream: Option<String>,
     patterns: Vec<String>,
+    #[serde(rename = "masked-by")]
+    masked_by: Option<String>,
     #[serde(default)]
     pub(super) faulty: Variant,
     pub(super) fixed: Option<Variant>,
@@ -35,10 +37,15 @@ impl Case {
         self.patterns.iter().all(|it| Regex::new(it).is_ok_and(|regex| regex.is_match(report)))
     }
 
+    /// Whether a failure report shows the other bug that the search is known to find first.
+    pub(super) fn is_masked_in(&self, report: &str) -> bool {
+        self.masked_by.iter().any(|it| Regex::new(it).is_ok_and(|regex| regex.is_match(report)))
+    }
+
     fn parse(text: &str) -> Result<Self> {
         let case: Self = toml::from_str(text)?;
         ensure!(!case.patterns.is_empty(), "`patterns` is empty; add the expected finding's ID");
-        for pattern in &case.patterns {
+        for pattern in case.patterns.iter().chain(&case.masked_by) {
             Regex::new(pattern).with_context(|| format!("invalid pattern `{pattern}`"))?;
         }
         if let Some(package) = case.fixed.iter().chain([&case.faulty]).find_map(Variant::unpinned) {

@@ -124,6 +124,14 @@ pub(crate) fn copy(tree: &Tree, source: &str, destination: &Path) -> Result<()> 
     Ok(())
 }
 
+/// Makes other CI jobs wait before they install into `directory`, until the result is dropped.
+pub(crate) fn lock(directory: &Path) -> Result<File> {
+    fs::create_dir_all(directory)?;
+    let file = File::create(directory.join(".lock"))?;
+    file.lock()?;
+    Ok(file)
+}
+
 /// Empties `directory` and runs `install`, unless it has already succeeded there for this `key`.
 pub(super) fn cached(
     directory: &Path,

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use serde::Deserialize;
 
-use super::harness::{cached, execute};
+use super::harness::{cached, execute, lock};
 
 pub(super) const NPM_OPTIONS: &str = "--ignore-scripts --no-audit --no-fund --no-update-notifier";
 
@@ -46,6 +46,7 @@ impl Variant {
             let name = self.conda.join("-").replace('=', "-");
             let shared = directory.with_file_name("conda").join(&name);
             let create = "micromamba create -y -p ./env --override-channels -c conda-forge";
+            let _lock = lock(&directory.with_file_name("conda"))?;
             cached(&shared, &name, || execute(&shared, create, &self.conda))?;
             bins.push(shared.join("env/bin"));
         }

@@ -1,0 +1,171 @@
+//! The list of CI jobs. docs/internals/tests.md describes what each one checks.
+
+use anyhow::{Result, ensure};
+
+use super::steps;
+use crate::plan::Step;
+use crate::tree::Tree;
+use crate::{layouts, protocols};
+
+/// Returns a job's steps. The argument is what follows the slash in the job's name.
+type Steps = for<'a> fn(&'a Tree, &str) -> Vec<Step<'a>>;
+
+/// A set of checks that can run on its own in a fresh clone.
+pub(super) struct Job {
+    /// A word such as `lint`, or a group and one of its members, such as `node/raft`.
+    pub(super) name: String,
+    pub(super) is_core: bool,
+    /// Whether it can run alongside other such jobs, because it shares no files with them.
+    pub(super) is_parallel: bool,
+    /// Space-separated path prefixes. Changing these files moves the job to the front of the queue.
+    pub(super) paths: String,
+    steps: Steps,
+}
+
+/// The jobs that always run.
+const CORE: [(&str, Steps); 7] = [
+    ("unit", steps::unit),
+    ("lint", steps::lint),
+    ("nodes", steps::nodes),
+    ("course", steps::course),
+    ("machines", steps::machines),
+    ("smoke", steps::smoke),
+    ("docs", steps::docs),
+];
+
+/// The queued jobs that do not belong to a group, with their paths.
+const QUEUED: [(&str, Steps, &str); 21] = [
+    ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
+    (
+        "searches",
+        steps::searches,
+        "crates/check/ crates/core/ crates/explore/ crates/judges/ crates/lab/ crates/sim/ \
+         crates/splitbrain/ demos/histories/ docs/reference/traits.md",
+    ),
+    (
+        "servers",
+        steps::servers,
+        "crates/maelstrom/ crates/process/ crates/proxy/ crates/queue/ crates/serve/ \
+         crates/systems/ crates/cli/ demos/python/ demos/servers/ xtask/src/chaos",
+    ),
+    (
+        "commands",
+        steps::commands,
+        "crates/builder/ crates/cli/ crates/confine/ crates/course/ crates/runner/",
+    ),
+    ("runtimes", steps::runtimes, "crates/machine/ crates/stack/ crates/cli/tests/machines"),
+    ("shop-lab", steps::shop_lab, "course/shop/ crates/course/ crates/cli/tests/machines/track"),
+    (
+        "analysis",
+        steps::analysis,
+        "course/analysis/ crates/course/ crates/cli/tests/machines/analysis",
+    ),
+    ("guide", steps::guide, "guide/ xtask/src/guide xtask/src/listing"),
+    ("web", steps::web, "crates/viewer/ xtask/src/web"),
+    ("site", steps::site, "crates/viewer/ guide/ tools/site/ xtask/src/site"),
+    ("demos", steps::demos, "demos/ docs/reference/bugs-found.md xtask/src/projects"),
+    ("rustdoc", steps::rustdoc, "crates/ xtask/"),
+    ("learner", steps::learner, "crates/cli/"),
+    ("libraries", steps::libraries, "libraries/ crates/own/ crates/seeded/ xtask/src/libraries"),
+    ("macos", steps::macos, "crates/ xtask/src/macos"),
+    ("package", steps::package, "crates/ Cargo.toml xtask/src/package"),
+    ("dist", steps::dist, "action.yml tools/action/ xtask/src/dist"),
+    ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
+    ("semver", steps::semver, "crates/core/ crates/splitbrain/ xtask/src/semver"),
+    ("aarch64", steps::aarch64, "tools/aarch64/ crates/machine/src/supervisor/arch"),
+    ("suggestions", steps::suggestions, "demos/shop/express/ crates/cli/tests/machines/shops"),
+];
+
+/// Groups with a job for each file that matches a pattern, followed by the job's paths.
+const GROUPS: [(&str, Steps, &str, &str); 9] = [
+    ("node", steps::node, "nodes/*/node.toml", "nodes/*/ course/*/ crates/algorithms/src/*"),
+    ("exercise", steps::exercise, "course/*/exercise.toml", "course/*/"),
+    ("store", steps::store, "course/store/steps/store-*.toml", "course/store/"),
+    ("shop", steps::shop, "course/shop/*/exercise.toml", "course/shop/*/ course/shop/given/"),
+    ("express", steps::express, "demos/shop/express/bugs/*.patch", "demos/shop/express/"),
+    ("axum", steps::axum, "demos/shop/axum/bugs/*.patch", "demos/shop/axum/"),
+    ("planted", steps::planted, "demos/planted/*/case.toml", "demos/planted/"),
+    (
+        "releases",
+        steps::release,
+        "demos/releases/*/case.toml",
+        "demos/releases/*/ demos/releases/shared/",
+    ),
+    (
+        "projects",
+        steps::project,
+        "demos/projects/*/project.toml",
+        "demos/projects/*/ demos/projects/shared/",
+    ),
+];
+
+const PARALLEL_GROUPS: [&str; 5] = ["node", "page", "planted", "projects", "releases"];
+const LAYOUT_PATHS: &str = "crates/builder/ crates/linked/ crates/sources/ xtask/src/layouts";
+
+/// Lists every job, starting with the core.
+pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
+    let core = CORE.map(|(name, steps)| Job { is_core: true, ..Job::new(name, steps, "") });
+    let mut jobs = Vec::from(core);
+    jobs.extend(QUEUED.map(|(name, steps, paths)| Job::new(name, steps, paths)));
+    let mut add = |group: &str, steps, members: Vec<&str>, paths: &str| {
+        ensure!(!members.is_empty(), "the group `{group}` has no jobs");
+        jobs.extend(members.iter().map(|member| Job {
+            is_parallel: PARALLEL_GROUPS.contains(&group),
+            ..Job::new(&format!("{group}/{member}"), steps, &paths.replace('*', member))
+        }));
+        Ok(())
+    };
+    for (group, steps, pattern, paths) in GROUPS {
+        let mut members = Vec::from_iter(matching(tree, pattern).filter(|it| !it.contains('/')));
+        // A demo shop is also tested without any planted bug.
+        members.extend(pattern.ends_with(".patch").then_some("correct"));
+        add(group, steps, members, paths)?;
+    }
+    let has_examples = |page: &&str| {
+        tree.text(&format!("docs/{page}.md")).is_ok_and(|it| it.contains("```console"))
+    };
+    add(
+        "page",
+        steps::page,
+        matching(tree, "docs/*.md").filter(has_examples).collect(),
+        "docs/*.md",
+    )?;
+    add("protocols", steps::protocol, protocols::names(), "demos/protocols/ xtask/src/protocols")?;
+    add("layouts", layouts::steps, layouts::NAMES.into(), LAYOUT_PATHS)?;
+    Ok(jobs)
+}
+
+impl Job {
+    pub(super) fn new(name: &str, steps: Steps, paths: &str) -> Self {
+        Self { name: name.into(), is_core: false, is_parallel: false, paths: paths.into(), steps }
+    }
+
+    /// Its group, or its name if it has none.
+    pub(super) fn group(&self) -> &str {
+        self.name.split_once('/').map_or(&self.name, |(group, _)| group)
+    }
+
+    /// Whether a name on the command line refers to this job.
+    pub(super) fn matches(&self, name: &str) -> bool {
+        name == self.name || name == self.group() || name == "core" && self.is_core
+    }
+
+    /// Whether a file is among its paths. As in Cargo, `-` also matches `_` in a module's name.
+    pub(super) fn owns(&self, file: &str) -> bool {
+        let is_in =
+            |path: &str| file.starts_with(path) || file.starts_with(&path.replace('-', "_"));
+        self.is_core || self.paths.split_whitespace().any(is_in)
+    }
+
+    pub(super) fn steps<'a>(&self, tree: &'a Tree) -> Result<Vec<Step<'a>>> {
+        let steps = (self.steps)(tree, self.name.split_once('/').map_or("", |(_, member)| member));
+        ensure!(!steps.is_empty(), "the job `{}` has no steps", self.name);
+        Ok(steps)
+    }
+}
+
+/// What `*` stands for in each file that matches a pattern.
+fn matching<'a>(tree: &'a Tree, pattern: &'a str) -> impl Iterator<Item = &'a str> {
+    let (prefix, suffix) = pattern.split_once('*').expect("the pattern has a wildcard");
+    tree.files.iter().filter_map(move |file| file.strip_prefix(prefix)?.strip_suffix(suffix))
+}
