@@ -8,6 +8,8 @@ mod blocking;
 pub(crate) mod cause;
 pub(crate) mod deploy;
 mod failure;
+#[cfg(test)]
+pub(crate) mod fixture;
 pub(crate) mod hidden_errors;
 pub(crate) mod lost_connections;
 mod model;
