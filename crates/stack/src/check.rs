@@ -1,7 +1,10 @@
 //! The checkers. Each is a function of a run's record.
 //!
-//! READ NEXT   check/failure.rs → once.rs → model.rs → series.rs → baseline.rs → recovery.rs →
-//!             cause.rs → hidden_errors.rs → vacuous.rs
+//! `failure` defines their results. `once` and `model` implement the user's checks. `series` groups
+//! calls by kind for the built-in ones: `baseline` validates the fault-free run, and `recovery`
+//! requires everything to work again after faults. `deploy` and `blocking` check a deploy step, and
+//! `hidden_errors` and `vacuous` find tests that prove nothing. `cause` and `lost_connections` only
+//! add notes to a finding.
 
 pub(crate) mod baseline;
 mod blocking;

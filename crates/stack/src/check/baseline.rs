@@ -1,25 +1,30 @@
 //! Validates the fault-free run, and notes what has to work again after faults.
 //!
-//! PROBLEM     A system that does nothing passes every check.
-//! RULES       A problem stops the test, so it must rule out a correct system. Anything that a
-//!             correct system might also do is only a warning.
+//! A system that does nothing passes every check, so the run has to show real work. A problem stops
+//! the test, and must therefore rule out a correct system. Anything that a correct system might
+//! also do is only a warning.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_check::show::visible::plural;
 
 use super::cause;
-use super::series::{self, Attempt, Series, Source};
+use super::series::{self, Attempt, LONG_WAIT, Series, Source};
 use crate::config::{Role, System};
 use crate::fault::Expected;
 use crate::protocol::{CallClass, Outcome};
-use crate::record::Record;
-use crate::time::{SECOND, duration};
+use crate::record::{Call, Record};
+use crate::time::duration;
 
 /// If fewer than one in this many requests succeed, nothing was tested.
 const SUCCESS_ONE_IN: usize = 10;
 /// This many failures in a row, up to the end of the run, mean that something has broken down.
 const STREAK: usize = 8;
+/// Fewer failures than this say nothing about how a call usually fares.
+const FAILURES_MIN: usize = 3;
+/// A steady call spans more than one of this many parts of the run, and occurs in the last.
+const STEADY_PARTS: u64 = 3;
+const WARNINGS_MAX: usize = 3;
 
 #[derive(Default)]
 pub(crate) struct Validation {
@@ -29,7 +34,7 @@ pub(crate) struct Validation {
 }
 
 pub(crate) fn validate(system: &System, record: &Record) -> Validation {
-    let mut validation = Validation::default();
+    let (mut problems, mut warnings) = (Vec::new(), Vec::new());
     let mut all = series::all(system, record);
     for series in &mut all {
         if series.is_long_poll(system, record) {
@@ -43,25 +48,22 @@ pub(crate) fn validate(system: &System, record: &Record) -> Validation {
         .or_else(|| visible().find_map(|it| errors(record, it)))
         .or_else(|| too_few_successes(record, &all))
         .or_else(|| visible().find_map(|it| locked_out(record, it)));
-    if let Some((text, Attempt { call, .. })) = problem {
-        validation.problems.push(format!("with no faults injected, {text}"));
-        validation
-            .problems
-            .extend(call.into_iter().flat_map(|it| cause::of_call(system, record, it)));
-        let failed = call.map(|it| &record.calls[it]).filter(|it| !it.is_served());
-        validation.problems.extend(failed.and_then(|it| cause::denied(system, record, it.to)));
+    if let Some((text, attempt)) = problem {
+        problems.push(format!("with no faults injected, {text}"));
+        problems.extend(attempt.call.into_iter().flat_map(|it| cause::of_call(system, record, it)));
+        let failed = attempt.call_in(record).filter(|it| !it.is_served());
+        problems.extend(failed.and_then(|it| cause::denied(system, record, it.to)));
     } else {
-        validation
-            .warnings
-            .extend(all.iter().filter_map(|it| some_errors(system, record, it)).take(3));
+        warnings.extend(all.iter().filter_map(|it| some_errors(system, record, it)));
+        warnings.truncate(WARNINGS_MAX);
     }
-    idle_clients(system, record, &mut validation);
-    validation
-        .problems
-        .iter_mut()
-        .chain(&mut validation.warnings)
-        .for_each(|it| record.secrets.hide(it));
-    validation
+    let idle = idle_clients(system, record);
+    if !idle.problems.is_empty() {
+        problems = idle.problems;
+    }
+    warnings.extend(idle.warnings);
+    problems.iter_mut().chain(&mut warnings).for_each(|it| record.secrets.hide(it));
+    Validation { problems, warnings }
 }
 
 /// A description, and an attempt that shows it.
@@ -83,23 +85,18 @@ fn hang(record: &Record, series: &Series<'_>) -> Option<Problem> {
         plural(hung.len() as u64, "request"),
         duration(longest),
     );
-    (longest >= SECOND / 2 && !is_occasional).then(|| (text, *hung[0]))
+    (longest >= LONG_WAIT && !is_occasional).then(|| (text, *hung[0]))
 }
 
 /// A kind that mostly fails, or that fails from some point on.
 fn errors(record: &Record, series: &Series<'_>) -> Option<Problem> {
     // Failures while a system warms up don't count, and neither does deliberate load shedding.
     let warm = &series.attempts[series.attempts.iter().position(Attempt::is_served).unwrap_or(0)..];
-    let is_deliberate = |it: &Attempt| {
-        it.call.is_some_and(|it| {
-            record.calls[it].code() == "503"
-                || record.calls[it].outcome() == Some(Outcome::Rejected)
-        })
-    };
-    let failed = Vec::from_iter(warm.iter().filter(|it| it.has_failed() && !is_deliberate(it)));
-    let streak =
-        series.unserved_tail().iter().filter(|it| it.has_failed() && !is_deliberate(it)).count();
-    let how_often = if failed.len() >= 3 && failed.len() * 2 > warm.len() {
+    let is_deliberate = |it: &Call| it.code() == "503" || it.outcome() == Some(Outcome::Rejected);
+    let counts = |it: &&Attempt| it.has_failed() && !it.call_in(record).is_some_and(is_deliberate);
+    let failed = Vec::from_iter(warm.iter().filter(counts));
+    let streak = series.unserved_tail().iter().filter(counts).count();
+    let how_often = if is_usual(failed.len(), warm.len()) {
         format!("{} of {} times", failed.len(), warm.len())
     } else if streak >= STREAK {
         format!("the last {streak} times")
@@ -109,19 +106,20 @@ fn errors(record: &Record, series: &Series<'_>) -> Option<Problem> {
     Some((format!("{} failed {how_often}{}", series.label(), got(record, failed[0])), *failed[0]))
 }
 
+const fn is_usual(failures: usize, attempts: usize) -> bool {
+    failures >= FAILURES_MIN && failures * 2 > attempts
+}
+
 /// A write that worked at first, until a token expired or a quota ran out.
 fn locked_out(record: &Record, series: &Series<'_>) -> Option<Problem> {
     series.example.filter(|it| it.class == CallClass::Write).and(series.successes().next())?;
     let is_denied =
-        |it: &&Attempt| it.call.is_some_and(|it| ["401", "403"].contains(&record.calls[it].code()));
+        |it: &&Attempt| it.call_in(record).is_some_and(|it| matches!(it.code(), "401" | "403"));
     let denied = Vec::from_iter(series.attempts.iter().rev().take_while(is_denied));
     let (first, count, all) = (**denied.last()?, denied.len(), series.attempts.len());
-    let text = format!(
-        "{} was denied in the last {count} of {all} attempts{}",
-        series.label(),
-        got(record, &first)
-    );
-    (count >= STREAK && count * 2 > all).then_some((text, first))
+    let (label, got) = (series.label(), got(record, &first));
+    let text = format!("{label} was denied in the last {count} of {all} attempts{got}");
+    (count >= STREAK && is_usual(count, all)).then_some((text, first))
 }
 
 fn too_few_successes(record: &Record, all: &[Series<'_>]) -> Option<Problem> {
@@ -137,7 +135,7 @@ fn too_few_successes(record: &Record, all: &[Series<'_>]) -> Option<Problem> {
         let total: usize = group().map(|it| it.attempts.len()).sum();
         let successes = group().flat_map(Series::successes).count();
         let is_enough = if only_writes {
-            successes > 0 || total < 3
+            successes > 0 || total < FAILURES_MIN
         } else {
             successes * SUCCESS_ONE_IN >= total
         };
@@ -145,7 +143,7 @@ fn too_few_successes(record: &Record, all: &[Series<'_>]) -> Option<Problem> {
             .max_by_key(|it| it.attempts.len() - it.successes().count())
             .filter(|_| !is_enough)?;
         let example = worst.attempts.iter().find(|it| !it.has_succeeded())?;
-        let call = example.call.map(|it| &record.calls[it]);
+        let call = example.call_in(record);
         let got = call.map(|it| format!("; {} got {}", it.kind.signature, it.result_text()));
         let total = plural(total as u64, noun);
         Some((format!("{successes} of {total} succeeded{}", got.unwrap_or_default()), *example))
@@ -157,12 +155,9 @@ fn some_errors(system: &System, record: &Record, series: &Series<'_>) -> Option<
     series.example.filter(|_| !series.is_opaque())?;
     let bad =
         Vec::from_iter(series.attempts.iter().filter(|it| it.end.is_some() && !it.has_succeeded()));
-    let is_usual = bad.len() >= 3 && bad.len() * 2 > series.attempts.len();
+    let is_usual = is_usual(bad.len(), series.attempts.len());
     let example = bad.iter().find(|it| it.has_failed() || is_usual)?;
-    let cause = cause::of_call(system, record, example.call?)
-        .into_iter()
-        .next()
-        .map(|it| format!("; {it}"));
+    let cause = cause::of_call(system, record, example.call?).first().map(|it| format!("; {it}"));
     Some(format!(
         "with no faults injected, {} failed {} of {} times{}{}",
         series.label(),
@@ -174,26 +169,19 @@ fn some_errors(system: &System, record: &Record, series: &Series<'_>) -> Option<
 }
 
 fn got(record: &Record, attempt: &Attempt) -> String {
-    attempt
-        .call
-        .map(|it| format!(": it got {}", record.calls[it].result_text()))
-        .unwrap_or_default()
+    attempt.call_in(record).map(|it| format!(": it got {}", it.result_text())).unwrap_or_default()
 }
 
 /// Reports the clients that never sent a request.
-fn idle_clients(system: &System, record: &Record, validation: &mut Validation) {
-    let requests = || {
-        record
-            .calls
-            .iter()
-            .filter(|it| system.role(it.from) == Role::Client && it.class > CallClass::Control)
-    };
+fn idle_clients(system: &System, record: &Record) -> Validation {
+    let requests = series::requests(system, record).filter(|it| it.class > CallClass::Control);
+    let active = BTreeSet::from_iter(requests.map(|it| it.kind.from));
     let machines = system.programs.iter().filter(|it| it.role == Role::Machine);
     let server =
         machines.max_by_key(|it| (it.listens, it.is_service())).map_or("app", |it| &it.name);
-    let mut problems = Vec::new();
+    let mut found = Validation::default();
     for (id, client) in system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client) {
-        if requests().any(|it| it.kind.from == id) {
+        if active.contains(&id) {
             continue;
         }
         let (name, host) = (&client.name, client.hosts[0]);
@@ -210,21 +198,15 @@ fn idle_clients(system: &System, record: &Record, validation: &mut Validation) {
         );
         causes.insert(0, text);
         if record.calls.iter().any(|it| it.kind.from == id && it.is_served()) {
-            problems.extend(
-                requests()
-                    .next()
-                    .is_none()
-                    .then(|| format!("{name} connected, but never read or wrote anything")),
-            );
-        } else if has_tried || requests().next().is_none() {
-            problems.extend(causes);
+            let text = format!("{name} connected, but never read or wrote anything");
+            found.problems.extend(active.is_empty().then_some(text));
+        } else if has_tried || active.is_empty() {
+            found.problems.extend(causes);
         } else {
-            validation.warnings.push(causes.join("; "));
+            found.warnings.push(causes.join("; "));
         }
     }
-    if !problems.is_empty() {
-        validation.problems = problems;
-    }
+    found
 }
 
 /// How each kind that worked in the fault-free run behaved.
@@ -237,15 +219,13 @@ pub(crate) fn expectations(system: &System, all: &[Series<'_>]) -> BTreeMap<Stri
         let (earliest, latest) =
             (series.successes().next()?.start, series.successes().next_back()?.start);
         let caller = series.example.filter(|_| series.source == Source::Service);
+        let mut ended = series.attempts.iter().filter(|it| it.end.is_some());
         let expected = Expected {
             machine: caller.map(|it| system.program(it.from).name.clone()),
             calls_preset: series.example.is_some_and(|it| system.program(it.to).preset.is_some()),
-            always_succeeded: series
-                .attempts
-                .iter()
-                .all(|it| it.has_succeeded() || it.end.is_none()),
-            is_steady: latest.saturating_sub(earliest) * 3 > last - first
-                && latest + (last - first) / 3 >= last,
+            always_succeeded: ended.all(Attempt::has_succeeded),
+            is_steady: latest.saturating_sub(earliest) * STEADY_PARTS > last - first
+                && latest + (last - first) / STEADY_PARTS >= last,
         };
         Some((series.name.clone(), expected))
     });

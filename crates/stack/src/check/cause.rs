@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use splitbrain_check::show::visible::{listed, shown};
 
 use super::failure::{DUPLICATE, Failure};
+use super::once::checks_of;
 use crate::config::{Role, Rule, System};
 use crate::ids::{CallId, HostId};
 use crate::logs::{error_in, is_thread_death};
-
 use crate::record::{Call, EntryKind, Record};
 use crate::time::MS;
 
@@ -20,15 +20,14 @@ pub(crate) fn of_failure(system: &System, record: &Record, failure: &Failure) ->
     let call = calls.iter().rfind(|it| record.calls[**it].is_error()).or(calls.last());
     let mut notes = call.map(|it| of_call(system, record, *it)).unwrap_or_default();
     if notes.is_empty() && failure.id() != DUPLICATE {
-        let mut services = Vec::from_iter(
-            system.hosts_in(Role::Machine).filter(|it| system.program(*it).preset.is_none()),
-        );
+        let mut services = Vec::from_iter(system.hosts.keys().filter(|it| is_own(system, *it)));
         services.sort_by_key(|it| Some(*it) != failure.host);
-        let logged = services
-            .into_iter()
-            .filter_map(|host| Some((host, logged(record, host, 0, u64::MAX)?)));
-        let new = logged.filter(|it| !failure.finding.sentence.contains(&it.1)).take(2);
-        notes.extend(new.map(|(host, line)| format!("{} logged: {line}", system.name(host))));
+        let logged = services.into_iter().filter_map(|host| {
+            let line = logged(record, host, 0, u64::MAX)?;
+            let is_new = !failure.finding.sentence.contains(&line);
+            is_new.then(|| format!("{} logged: {line}", system.name(host)))
+        });
+        notes.extend(logged.take(2));
     }
     let exited =
         failure.host.filter(|it| failure.unrecovered.is_none() && system.role(*it) != Role::Check);
@@ -47,12 +46,8 @@ pub(crate) fn of_failure(system: &System, record: &Record, failure: &Failure) ->
 /// Names the failed check if several checks count different effects of the same operation.
 fn which_check(system: &System, failure: &Failure) -> Option<String> {
     let check = &system.checks[failure.check?];
-    let Rule::Once { function: own, .. } = &check.rule else { return None };
-    let similar = system
-        .checks
-        .iter()
-        .filter(|it| matches!(&it.rule, Rule::Once { function, .. } if function == own));
-    (similar.count() > 1).then(|| format!("the check that failed is {}", check.name))
+    let Rule::Once { function, .. } = &check.rule else { return None };
+    (checks_of(system, function) > 1).then(|| format!("the check that failed is {}", check.name))
 }
 
 /// Describes the last thread that died in a program that kept running. Such a program looks healthy
@@ -88,13 +83,16 @@ pub(crate) fn of_call(system: &System, record: &Record, id: CallId) -> Vec<Strin
     let inner = errors.min_by_key(|it| it.parent.is_none());
     let mut notes = Vec::from_iter(inner.map(|it| describe(system, it)));
     let hosts = [Some(call.to), inner.map(|it| it.to), Some(call.from)].into_iter().flatten();
-    for host in
-        hosts.filter(|it| system.role(*it) == Role::Machine && system.program(*it).preset.is_none())
-    {
+    for host in hosts.filter(|it| is_own(system, *it)) {
         let line = logged(record, host, call.sent, end);
         notes.extend(line.map(|line| format!("{} logged: {line}", system.name(host))));
     }
     notes
+}
+
+/// Whether a host runs a server whose logs are worth quoting, which a preset's are not.
+fn is_own(system: &System, host: HostId) -> bool {
+    system.role(host) == Role::Machine && system.program(host).preset.is_none()
 }
 
 /// Such as `app → db: INSERT ... ⇒ error: deadlock detected`.

@@ -7,6 +7,7 @@ use splitbrain_check::show::visible::{plural, shown};
 
 use super::blocking::{self, Blockage};
 use super::failure::{DEPLOY_BLOCKED, DEPLOY_ERRORS, Failure, Unrecovered};
+use super::series;
 use crate::config::{DeployStep, Role, System};
 use crate::fault::Recipe;
 use crate::ids::{CallId, HostId};
@@ -40,8 +41,8 @@ pub(crate) struct StepRun<'a> {
 
 /// The names of the requests in a control run whose rejection would be blamed on a deploy.
 pub(crate) fn rejected_requests(system: &System, record: &Record) -> impl Iterator<Item = String> {
-    let requests = record.calls.iter().filter(|it| it.is_client_request(system));
-    requests.filter(|it| INCOMPATIBLE.contains(&it.code())).map(|it| it.kind.name(system))
+    let rejected = series::requests(system, record).filter(|it| INCOMPATIBLE.contains(&it.code()));
+    rejected.map(|it| it.kind.name(system))
 }
 
 impl StepRun<'_> {
@@ -62,11 +63,8 @@ impl StepRun<'_> {
             };
             self.is_cut_off(request) || cut_off.iter().any(is_dependency)
         };
-        let (interrupted, failed): (Vec<_>, Vec<_>) = requests
-            .iter()
-            .filter(|it| self.has_failed(it.1))
-            .map(|it| it.0)
-            .partition(is_interrupted);
+        let failed = requests.iter().filter(|it| self.has_failed(it.1)).map(|it| it.0);
+        let (interrupted, failed): (Vec<_>, Vec<_>) = failed.partition(is_interrupted);
         let blockage = blocking::longest(system, recipe, record, step);
         let report = StepReport {
             step: step.name.clone(),

@@ -8,7 +8,8 @@ use splitbrain_check::{Budget, Limits, Records};
 use splitbrain_core::{End, Finding};
 
 use super::failure::{CheckResult, Failure, nothing};
-use crate::config::{Model, Rule, System};
+use super::once::checks_of;
+use crate::config::{Model, System};
 use crate::ids::OperationId;
 use crate::record::{EntryKind, Record, Step};
 
@@ -51,12 +52,7 @@ pub(crate) fn history(
 
 /// Checks the clients' operations by a built-in model.
 pub(crate) fn model(system: &System, record: &Record, model: &Model) -> CheckResult {
-    let is_counted = |f: &str| {
-        system
-            .checks
-            .iter()
-            .any(|it| matches!(&it.rule, Rule::Once { function, .. } if function == f))
-    };
+    let is_counted = |f: &str| checks_of(system, f) > 0;
     let is_wanted = |f: &str| match &model.functions[..] {
         [] => !is_counted(f),
         functions => functions.iter().any(|it| it == f),
@@ -96,14 +92,8 @@ fn ask(
         records.sort_by_key(|it| it.invoked.order);
         let (initial, models, budget) =
             (&model.initial, &model.consistency, Budget::of_history(records.len()));
-        let verdict = model.object.judge(&Question {
-            records: &records,
-            initial,
-            models,
-            assumptions: &[],
-            budget,
-        })?;
-        Ok((verdict, records))
+        let question = Question { records: &records, initial, models, assumptions: &[], budget };
+        Ok((model.object.judge(&question)?, records))
     });
     let operation = |line: u64| lines.get(usize::try_from(line).ok()?.checked_sub(1)?).copied();
     let (verdict, records) = match outcome {
@@ -115,26 +105,19 @@ fn ask(
         }
     };
     let Some(finding) = verdict.findings.into_iter().next() else {
-        return verdict
-            .undecided
-            .into_iter()
-            .next()
-            .map_or(CheckResult::Passed, CheckResult::Undecided);
+        let reason = verdict.undecided.into_iter().next();
+        return reason.map_or(CheckResult::Passed, CheckResult::Undecided);
     };
     let named =
         finding.operations.iter().filter_map(|it| operation(records.get(it.index())?.invoked.line));
     let operations = named.collect();
     let names = records.iter().filter_map(|it| {
-        Some((
-            it.process.to_string(),
-            system.name(record.operations[operation(it.invoked.line)?].host),
-        ))
+        let host = record.operations[operation(it.invoked.line)?].host;
+        Some((it.process.to_string(), system.name(host)))
     });
     let sentence = renamed(&finding.sentence, &names.collect());
-    CheckResult::Failed(Failure::of(
-        Finding { sentence, operations: Vec::new(), proof: None, ..finding },
-        operations,
-    ))
+    let finding = Finding { sentence, operations: Vec::new(), proof: None, ..finding };
+    CheckResult::Failed(Failure::of(finding, operations))
 }
 
 /// Replaces whole words in a sentence.

@@ -6,7 +6,7 @@ use splitbrain_check::show::visible::{plural, shown};
 use splitbrain_core::{End, Finding};
 
 use super::failure::{CheckResult, DUPLICATE, Failure, LOST, REFUSED, nothing};
-use crate::config::System;
+use crate::config::{Rule, System};
 use crate::ids::OperationId;
 use crate::record::{Record, bare};
 
@@ -58,16 +58,23 @@ pub(crate) fn once(
         requests.values().flatten().all(|it| record.operations[*it].invoked.is_some());
     let repeated = effects.iter().find(|(id, count)| **count > 1 && !requests.contains_key(**id));
     let acknowledged = requests.values().filter(|it| it.iter().any(|it| end(it) == End::Ok));
-    let first = first_with_count(&failures, requests.len(), acknowledged.count());
+    let acknowledged = acknowledged.count();
+    let first = first_with_count(&failures, requests.len(), acknowledged);
     match (first, repeated.filter(|_| !may_repeat && !prints_invokes && is_any_known)) {
         (Some(failure), _) => CheckResult::Failed(failure),
         (_, Some((id, count))) => CheckResult::Failed(Failure::new(
             DUPLICATE,
             format!("{function} {id} took effect {count} times"),
         )),
-        _ if requests.values().flatten().any(|it| end(it) == End::Ok) => CheckResult::Passed,
+        _ if acknowledged > 0 => CheckResult::Passed,
         _ => nothing(record, &|f| f == function),
     }
+}
+
+/// The number of checks that count a function's effects.
+pub(super) fn checks_of(system: &System, name: &str) -> usize {
+    let counts_it = |rule: &Rule| matches!(rule, Rule::Once { function, .. } if function == name);
+    system.checks.iter().filter(|it| counts_it(&it.rule)).count()
 }
 
 /// A function's operations, grouped by their value.

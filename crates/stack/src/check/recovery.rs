@@ -1,10 +1,11 @@
 //! The built-in check: whatever worked without faults must work again after them.
 //!
-//! IDEA        The run polls this check after its last fault. Each kind of call or operation has
-//!             either recovered, shows a symptom, or cannot be judged. A symptom that lasts until
-//!             its deadline is a finding, and whatever cannot be judged is reported as not tested.
-//! CAVEATS     A call can also stop for a good reason, such as stock running out. A finding is
-//!             therefore compared with a fault-free control run: see pipeline.rs.
+//! The run polls this check after its last fault. Each kind of call or operation has either
+//! recovered, shows a symptom, or offers no evidence. A symptom that lasts until its deadline is a
+//! finding, and a kind without evidence is reported as not tested.
+//!
+//! A call can also stop for a good reason, such as stock running out. The pipeline therefore
+//! compares a finding with a fault-free control run.
 
 use std::collections::BTreeSet;
 
@@ -25,6 +26,13 @@ const GRACE: u64 = 2 * SECOND;
 const FAILURES_MIN: usize = 3;
 /// The number of successes in a row that put an earlier failure to rest.
 const SUCCESSES_MIN: usize = 8;
+/// A call that ends without a response within this time was cut off, and was not waiting.
+const CUT_OFF_MAX: u64 = 200 * MS;
+/// The system is under load if each steady request has succeeded within this time.
+const LOAD_WINDOW: u64 = 10 * SECOND;
+/// A call replaces another if it has succeeded this often within this time.
+const SUBSTITUTE_CALLS_MIN: usize = 3;
+const SUBSTITUTE_WINDOW: u64 = 6 * SECOND;
 /// The HTTP and gRPC statuses that a client gets once a server has forgotten its session or data.
 const STATE_LOST: [&str; 6] =
     ["401", "403", "404", "UNAUTHENTICATED", "PERMISSION_DENIED", "NOT_FOUND"];
@@ -143,16 +151,13 @@ impl Recovery<'_> {
         assessment.failure = broken.first().map(|(symptom, series, evidence)| {
             let stopped = broken[1..].iter().filter(|it| it.0 == Symptom::Stopped).take(2);
             let names = broken.iter().map(|it| it.1.name.clone()).collect();
+            let is_error = *symptom == Symptom::Errors;
             let healed_ms = (self.healed - self.record.begin) / MS;
             Failure {
                 calls: Vec::from_iter(best_example(evidence).and_then(|it| it.call)),
                 host: series.example.filter(|_| series.source == Source::Service).map(|it| it.from),
                 notes: stopped.map(|it| self.stopped_since(it.1)).collect(),
-                unrecovered: Some(Unrecovered {
-                    names,
-                    is_error: *symptom == Symptom::Errors,
-                    healed_ms,
-                }),
+                unrecovered: Some(Unrecovered { names, is_error, healed_ms }),
                 ..Failure::new(NO_PROGRESS, self.describe(*symptom, series, evidence))
             }
         });
@@ -168,7 +173,7 @@ impl Recovery<'_> {
         {
             let source =
                 if expected.machine.is_some() { Source::Service } else { Source::ClientRequest };
-            all.push(Series { name: name.clone(), source, example: None, attempts: Vec::new() });
+            all.push(Series::new(name.clone(), source, None));
         }
         all
     }
@@ -192,8 +197,9 @@ impl Recovery<'_> {
         if !good.is_empty() {
             return self.partial(series, expected.always_succeeded && !is_short_lived, &good, bad);
         }
-        let is_waiting =
-            |it: &Attempt| it.outcome.is_none() && (it.end.is_none() || it.waited(0) > 200 * MS);
+        let is_waiting = |it: &Attempt| {
+            it.outcome.is_none() && it.end.is_none_or(|end| end > it.start + CUT_OFF_MAX)
+        };
         if bad.last().is_some_and(is_waiting) && self.may_wait(series) {
             return Status::Unknown(Untested::LongPoll, GRACE);
         }
@@ -202,8 +208,9 @@ impl Recovery<'_> {
             bad.extend(self.failed_connections(series, all));
             bad.sort_by_key(|it| it.start);
         }
-        let is_state_lost =
-            |it: &Attempt| self.call(it).is_some_and(|it| STATE_LOST.contains(&it.code()));
+        let is_state_lost = |it: &Attempt| {
+            it.call_in(self.record).is_some_and(|it| STATE_LOST.contains(&it.code()))
+        };
         let is_retried = bad.last().is_some_and(|it| self.is_retried(series, expected, it));
         match bad.last() {
             _ if is_short_lived && (is_rejected || !is_retried) => {
@@ -240,7 +247,8 @@ impl Recovery<'_> {
             return Status::Fine;
         };
         let instance = |it: &Attempt| {
-            self.call(it).map(|it| if series.source == Source::Service { it.from } else { it.to })
+            let call = it.call_in(self.record)?;
+            Some(if series.source == Source::Service { call.from } else { call.to })
         };
         let working = BTreeSet::from_iter(good.iter().map(instance));
         let elsewhere =
@@ -285,14 +293,11 @@ impl Recovery<'_> {
     fn is_under_load<'s>(&self, requests: impl Iterator<Item = &'s Series<'s>>) -> bool {
         let is_steady =
             |it: &&Series<'_>| self.recipe.expected.get(&it.name).is_some_and(|it| it.is_steady);
-        let mut steady = requests
-            .filter(is_steady)
-            .filter(|it| !self.recipe.long_polls.contains(&it.name))
-            .peekable();
-        steady.peek().is_some()
-            && steady.all(|it| {
-                it.successes().next_back().is_some_and(|it| self.is_recent(it, 5 * GRACE))
-            })
+        let mut steady = Vec::from_iter(requests.filter(is_steady));
+        steady.retain(|it| !self.recipe.long_polls.contains(&it.name));
+        let is_recent = |it: &Attempt| self.is_recent(it, LOAD_WINDOW);
+        !steady.is_empty()
+            && steady.iter().all(|it| it.successes().next_back().is_some_and(is_recent))
     }
 
     /// Whether the same work is now done in another way, as after a failover.
@@ -301,22 +306,15 @@ impl Recovery<'_> {
             let Some(call) = other.example else { return false };
             let is_same_caller =
                 Some(&self.system.program(call.from).name) == expected.machine.as_ref();
-            let is_same_call =
-                series.example.is_some_and(|it| it.kind.signature == call.kind.signature);
             let is_new = self.recipe.expected.get(&other.name).is_none_or(|it| !it.is_steady);
-            let is_substitute = if is_same_caller {
-                is_new
-            } else {
-                is_same_call
-                    && (is_new
-                        || series.example.is_some_and(|it| {
-                            it.kind.to == call.kind.to && it.class > CallClass::Read
-                        }))
-            };
+            let is_taken_over = series.example.is_some_and(|own| {
+                let is_same_write = own.kind.to == call.kind.to && own.class > CallClass::Read;
+                own.kind.signature == call.kind.signature && (is_new || is_same_write)
+            });
+            let is_substitute = if is_same_caller { is_new } else { is_taken_over };
             // A stuck worker often keeps up its periodic maintenance, which is much rarer.
-            let recent =
-                self.after(other).filter(|it| it.has_succeeded() && self.is_recent(it, 3 * GRACE));
-            is_substitute && recent.count() >= FAILURES_MIN
+            let recent = self.after(other).filter(|it| self.is_recent(it, SUBSTITUTE_WINDOW));
+            is_substitute && recent.filter(Attempt::has_succeeded).count() >= SUBSTITUTE_CALLS_MIN
         })
     }
 
@@ -332,11 +330,8 @@ impl Recovery<'_> {
     fn failed_connections(&self, series: &Series<'_>, all: &[Series<'_>]) -> Vec<Attempt> {
         let link = |it: &Series<'_>| it.example.map(|it| (it.kind.from, it.kind.to));
         let same = || all.iter().filter(|it| link(it).is_some() && link(it) == link(series));
-        let served = same()
-            .filter(|it| it.is_work())
-            .filter_map(|it| it.successes().next_back())
-            .map(|it| it.start)
-            .max();
+        let work = same().filter(|it| it.is_work());
+        let served = work.filter_map(|it| Some(it.successes().next_back()?.start)).max();
         let attempts = same().filter(|it| !it.is_work()).flat_map(|it| self.after(it));
         attempts.filter(|it| it.has_failed() && Some(it.start) > served).collect()
     }
@@ -344,11 +339,8 @@ impl Recovery<'_> {
     fn may_wait(&self, series: &Series<'_>) -> bool {
         let has_writer_exited = || {
             let writer = series.concurrent(self.system, self.record).last().map(|it| it.from);
-            !self
-                .record
-                .calls
-                .rposition(|it| Some(it.from) == writer)
-                .is_some_and(self.is_caller_alive)
+            let last_call = self.record.calls.rposition(|it| Some(it.from) == writer);
+            !last_call.is_some_and(self.is_caller_alive)
         };
         self.recipe.long_polls.contains(&series.name)
             || series.is_declared_long_poll(self.system)
@@ -372,10 +364,6 @@ impl Recovery<'_> {
         symptom == Symptom::Stopped || evidence.len() >= FAILURES_MIN || evidence.iter().any(hangs)
     }
 
-    fn call(&self, attempt: &Attempt) -> Option<&Call> {
-        Some(&self.record.calls[attempt.call?])
-    }
-
     fn describe(&self, symptom: Symptom, series: &Series<'_>, evidence: &[Attempt]) -> String {
         let when = match self.recipe.control_ms {
             Some(_) => {
@@ -383,19 +371,14 @@ impl Recovery<'_> {
             }
             None => format!("{} after the faults", duration(self.record.now - self.healed)),
         };
-        let last = best_example(evidence).and_then(|it| self.call(it));
+        let last = best_example(evidence).and_then(|it| it.call_in(self.record));
         let (label, attempts) = (series.label(), plural(evidence.len() as u64, "attempt"));
         let got = last.map_or("no response", Call::result_text);
         let what = match (symptom, last) {
             (Symptom::Stopped, _) => {
-                let link = series
-                    .example
-                    .map(|it| format!("{} has not resumed: ", it.kind.link(self.system)));
-                return format!(
-                    "{when}, {}{}",
-                    link.unwrap_or_default(),
-                    self.stopped_since(series)
-                );
+                let link = series.example.map(|it| it.kind.link(self.system));
+                let link = link.map(|it| format!("{it} has not resumed: ")).unwrap_or_default();
+                return format!("{when}, {link}{}", self.stopped_since(series));
             }
             (Symptom::Errors, Some(call)) if series.source == Source::ClientRequest => {
                 format!("{} still does not serve {label}", self.system.name(call.to))
@@ -410,7 +393,7 @@ impl Recovery<'_> {
     }
 
     fn stopped_since(&self, series: &Series<'_>) -> String {
-        let Some(last) = series.attempts.last().and_then(|it| self.call(it)) else {
+        let Some(last) = series.attempts.last().and_then(|it| it.call_in(self.record)) else {
             return format!("{} was never sent, although the fault-free run sent it", series.name);
         };
         let (caller, since) =

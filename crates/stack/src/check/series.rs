@@ -10,6 +10,11 @@ use crate::protocol::{CallClass, Outcome};
 use crate::record::{Call, Position, Record};
 use crate::time::{MS, SECOND};
 
+/// A call that takes this long without faults either waits for an event or hangs.
+pub(super) const LONG_WAIT: u64 = 500 * MS;
+/// A write this soon after a poll was sent may have raced with it, and need not wake it.
+const WAKE_RACE: u64 = 200 * MS;
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Source {
     ClientRequest,
@@ -39,6 +44,10 @@ pub(crate) struct Attempt {
 }
 
 impl Attempt {
+    pub(crate) fn call_in<'a>(&self, record: &'a Record) -> Option<&'a Call> {
+        Some(&record.calls[self.call?])
+    }
+
     pub(crate) fn has_succeeded(&self) -> bool {
         self.outcome == Some(Outcome::Success)
     }
@@ -54,6 +63,11 @@ impl Attempt {
     pub(crate) fn waited(&self, now: u64) -> u64 {
         self.end.unwrap_or(now).saturating_sub(self.start)
     }
+}
+
+/// The clients' requests, without the calls that set up their connections.
+pub(crate) fn requests<'a>(system: &System, record: &'a Record) -> impl Iterator<Item = &'a Call> {
+    record.calls.iter().filter(|it| it.is_client_request(system))
 }
 
 /// All series since the clients started, with client requests first.
@@ -78,12 +92,7 @@ pub(super) fn since<'a>(
             Role::Machine if system.program(call.from).preset.is_none() => Source::Service,
             _ => continue,
         };
-        let new = || Series {
-            name: call.kind.name(system),
-            source,
-            example: Some(call),
-            attempts: Vec::new(),
-        };
+        let new = || Series::new(call.kind.name(system), source, Some(call));
         let attempt =
             Attempt { call: Some(id), start: call.sent, end: call.ended, outcome: call.outcome() };
         calls.entry(&call.kind).or_insert_with(new).attempts.push(attempt);
@@ -92,12 +101,7 @@ pub(super) fn since<'a>(
         let (function, Some(end)) = (&operation.invocation.f, operation.completed) else {
             continue;
         };
-        let new = || Series {
-            name: format!("the {function} operation"),
-            source: Source::Operation,
-            example: None,
-            attempts: Vec::new(),
-        };
+        let new = || Series::new(format!("the {function} operation"), Source::Operation, None);
         let outcome = Some(match operation.end() {
             End::Ok => Outcome::Success,
             End::Failed => Outcome::Rejected,
@@ -112,7 +116,11 @@ pub(super) fn since<'a>(
     all
 }
 
-impl Series<'_> {
+impl<'r> Series<'r> {
+    pub(super) const fn new(name: String, source: Source, example: Option<&'r Call>) -> Self {
+        Self { name, source, example, attempts: Vec::new() }
+    }
+
     /// Whether it does real work, as opposed to connecting or beginning a transaction.
     pub(crate) fn is_work(&self) -> bool {
         self.example.is_none_or(|it| it.class > CallClass::Control)
@@ -148,8 +156,7 @@ impl Series<'_> {
     /// The successful client requests that could wake a long poll: those from other clients, or
     /// from other threads of the same client.
     pub(crate) fn concurrent<'a>(&self, system: &System, record: &'a Record) -> Vec<&'a Call> {
-        let own =
-            Vec::from_iter(self.attempts.iter().filter_map(|it| Some(&record.calls[it.call?])));
+        let own = Vec::from_iter(self.attempts.iter().filter_map(|it| it.call_in(record)));
         let hosts = BTreeSet::from_iter(own.iter().map(|it| it.from));
         let overlaps = |call: &Call| {
             let previous = own[..own.partition_point(|it| it.sent <= call.sent)]
@@ -157,10 +164,8 @@ impl Series<'_> {
                 .rfind(|it| it.from == call.from);
             previous.is_some_and(|it| it.ended.is_none_or(|end| end > call.sent))
         };
-        let others = record.calls.iter().filter(|call| {
-            call.is_client_request(system)
-                && call.has_succeeded()
-                && self.example.is_some_and(|it| it.kind != call.kind)
+        let others = requests(system, record).filter(|call| {
+            call.has_succeeded() && self.example.is_some_and(|it| it.kind != call.kind)
         });
         others.filter(|it| !hosts.contains(&it.from) || overlaps(it)).collect()
     }
@@ -172,7 +177,7 @@ impl Series<'_> {
         };
         let last_write =
             self.concurrent(system, record).into_iter().rfind(|it| it.class != CallClass::Read);
-        last_write.is_some_and(|it| it.sent <= first.start + 200 * MS)
+        last_write.is_some_and(|it| it.sent <= first.start + WAKE_RACE)
     }
 
     /// Whether, in a fault-free run, it waits for events rather than hanging.
@@ -181,10 +186,10 @@ impl Series<'_> {
             return true;
         }
         let Some(example) = self.example else { return false };
-        let mut slow =
-            self.attempts.iter().filter(|it| it.waited(record.now) >= SECOND / 2).peekable();
-        if slow.peek().is_none() || self.source == Source::Service || self.is_opaque() {
-            return slow.peek().is_some();
+        let mut slow = self.attempts.iter().filter(|it| it.waited(record.now) >= LONG_WAIT);
+        let is_slow = slow.clone().next().is_some();
+        if !is_slow || self.source == Source::Service || self.is_opaque() {
+            return is_slow;
         }
         let never_responds = self.attempts.iter().all(|it| it.outcome.is_none());
         let may_wait =
@@ -216,11 +221,9 @@ pub(crate) fn longest_outage(all: &[Series<'_>], long_polls: &BTreeSet<String>) 
             let fastest =
                 attempts.iter().filter(|it| it.is_served()).map(|it| it.waited(0)).min()?;
             let stretches = attempts.split(|it| it.is_served() && it.waited(0) < fastest + SECOND);
-            let spans = stretches.filter_map(|it| {
-                Some((
-                    it.iter().filter_map(|it| it.end).max()?.saturating_sub(it[0].start),
-                    it[0].start,
-                ))
+            let spans = stretches.filter_map(|stretch| {
+                let end = stretch.iter().filter_map(|it| it.end).max()?;
+                Some((end.saturating_sub(stretch[0].start), stretch[0].start))
             });
             spans.max().map(|(length, start)| Outage { start, length, label })
         });

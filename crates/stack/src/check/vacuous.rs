@@ -8,9 +8,10 @@ use regex_lite::Regex;
 use crate::config::{Check, Role, Rule, System};
 use crate::ids::{HostId, ProgramId};
 use crate::protocol::{CallClass, Resource};
-use crate::record::Record;
+use crate::record::{Call, Record};
 
 const WORDS_MAX: usize = 100_000;
+const ID_DIGITS_MIN: usize = 3;
 
 /// What the programs and the checks have touched, over all runs.
 #[derive(Default)]
@@ -31,38 +32,37 @@ pub(crate) struct Usage {
 impl Usage {
     pub(crate) fn add(&mut self, system: &System, record: &Record) {
         for (id, call) in record.calls.iter_enumerated() {
-            let signature = &call.kind.signature;
+            let is_work = call.class > CallClass::Control;
             if system.role(call.from) == Role::Check {
-                let resource = if call.class > CallClass::Control {
-                    signature.resource.clone()
-                } else {
-                    Resource::None
-                };
-                self.checked.entry(call.from).or_default().insert((call.kind.to, resource));
+                let resource = is_work.then(|| call.kind.signature.resource.clone());
+                let checked = self.checked.entry(call.from).or_default();
+                checked.insert((call.kind.to, resource.unwrap_or_default()));
             } else if system.program(call.from).preset.is_some() {
                 // Replicas and cluster members talk to each other even when nobody uses them.
-            } else if call.class > CallClass::Control
-                && call.has_succeeded()
-                && call.ended >= Some(record.begin)
-            {
+            } else if is_work && call.has_succeeded() && call.ended >= Some(record.begin) {
                 self.active.insert(call.kind.from);
                 if system.role(record.calls[record.root(id)].from) != Role::Check {
                     self.active.insert(call.kind.to);
                 }
-                let has_effect = call.response.as_ref().is_some_and(|it| it.rows != Some(0));
-                if call.class != CallClass::Read && has_effect && signature.commit.is_none() {
-                    let is_known = signature.is_http()
-                        || matches!(signature.resource, Resource::Table(_) | Resource::Key(_))
-                            && !signature.verb.starts_with("EVAL");
-                    self.has_unknown_writes |= !is_known;
-                    self.written.insert(signature.resource.clone());
-                    if !signature.is_http() && self.words.len() < WORDS_MAX {
-                        self.words.extend(words(&call.text));
-                    }
-                }
+                self.add_write(call);
             }
         }
         self.functions.extend(record.operations.iter().map(|it| it.invocation.f.clone()));
+    }
+
+    fn add_write(&mut self, call: &Call) {
+        let signature = &call.kind.signature;
+        let has_effect = call.response.as_ref().is_some_and(|it| it.rows != Some(0));
+        if call.class == CallClass::Read || !has_effect || signature.commit.is_some() {
+            return;
+        }
+        let is_named = matches!(signature.resource, Resource::Table(_) | Resource::Key(_));
+        let is_known = signature.is_http() || is_named && !signature.verb.starts_with("EVAL");
+        self.has_unknown_writes |= !is_known;
+        self.written.insert(signature.resource.clone());
+        if !signature.is_http() && self.words.len() < WORDS_MAX {
+            self.words.extend(words(&call.text));
+        }
     }
 
     /// The presets and checked machines that no program used, each with a check that reads it.
@@ -81,36 +81,31 @@ impl Usage {
 
     /// A warning for each check that probably cannot fail.
     pub(crate) fn warnings(&self, system: &System) -> Vec<String> {
-        let warnings = system.checks.iter().filter_map(|check| {
-            let reason = match &check.rule {
-                Rule::Passes => always_passes(&check.source, check.is_query)
-                    .or_else(|| self.unwritten(check))?,
-                Rule::Model(model) => {
-                    let mut used = self
-                        .functions
-                        .iter()
-                        .filter(|it| model.functions.is_empty() || model.functions.contains(it));
-                    let only = used.next().filter(|_| used.next().is_none())?;
-                    ["read", "write", "add", "enqueue"]
-                        .contains(&&**only)
-                        .then_some("the check needs both reads and writes from the clients")?
-                }
-                Rule::Once { may_repeat, .. } => {
-                    let source = check.source.to_lowercase();
-                    let is_set =
-                        ["select distinct ", "sort -u"].iter().any(|it| source.contains(it));
-                    return (is_set && !may_repeat).then(|| {
-                        format!(
-                            "the check {} cannot detect duplicates, because it deduplicates its \
-                         results",
-                            check.name
-                        )
-                    });
-                }
-            };
-            Some(format!("the check {} probably cannot fail: {reason}", check.name))
-        });
-        warnings.collect()
+        let warning = |it: &Check| Some(format!("the check {} {}", it.name, self.weakness(it)?));
+        system.checks.iter().filter_map(warning).collect()
+    }
+
+    fn weakness(&self, check: &Check) -> Option<String> {
+        let reason = match &check.rule {
+            Rule::Passes => {
+                always_passes(&check.source, check.is_query).or_else(|| self.unwritten(check))?
+            }
+            Rule::Model(model) => {
+                let mut used = Vec::from_iter(self.functions.iter().map(String::as_str));
+                used.retain(|f| {
+                    model.functions.is_empty() || model.functions.iter().any(|it| it == f)
+                });
+                matches!(used[..], ["read" | "write" | "add" | "enqueue"])
+                    .then_some("the check needs both reads and writes from the clients")?
+            }
+            Rule::Once { may_repeat, .. } => {
+                let source = check.source.to_lowercase();
+                let is_set = ["select distinct ", "sort -u"].iter().any(|it| source.contains(it));
+                let text = "cannot detect duplicates, because it deduplicates its results";
+                return (is_set && !may_repeat).then(|| text.into());
+            }
+        };
+        Some(format!("probably cannot fail: {reason}"))
     }
 
     fn reads(&self, check: &Check) -> impl Iterator<Item = &(ProgramId, Resource)> {
@@ -143,11 +138,8 @@ impl Usage {
 /// The identifiers in a statement or key, without those that look like IDs.
 fn words(text: &str) -> impl Iterator<Item = String> {
     let words = text.split(|it: char| !it.is_alphanumeric() && it != '_');
-    words
-        .filter(|it| {
-            it.starts_with(char::is_alphabetic) && it.matches(char::is_numeric).count() < 3
-        })
-        .map(str::to_lowercase)
+    let is_id = |word: &str| word.matches(char::is_numeric).count() >= ID_DIGITS_MIN;
+    words.filter(move |it| it.starts_with(char::is_alphabetic) && !is_id(it)).map(str::to_lowercase)
 }
 
 /// Why a query never returns a row, or a command always exits with 0.
