@@ -1,11 +1,11 @@
 //! The search for a failing run.
 //!
-//! IDEA        A strategy proposes a batch of recipes, threads run them, and the strategy sees the
-//!             results before it proposes the next batch.
-//! RULES       Results are observed in the order of their recipes, and none after the first
-//!             failure. The number of threads therefore never changes the outcome.
-//! READ NEXT   search/point.rs → fault_points.rs → plan.rs → recovery_paths.rs → strategy.rs →
-//!             shrink.rs
+//! A [`Sweep`] proposes a batch of recipes, threads run them, and the sweep sees the results before
+//! it proposes the next batch. Results are observed in the order of their recipes, and none after
+//! the first failure, so the number of threads never changes the outcome.
+//!
+//! `fault_points`, `topology` and `recovery_paths` list the fault points, `plan` picks some for
+//! each seed, and `strategy` turns them into recipes. `shrink` makes a failing run smaller.
 
 mod fault_points;
 mod plan;
@@ -22,7 +22,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc;
 
 pub(crate) use shrink::{culprits, fails_alike, shrink};
-pub(crate) use strategy::{Coverage, Strategy, Sweep};
+pub(crate) use strategy::{Coverage, Sweep};
 
 use crate::fault::Recipe;
 use crate::run::{Halt, RunResult};
@@ -43,20 +43,20 @@ pub(crate) struct Search<'a> {
 
 impl Search<'_> {
     /// Returns the first run that fails, or else the last one.
-    pub(crate) fn run<S: Strategy>(
+    pub(crate) fn run(
         &self,
-        strategy: &mut S,
-        on_result: &mut dyn FnMut(&S, &RunResult),
+        sweep: &mut Sweep<'_>,
+        on_result: &mut dyn FnMut(&Sweep<'_>, &RunResult),
     ) -> Result<Option<RunResult>, Halt> {
         let mut last: Option<RunResult> = None;
         while last.as_ref().is_none_or(|it| it.failure.is_none() && !(self.is_out_of_time)()) {
-            let batch = strategy.next_batch();
+            let batch = sweep.next_batch();
             if batch.is_empty() {
                 break;
             }
             self.run_batch(&batch, &mut |result| {
-                strategy.observe(&result);
-                on_result(strategy, &result);
+                sweep.observe(&result);
+                on_result(sweep, &result);
                 last = Some(result);
             })?;
         }

@@ -1,11 +1,9 @@
 //! Suggests checks: invariants of the database that hold without faults, but not with them.
 //!
-//! IDEA        Each run that passes ends with a snapshot of the database. If the whole test passes,
-//!             invariants are learned from the fault-free snapshots and tried on the others.
-//! RULES       1. An invariant that a longer fault-free run also breaks was a coincidence.
-//!             2. The query that is printed has failed in a real run, after waiting for late work.
-//!             3. Nothing here changes the verdict.
-//! READ NEXT   snapshot.rs → suggest/invariant.rs → learn.rs → ../run/probe.rs
+//! Each run that passes ends with a snapshot of the database. If the whole test passes, invariants
+//! are learned from the fault-free snapshots and tried on the others. One that a longer fault-free
+//! run also breaks was a coincidence. A query is suggested only once it has failed in a real run,
+//! after waiting for late work. Nothing here changes the verdict.
 
 mod invariant;
 mod learn;
@@ -18,6 +16,7 @@ use serde::Serialize;
 
 use invariant::Invariant;
 
+use crate::check::series::requests;
 use crate::config::{Role, System};
 use crate::fault::{Probe, Recipe};
 use crate::record::EntryKind;
@@ -49,7 +48,7 @@ pub(crate) struct Suggestion {
 struct Sample {
     recipe: Recipe,
     snapshot: Snapshot,
-    requests: u32,
+    requests: u64,
 }
 
 /// The runs of a test, starting with the fault-free one.
@@ -68,18 +67,9 @@ impl Samples {
         let has_room = self.0.len() < RUNS_MAX
             && self.0.iter().map(|it| it.snapshot.size()).sum::<usize>() < VALUES_MAX;
         if let Some(snapshot) = result.snapshots.last().filter(|_| has_room) {
-            let requests = result
-                .record
-                .calls
-                .iter()
-                .filter(|it| it.is_client_request(system))
-                .map(|_| 1)
-                .sum();
-            self.0.push(Sample {
-                recipe: result.recipe.clone(),
-                snapshot: snapshot.clone(),
-                requests,
-            });
+            let (recipe, snapshot) = (result.recipe.clone(), snapshot.clone());
+            let requests = requests(system, &result.record).count() as u64;
+            self.0.push(Sample { recipe, snapshot, requests });
         }
     }
 
@@ -98,7 +88,7 @@ impl Samples {
             if invariant.holds(&control) {
                 suggestions.extend(confirm(system, &invariant, &sample.recipe, shrink, run));
                 // Other invariants of the same tables most likely break for the same reason.
-                broken.retain(|it| !it.0.tables().iter().any(|it| invariant.tables().contains(it)));
+                broken.retain(|it| !it.0.overlaps(&invariant));
             }
         }
         suggestions
@@ -108,21 +98,15 @@ impl Samples {
     fn broken(&self, system: &System, run: &Execute<'_>) -> Option<Vec<(Invariant, &Sample)>> {
         let first = self.0.first().filter(|it| it.recipe.faults.is_empty())?;
         self.0.iter().find(|it| it.snapshot != first.snapshot)?;
-        let serial = run(
-            &with_one_client(system, Recipe { probe: Probe::Learn, ..first.recipe.clone() }),
-            true,
-        )?;
+        let recipe = Recipe { probe: Probe::Learn, ..first.recipe.clone() };
+        let serial = run(&with_one_client(system, recipe), true)?;
         let [before, after] = &serial.snapshots[..] else { return None };
         let writers = learn::Writers::of(system, &serial.record);
         let invariants = learn::learn(before, after, &first.snapshot, &writers);
-        let ignored = Vec::from_iter(
-            invariants
-                .iter()
-                .filter(|it| system.ignored_suggestions.contains(&it.name()))
-                .flat_map(Invariant::tables),
-        );
+        let is_ignored = |it: &&Invariant| system.ignored_suggestions.contains(&it.name());
+        let ignored = Vec::from_iter(invariants.iter().filter(is_ignored));
         let wanted = invariants.iter().filter(|it| {
-            !is_checked(system, it) && !it.tables().iter().any(|it| ignored.contains(it))
+            !is_checked(system, it) && !ignored.iter().any(|other| other.overlaps(it))
         });
         let broken = wanted.rev().filter_map(|invariant| {
             let samples = self.0.iter().filter(|it| !invariant.holds(&it.snapshot));
@@ -140,7 +124,7 @@ impl Samples {
         run: &Execute<'_>,
     ) -> Option<Snapshot> {
         let first = &self.0[0];
-        let factor = u64::from((2 * sample.requests).div_ceil(first.requests.max(1))).clamp(2, 30);
+        let factor = (2 * sample.requests).div_ceil(first.requests.max(1)).clamp(2, 30);
         let control_ms = Some(system.time / MS * factor);
         let recipe = Recipe {
             probe: Probe::Learn,

@@ -1,6 +1,6 @@
 //! Lists the fault points of a system, given its fault-free run.
 //!
-//! IDEA        A fault point is a kind of call or a machine, together with a fault that can hit it.
+//! A fault point is a kind of call or a machine, together with a fault that can hit it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -142,11 +142,9 @@ impl Catalog<'_> {
         let mut counted =
             Vec::from_iter(counted.filter(|it| self.system.role(it.0.from) != Role::Check));
         counted.sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
-        let kept = counted
-            .into_iter()
-            .enumerate()
-            .filter(|(at, it)| *at < KINDS_MAX || it.0.class == CallClass::Control);
-        kept.map(|it| it.1).collect()
+        let rest = counted.split_off(counted.len().min(KINDS_MAX));
+        counted.extend(rest.into_iter().filter(|it| it.0.class == CallClass::Control));
+        counted
     }
 
     /// The kinds of calls that follow another call for the same request, and those that precede
@@ -221,28 +219,24 @@ impl Catalog<'_> {
         let is_write = call.class == CallClass::Write;
         let faults = if is_write { WRITE_FAULTS } else { READ_FAULTS };
         // For a one-way message, `LOST_RESPONSE` already turns into a reset.
-        faults.iter().filter(|it| call.flow == Flow::RoundTrip || **it != RESET).filter_map(
-            move |fault| {
-                let is_likely = match fault {
-                    (FaultKind::LostResponse, ..)
-                    | (FaultKind::Crash | FaultKind::Pause | FaultKind::Delay, At::Request, _) => {
-                        true
-                    }
-                    (FaultKind::Crash, _, FaultTarget::Callee) => {
-                        self.system.role(call.from) == Role::Client
-                    }
-                    _ => false,
-                };
-                let class = if is_likely && is_write { Class::Likely } else { Class::Other };
-                // Kills between the same two writes leave the same data behind.
-                let rank = match fault {
-                    (_, At::Response, FaultTarget::Caller) => 0,
-                    _ if is_write => 1,
-                    _ => 2,
-                };
-                Some(FaultPoint { rank, ..self.at(class, call, fault.clone())? })
-            },
-        )
+        let faults = faults.iter().filter(|it| call.flow == Flow::RoundTrip || **it != RESET);
+        let is_from_client = self.system.role(call.from) == Role::Client;
+        faults.filter_map(move |fault| {
+            let is_likely = match fault {
+                (FaultKind::LostResponse, ..)
+                | (FaultKind::Crash | FaultKind::Pause | FaultKind::Delay, At::Request, _) => true,
+                (FaultKind::Crash, _, FaultTarget::Callee) => is_from_client,
+                _ => false,
+            };
+            let class = if is_likely && is_write { Class::Likely } else { Class::Other };
+            // Kills between the same two writes leave the same data behind.
+            let rank = match fault {
+                (_, At::Response, FaultTarget::Caller) => 0,
+                _ if is_write => 1,
+                _ => 2,
+            };
+            Some(FaultPoint { rank, ..self.at(class, call, fault.clone())? })
+        })
     }
 
     fn extra(self, call: &Call) -> impl Iterator<Item = FaultPoint> {
@@ -296,12 +290,8 @@ impl Catalog<'_> {
         // A late response makes the caller time out, or its own client hang up.
         let faults = [(self.disconnect(call), rank, [0, 0]), (LATE_RESPONSE, rank + 4, [3, 6])];
         let points = faults.into_iter().filter_map(|(fault, rank, seconds)| {
-            Some(FaultPoint {
-                rank,
-                seconds: Some(seconds),
-                times: self.slots(call),
-                ..self.at(Class::Leak, call, fault)?
-            })
+            let point = self.at(Class::Leak, call, fault)?;
+            Some(FaultPoint { rank, seconds: Some(seconds), times: self.slots(call), ..point })
         });
         points.collect()
     }
@@ -333,12 +323,8 @@ impl Catalog<'_> {
         program.hosts.iter().flat_map(move |host| {
             (0..).zip(OUTAGES).filter_map(move |(rank, (kind, times, seconds))| {
                 let fault = Fault::injected(kind, self.system.name(*host), 0, 0);
-                Some(FaultPoint {
-                    rank,
-                    times,
-                    seconds: Some(seconds),
-                    ..self.point(Class::Outage, fault, &[program])?
-                })
+                let point = self.point(Class::Outage, fault, &[program])?;
+                Some(FaultPoint { rank, times, seconds: Some(seconds), ..point })
             })
         })
     }
@@ -354,20 +340,21 @@ impl Catalog<'_> {
         )
     }
 
+    /// A fault that hits a machine or region at any time while the clients run.
+    pub(super) fn on(self, kind: FaultKind, name: &str) -> Fault {
+        Fault::injected(kind, name, self.system.time / MS, 0)
+    }
+
     fn on_link(self, kind: FaultKind, programs: [&Program; 2]) -> Fault {
         let [from, to] = programs.map(|it| vec![it.name.clone()]);
-        Fault::new(
-            kind,
-            Trigger::AtMs(self.system.time / MS),
-            FaultTarget::Between { from, to, both_ways: true },
-        )
+        Fault { target: FaultTarget::Between { from, to, both_ways: true }, ..self.on(kind, "") }
     }
 
     /// The points that are triggered by time.
     fn timed(self, program: &Program) -> Vec<FaultPoint> {
         let mut faults = Vec::new();
         for kind in program.survives.iter().copied() {
-            let on = |name| Fault::injected(kind, name, self.system.time / MS, 0);
+            let on = |name| self.on(kind, name);
             if kind == FaultKind::Restart {
                 faults.push(on(&program.name));
             } else if !kind.is_network() || matches!(kind, FaultKind::Partition | FaultKind::Delay)

@@ -1,8 +1,8 @@
 //! Picks the fault points for each seed.
 //!
-//! IDEA        Seeds go through a fixed cycle of run types. Each type takes the next points from
-//!             shuffled lists, so no point repeats before the others in its list have been tried.
-//! RULES       Nothing here depends on measured time. Only follow-up runs depend on earlier runs.
+//! Seeds go through a fixed cycle of run types. Each type takes the next points from shuffled
+//! lists, so no point repeats before the others in its list have been tried. Nothing here depends
+//! on measured time, and only follow-up runs depend on earlier runs.
 
 use splitbrain_core::Key;
 use typed_index_collections::TiSlice;
@@ -95,20 +95,12 @@ impl Plan<'_> {
         let of = |class| self.list(|it| it.class == class);
         match kind {
             RunType::Mixed(size) => {
-                let lists = MIXED.map(|(class, count)| {
-                    next(
-                        self.list(|it| it.class == class && it.recurs && !it.is_kill),
-                        count,
-                        false,
-                    )
-                });
+                let is_brief = |it: &FaultPoint| it.recurs && !it.is_kill;
+                let brief = |class| self.list(|it| it.class == class && is_brief(it));
+                let lists = MIXED.map(|(class, count)| next(brief(class), count, false));
                 let mut points = lists.concat();
-                let racy = self.list(|it| it.is_racy && it.recurs && !it.is_kill);
-                points.extend(next(racy.repeat(2), RACY, false).repeat(if size > 3 {
-                    2
-                } else {
-                    1
-                }));
+                let racy = next(self.list(|it| it.is_racy && is_brief(it)).repeat(2), RACY, false);
+                points.extend(racy.repeat(if size > 3 { 2 } else { 1 }));
                 let kills = self.list(|it| it.is_kill && it.recurs && it.class <= Class::Other);
                 points.extend(next(kills, if lists[0].is_empty() { 4 } else { 1 }, true));
                 Key::new(seed).rng().shuffle(&mut points);

@@ -1,8 +1,7 @@
 //! Finds the calls that only a fault brings out, and turns them into fault points.
 //!
-//! PROBLEM     The fault-free run never shows a refund, a retry or a reconnect, yet that code is
-//!             the least tested.
-//! IDEA        Such a call gets fault points whose episodes begin with the faults that led to it.
+//! The fault-free run never shows a refund, a retry or a reconnect, yet that code is the least
+//! tested. Such a call gets fault points whose episodes begin with the faults that led to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,6 +21,8 @@ const DEPTH_MAX: usize = 3;
 const CAUSES_MAX: usize = 3;
 /// How long after its end a fault can be the cause of a call.
 const AFTERMATH: u64 = 3 * SECOND;
+/// Repeating a longer fault costs as much as restarting a service.
+const CHEAP_MAX: u64 = 5 * SECOND;
 const WRITE_FAULTS: [CallFault; 4] =
     [LOST_RESPONSE, RESET, LATE_REQUEST, (FaultKind::Crash, At::Response, FaultTarget::Caller)];
 
@@ -115,7 +116,7 @@ impl RecoveryPaths {
                 Trigger::AtMs(time) => *time %= 50,
             }
         }
-        let is_costly = fault.duration() > 5 * SECOND
+        let is_costly = fault.duration() > CHEAP_MAX
             || fault.kind.is_kill() && !catalog.system.program(cause.host).has_disk;
         let faults =
             WRITE_FAULTS.into_iter().take(if is_new_write { WRITE_FAULTS.len() } else { 1 });

@@ -1,13 +1,14 @@
 //! Makes a failing run smaller: fewer faults, no stalls, fewer clients, fewer calls.
 //!
-//! RULES       A smaller run counts only if it has the same finding from the same check. All
-//!             findings of a model count as the same: which one it has depends on later reads.
+//! A smaller run counts only if it has the same finding from the same check. All findings of a
+//! model count as the same, because later reads decide which one it reports.
 
 mod episodes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::check::Failure;
+use crate::check::series::requests;
 use crate::config::{Role, System};
 use crate::fault::{Fault, FaultKind, FaultTarget, Recipe, Trigger};
 use crate::ids::{CallId, FaultId};
@@ -68,14 +69,7 @@ pub(crate) fn culprits(system: &System, result: &RunResult) -> Vec<Fault> {
         })
     };
     let all = distinct(&mut result.fired.iter().map(|it| result.recipe.fault(*it)));
-    let shrinker = Shrinker {
-        system,
-        original: result,
-        smallest: None,
-        run: &mut |_| None,
-        tried: Vec::new(),
-    };
-    match shrinker.suspects().first() {
+    match suspects(system, result).first() {
         Some(first) if all.len() > 3 => distinct(&mut result.recipe.leading_to(first.0).iter()),
         _ => all,
     }
@@ -91,6 +85,39 @@ pub(crate) fn fails_alike(system: &System, original: &RunResult, smaller: &RunRe
     one.check == other.check
         && (is_model || one.id() == other.id())
         && names.is_none_or(|(one, other)| other.names.iter().any(|it| one.names.contains(it)))
+}
+
+/// The clients' requests that the finding names.
+fn named(system: &System, result: &RunResult) -> Vec<CallId> {
+    let (record, Some(failure)) = (&result.record, &result.failure) else {
+        return Vec::new();
+    };
+    let mut named = Vec::from_iter(
+        failure.operations.iter().flat_map(|it| record.operations[*it].calls.clone()),
+    );
+    // A value that appears only in a query, such as a total, does not identify the cause.
+    let has_id = |call: &CallId| {
+        values(&record.calls[*call].text)
+            .any(|word| values(&failure.finding.sentence).any(|it| it == word))
+    };
+    named.extend(failure.mentioned(system, record).into_iter().filter(has_id));
+    named.retain(|it| system.role(record.calls[*it].from) == Role::Client);
+    named
+}
+
+/// The faults that fired, each with its log entry. The likeliest cause comes first: one at a
+/// request that the finding names, and then those that have ended last before it.
+fn suspects(system: &System, result: &RunResult) -> Vec<(FaultId, usize)> {
+    let (record, named) = (&result.record, named(system, result));
+    let last = named.iter().map(|it| record.calls[*it].sent).max().unwrap_or(u64::MAX);
+    let trail = JobTrail::new(system, record, &named);
+    let hits = record.entries.iter().enumerate().filter_map(|(at, entry)| {
+        let EntryKind::Fault { fault, .. } = entry.kind else { return None };
+        let is_named = trail.is_hit_by(entry);
+        let end = entry.at.saturating_add(result.recipe.fault(fault).duration());
+        Some((!is_named, entry.at > last, last.abs_diff(end), (fault, at)))
+    });
+    BTreeSet::from_iter(hits).into_iter().map(|it| it.3).collect()
 }
 
 fn target_first_call(fault: &mut Fault) {
@@ -111,13 +138,9 @@ impl Shrinker<'_> {
         if self.tried.contains(&recipe) {
             return false;
         }
-        let result = (self.run)(&recipe);
+        let result = (self.run)(&recipe).filter(|it| fails_alike(self.system, self.original, it));
         self.tried.push(recipe);
-
-        let Some(result) = result.filter(|result| fails_alike(self.system, self.original, result))
-        else {
-            return false;
-        };
+        let Some(result) = result else { return false };
         self.smallest = Some(result);
         true
     }
@@ -144,43 +167,18 @@ impl Shrinker<'_> {
 
     /// The number of each client's requests that were sent until this time.
     fn calls_until(&self, time: u64) -> BTreeMap<String, u32> {
-        let count = |host| {
-            let own = self
-                .best()
-                .record
-                .calls
-                .iter()
-                .filter(|it| it.from == host && it.class > CallClass::Housekeeping);
-            own.filter(|it| it.sent <= time).map(|_| 1).sum()
-        };
-        self.system
-            .hosts_in(Role::Client)
-            .map(|host| (self.system.name(host).into(), count(host)))
-            .collect()
-    }
-
-    /// The clients' requests that the finding names.
-    fn named(&self) -> Vec<CallId> {
-        let (record, Some(failure)) = (&self.best().record, &self.best().failure) else {
-            return Vec::new();
-        };
-        let mut named = Vec::from_iter(
-            failure.operations.iter().flat_map(|it| record.operations[*it].calls.clone()),
-        );
-        // A value that appears only in a query, such as a total, does not identify the cause.
-        let has_id = |call: &CallId| {
-            values(&record.calls[*call].text)
-                .any(|word| values(&failure.finding.sentence).any(|it| it == word))
-        };
-        named.extend(failure.mentioned(self.system, record).into_iter().filter(has_id));
-        named.retain(|it| self.system.role(record.calls[*it].from) == Role::Client);
-        named
+        let clients = self.system.hosts_in(Role::Client);
+        let mut counts = BTreeMap::from_iter(clients.map(|it| (it, 0)));
+        for call in requests(self.system, &self.best().record).filter(|it| it.sent <= time) {
+            *counts.entry(call.from).or_default() += 1;
+        }
+        counts.into_iter().map(|(host, count)| (self.system.name(host).into(), count)).collect()
     }
 
     /// Stops the clients after the requests that the finding names, and leaves out those that
     /// have no part in it. Returns whether the error is still there.
     fn keep_named(&mut self) -> bool {
-        let (record, named) = (&self.best().record, self.named());
+        let (record, named) = (&self.best().record, named(self.system, self.best()));
         let Some(last) = named.iter().map(|it| record.calls[*it].sent).max() else { return false };
         let hit = record.entries.iter().filter_map(|entry| match entry.kind {
             EntryKind::Fault { call, .. } => Some(record.root(call?)),
@@ -205,11 +203,8 @@ impl Shrinker<'_> {
                 record.calls[*call].kind == record.calls[hit].kind && calls.get(client) == Some(&0)
             };
             if let Some(nth) = faults[fault.0].nth_mut() {
-                *nth = nth
-                    .saturating_sub(
-                        record.calls.keys().take(hit.0).filter(is_gone).map(|_| 1).sum(),
-                    )
-                    .max(1);
+                let gone = record.calls.keys().take(hit.0).filter(is_gone).map(|_| 1).sum();
+                *nth = nth.saturating_sub(gone).max(1);
             }
         }
         self.try_with(|recipe| (recipe.request_limits, recipe.faults) = (calls, faults))
@@ -217,7 +212,8 @@ impl Shrinker<'_> {
 
     /// Looks for one fault that is enough. A run costs seconds, so the boldest guess comes first.
     fn faults(&mut self) {
-        let (all, suspects) = (self.best().recipe.faults.clone(), self.suspects());
+        let (all, suspects) =
+            (self.best().recipe.faults.clone(), suspects(self.system, self.best()));
         let likeliest =
             suspects.first().map(|it| self.retargeted(it.1).unwrap_or(all[it.0.0].clone()));
         let mut guesses = Vec::from_iter(self.lost_response().into_iter().chain(likeliest));
@@ -232,48 +228,26 @@ impl Shrinker<'_> {
             });
     }
 
-    /// The faults that fired, each with its log entry. The likeliest cause comes first: one at a
-    /// request that the finding names, and then those that have ended last before it.
-    fn suspects(&self) -> Vec<(FaultId, usize)> {
-        let (record, named) = (&self.best().record, self.named());
-        let last = named.iter().map(|it| record.calls[*it].sent).max().unwrap_or(u64::MAX);
-        let trail = JobTrail::new(self.system, record, &named);
-        let hits = record.entries.iter().enumerate().filter_map(|(at, entry)| {
-            let EntryKind::Fault { fault, .. } = entry.kind else { return None };
-            let is_named = trail.is_hit_by(entry);
-            let end = entry.at.saturating_add(self.best().recipe.fault(fault).duration());
-            Some((!is_named, entry.at > last, last.abs_diff(end), (fault, at)))
-        });
-        BTreeSet::from_iter(hits).into_iter().map(|it| it.3).collect()
-    }
-
     /// If a client retried a named request, returns the simplest cause: a lost response, provided
     /// that the test allows that fault.
     fn lost_response(&self) -> Option<Fault> {
-        let (calls, named) = (&self.best().record.calls, BTreeSet::from_iter(self.named()));
+        let (calls, named) =
+            (&self.best().record.calls, BTreeSet::from_iter(named(self.system, self.best())));
         let mut seen = BTreeSet::new();
         let mut writes =
             named.iter().map(|it| &calls[*it]).filter(|it| it.class == CallClass::Write);
         let call = writes.find(|it| !seen.insert((it.from, &it.text)))?;
-        let kind = self
-            .best()
-            .recipe
-            .faults
-            .iter()
-            .map(|it| it.kind)
-            .find(|it| *it == FaultKind::LostResponse)?;
+        let kind = FaultKind::LostResponse;
+        let is_allowed = self.best().recipe.faults.iter().any(|it| it.kind == kind)
+            && self.system.program(call.to).survives.contains(&kind);
         let trigger = Trigger::Response { call: call.kind.name(self.system), nth: 1 };
-        self.system.program(call.to).survives.contains(&kind).then_some(Fault::new(
-            kind,
-            trigger,
-            FaultTarget::Link,
-        ))
+        is_allowed.then_some(Fault::new(kind, trigger, FaultTarget::Link))
     }
 
     /// If a crash or pause happened to hit a named request, returns the same fault targeted at
     /// that request's last call.
     fn retargeted(&self, entry: usize) -> Option<Fault> {
-        let (record, named) = (&self.best().record, self.named());
+        let (record, named) = (&self.best().record, named(self.system, self.best()));
         let Entry { at, host, kind: EntryKind::Fault { fault, call, .. } } = &record.entries[entry]
         else {
             return None;
@@ -305,10 +279,8 @@ impl Shrinker<'_> {
 
     /// Bisects for the earliest time at which all clients can stop.
     fn calls(&mut self) {
-        let own =
-            self.best().record.calls.iter().filter(|it| self.system.role(it.from) == Role::Client);
-        let mut times =
-            Vec::from_iter(own.filter(|it| it.class > CallClass::Housekeeping).map(|it| it.sent));
+        let requests = requests(self.system, &self.best().record);
+        let mut times = Vec::from_iter(requests.map(|it| it.sent));
         // Requests that are sent together stay together.
         times.reverse();
         times.dedup_by(|earlier, later| *later - *earlier < 20 * MS);

@@ -29,16 +29,9 @@ const CALLS_ENOUGH: usize = 30_000;
 const OPTIONAL_RUNS: u64 = 2;
 /// The default number of runs with `--faults deploy`, including the fault-free one.
 const DEPLOY_RUNS: u64 = 4;
-/// The most episodes in a follow-up run, and the most of them that restart a service.
-const FOLLOW_UPS: [usize; 2] = [40, 4];
-
-pub(crate) trait Strategy {
-    /// The next recipes, which may run in parallel. An empty batch ends the search.
-    fn next_batch(&mut self) -> Vec<Recipe>;
-
-    /// Receives the result of each recipe, in the order in which they were proposed.
-    fn observe(&mut self, result: &RunResult);
-}
+/// The most episodes in a follow-up run. A costly one restarts a service or lasts for seconds.
+const CHEAP_FOLLOW_UPS: usize = 40;
+const COSTLY_FOLLOW_UPS: usize = 4;
 
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, serde::Serialize)]
 pub(crate) struct Coverage {
@@ -92,7 +85,6 @@ impl<'a> Sweep<'a> {
         baseline: &'a mut RunResult,
         fixed: Vec<Fault>,
     ) -> Self {
-        let (batches, queue, points, paths, attempts, covered, fired) = Default::default();
         let is_short = options.is_real || options.short_runs || baseline.clients_exited;
         let mut sweep = Self {
             catalog: Catalog { system, options },
@@ -106,13 +98,13 @@ impl<'a> Sweep<'a> {
             seeds: options.budget.seeds.start.max(1)..options.budget.seeds.end,
             calls: 0,
             episodes_max: if is_short { 0 } else { usize::MAX },
-            batches,
-            queue,
-            points,
-            paths,
-            attempts,
-            covered,
-            fired,
+            batches: 0,
+            queue: VecDeque::new(),
+            points: TiVec::new(),
+            paths: RecoveryPaths::default(),
+            attempts: BTreeMap::new(),
+            covered: BTreeSet::new(),
+            fired: 0,
         };
         if options.only_deploys() && options.budget.is_default {
             sweep.seeds.end = DEPLOY_RUNS;
@@ -139,14 +131,8 @@ impl<'a> Sweep<'a> {
     /// Roughly how many faults the runs without a result will inject.
     pub(crate) fn faults_left(&self) -> u64 {
         let (plan, cycle) = (Plan(&self.points), CYCLE.len() as u64);
-        let end = if self.catalog.options.budget.is_default
-            && self.episodes_max > 0
-            && self.seeds.start <= cycle
-        {
-            self.default_end()
-        } else {
-            self.seeds.end
-        };
+        let may_end = self.may_end_early() && self.seeds.start <= cycle;
+        let end = if may_end { self.default_end() } else { self.seeds.end };
         let size = |seed| {
             let points = plan.long(seed).into_iter().take(self.episodes_max);
             points.map(|it| u64::from(self.points[it].times)).sum::<u64>().max(7)
@@ -164,6 +150,10 @@ impl<'a> Sweep<'a> {
         self.queue.push_front(recipe);
     }
 
+    const fn may_end_early(&self) -> bool {
+        self.catalog.options.budget.is_default && self.episodes_max > 0
+    }
+
     const fn default_end(&self) -> u64 {
         CYCLE.len() as u64 - if self.calls >= CALLS_ENOUGH { OPTIONAL_RUNS } else { 0 }
     }
@@ -174,19 +164,13 @@ impl<'a> Sweep<'a> {
             (self.catalog.system, &self.baseline.record, &mut self.template);
         let all = series::all(system, record);
         template.expected = baseline::expectations(system, &all);
-        template.long_polls = all
-            .into_iter()
-            .filter(|it| it.is_long_poll(system, record))
-            .map(|it| it.name)
-            .collect();
+        let long_polls = all.into_iter().filter(|it| it.is_long_poll(system, record));
+        template.long_polls = long_polls.map(|it| it.name).collect();
         if template.faults.is_empty() {
             self.points = self.catalog.points(self.baseline).into();
+            let blackholes = self.catalog.options.requests(system, FaultKind::Blackhole, &[]);
             self.points.retain(|it| match self.episodes_max {
-                0 => {
-                    fits_short_run(it)
-                        && (it.fault.kind != FaultKind::Blackhole
-                            || self.catalog.options.requests(system, FaultKind::Blackhole, &[]))
-                }
+                0 => fits_short_run(it) && (blackholes || it.fault.kind != FaultKind::Blackhole),
                 _ => it.recurs || it.class != Class::Extra,
             });
         }
@@ -240,11 +224,8 @@ impl<'a> Sweep<'a> {
         );
         let attempts = |id: &PointId| self.attempts.get(id).copied().unwrap_or(0);
         let mut open = Vec::from_iter(self.points.keys().filter(|id| {
-            let is_due = if self.points[*id].class == Class::Recovery {
-                attempts(id) < 2
-            } else {
-                attempts(id) == 1
-            };
+            let is_recovery = self.points[*id].class == Class::Recovery;
+            let is_due = attempts(id) == 1 || is_recovery && attempts(id) == 0;
             is_due && !self.covered.contains(id) && !queued.contains(id)
         }));
         rng.shuffle(&mut open);
@@ -252,18 +233,13 @@ impl<'a> Sweep<'a> {
         let is_cheap =
             |it: &PointId| !self.points[*it].is_kill && self.points[*it].seconds.is_none();
         let (cheap, costly): (Vec<_>, Vec<_>) = open.into_iter().partition(is_cheap);
-        cheap
-            .into_iter()
-            .take(FOLLOW_UPS[0])
-            .chain(costly.into_iter().take(FOLLOW_UPS[1]))
-            .collect()
+        let costly = costly.into_iter().take(COSTLY_FOLLOW_UPS);
+        cheap.into_iter().take(CHEAP_FOLLOW_UPS).chain(costly).collect()
     }
-}
 
-impl Strategy for Sweep<'_> {
-    fn next_batch(&mut self) -> Vec<Recipe> {
-        let has_enough = self.catalog.options.budget.is_default
-            && self.episodes_max > 0
+    /// The next recipes, which may run in parallel. An empty batch ends the search.
+    pub(super) fn next_batch(&mut self) -> Vec<Recipe> {
+        let has_enough = self.may_end_early()
             && self.seeds.start >= self.default_end()
             && self.fired >= FAULTS_MIN;
         if !self.queue.is_empty() || has_enough {
@@ -286,7 +262,8 @@ impl Strategy for Sweep<'_> {
         self.queue.clone().into()
     }
 
-    fn observe(&mut self, result: &RunResult) {
+    /// Receives the result of each recipe, in the order in which they were proposed.
+    pub(super) fn observe(&mut self, result: &RunResult) {
         let recipe = &result.recipe;
         self.queue.retain(|it| it.seed != recipe.seed);
         if self.batches == 1 {

@@ -49,30 +49,6 @@ fn one_run_starts_even_without_time() {
 }
 
 #[test]
-fn a_strategy_sees_each_batch_before_it_proposes_the_next() {
-    struct Doubling(Vec<u64>);
-    impl Strategy for Doubling {
-        fn next_batch(&mut self) -> Vec<Recipe> {
-            let seeds =
-                self.0.last().filter(|it| **it < 8).into_iter().flat_map(|it| [2 * it, 2 * it + 1]);
-            seeds.map(|seed| Recipe { seed, ..recipe(Vec::new()) }).collect()
-        }
-
-        fn observe(&mut self, result: &RunResult) {
-            self.0.push(result.recipe.seed);
-        }
-    }
-    let (system, mut strategy) = (parse(WALLET).unwrap(), Doubling(vec![1]));
-    let search = Search {
-        execute: &|recipe, _| execute(&system, wallet(true), recipe),
-        threads: 2,
-        is_out_of_time: &|| false,
-    };
-    assert!(search.run(&mut strategy, &mut |_, _| {}).is_ok());
-    assert_eq!(strategy.0, [1, 2, 3, 6, 7, 14, 15]);
-}
-
-#[test]
 fn shrinking_leaves_one_fault_and_two_requests() {
     let system = parse(WALLET).unwrap();
     let noise = |kind| Fault::injected(kind, "app", 100, 200);

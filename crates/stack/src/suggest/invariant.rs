@@ -101,6 +101,11 @@ impl Invariant {
         }
     }
 
+    /// Whether two invariants involve the same table.
+    pub(super) fn overlaps(&self, other: &Self) -> bool {
+        self.tables().iter().any(|it| other.tables().contains(it))
+    }
+
     /// A valid name for a check.
     pub(super) fn name(&self) -> String {
         let text = match self {

@@ -1,6 +1,6 @@
 //! Isolates the episode that makes a long run fail.
 
-use super::{Shrinker, target_first_call};
+use super::{Shrinker, named, suspects, target_first_call};
 use crate::fault::{Fault, Recipe};
 use crate::time::SECOND;
 
@@ -46,10 +46,11 @@ impl Shrinker<'_> {
 
     /// The episodes that the finding points to, the likeliest first.
     fn suspect_episodes(&self) -> Vec<Vec<Fault>> {
-        let (mut faults, mut episodes) = (self.suspects(), self.fired_episodes());
+        let (mut faults, mut episodes) =
+            (suspects(self.system, self.best()), self.fired_episodes());
         if self.is_stuck() {
             faults.sort_by_key(|it| std::cmp::Reverse(it.1));
-        } else if self.named().is_empty()
+        } else if named(self.system, self.best()).is_empty()
             && self.best().failure.as_ref().is_some_and(|it| it.check.is_some())
         {
             return Vec::new();
