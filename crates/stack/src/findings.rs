@@ -1,9 +1,9 @@
 //! Groups findings by cause, and keeps known ones from hiding new ones.
 //!
-//! IDEA        A run stops at its first failure. To look past it, the run is repeated without the
-//!             faults that shrinking identified as the cause. If the same finding keeps coming
-//!             back with other causes, its checker is told to ignore it.
-//! RULES       A finding that is accepted only at certain calls is never ignored elsewhere.
+//! A run stops at its first failure. To look past it, the run is repeated without the faults that
+//! shrinking identified as the cause. If the same finding keeps coming back with other causes, its
+//! checker is told to ignore it. A finding that is accepted only at certain calls is never ignored
+//! elsewhere.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::config::{Accepted, System};
 use crate::fault::{Fault, FindingKind, Recipe};
 
 /// After this many failures with the same finding and check, further ones are ignored.
-const FAILURES_MAX: u64 = 3;
+const FAILURES_MAX: usize = 3;
 
 /// The failures with the same finding, from faults at the same call or machine.
 #[derive(Clone)]
@@ -32,8 +32,8 @@ impl Group<'_> {
     }
 
     /// The names of the faults that did the damage.
-    pub(crate) fn faults(&self) -> BTreeSet<&'static str> {
-        self.causes.iter().filter_map(|it| Some(it.last()?.kind.name())).collect()
+    pub(crate) fn faults(&self) -> BTreeSet<String> {
+        self.causes.iter().filter_map(|it| Some(it.last()?.kind.name().into())).collect()
     }
 }
 
@@ -57,23 +57,29 @@ pub(crate) fn accepted<'a>(
     })
 }
 
+/// Such as `ONCE-LOST in orders`.
+pub(crate) fn title(FindingKind { id, check }: &FindingKind) -> String {
+    check.as_ref().map_or_else(|| id.clone(), |check| format!("{id} in {check}"))
+}
+
+/// A finding and its cause, in the terms that `[accepted]` uses.
+pub(crate) fn describe(kind: &FindingKind, faults: &BTreeSet<String>, at: Option<&str>) -> String {
+    let faults = Vec::from_iter(faults.iter().cloned()).join(" or ");
+    let cause = at.map_or("without faults".into(), |it| format!("after {faults} at {it:?}"));
+    format!("{}, {cause}", title(kind))
+}
+
 impl<'a> Findings<'a> {
     /// Adds a group with one failure. Returns whether it is a new group that fails the test.
     pub(crate) fn add(&mut self, group: Group<'a>) -> bool {
-        let earlier = self
-            .unaccepted()
-            .filter(|it| it.kind == group.kind)
-            .map(|it| it.causes.len() as u64)
-            .sum::<u64>();
+        let similar = self.unaccepted().filter(|it| it.kind == group.kind);
+        let earlier: usize = similar.map(|it| it.causes.len()).sum();
         let is_enough = group.location().is_none() || earlier + 1 >= FAILURES_MAX;
         if group.accepted.map_or(is_enough, |it| it.at.is_empty()) {
             self.muted.insert(group.kind.clone());
         }
-        if let Some(same) = self
-            .groups
-            .iter_mut()
-            .find(|it| it.kind == group.kind && it.location() == group.location())
-        {
+        let mut similar = self.groups.iter_mut().filter(|it| it.kind == group.kind);
+        if let Some(same) = similar.find(|it| it.location() == group.location()) {
             same.causes.extend(group.causes);
             return false;
         }

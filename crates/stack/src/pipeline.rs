@@ -1,17 +1,15 @@
 //! A whole test, from the fault-free run to the verdict. Nothing here performs I/O.
 //!
-//! RULES       1. No faults are injected into a system that doesn't work without them.
-//!             2. A fault is blamed for a failure to recover only if an equally long run without
-//!                faults does not have the same problem.
-//!             3. The shrinker doesn't wait for late work, so its result is confirmed by a run that
-//!                does.
+//! No faults are injected into a system that doesn't work without them. A fault is blamed for a
+//! failure to recover only if an equally long fault-free run does not have the same problem. The
+//! shrinker doesn't wait for late work, so its result is confirmed by a run that does.
 
 #[cfg(test)]
 mod tests;
 
 use splitbrain_core::Validity;
 
-use crate::check::{Failure, baseline, deploy};
+use crate::check::{Failure, baseline, deploy, series};
 use crate::config::{Role, System};
 use crate::fault::{Fault, Probe, Recipe};
 use crate::findings::{Findings, Group, accepted};
@@ -210,14 +208,8 @@ impl<'s> Pipeline<'_, 's> {
             results.findings.muted.insert(original.kind(system));
         }
         let (accepted, message) = (accepted(system, &kind, &cause), result.redacted_message());
-        if results.findings.add(Group {
-            kind,
-            causes: vec![cause],
-            accepted,
-            seed,
-            message,
-            run: None,
-        }) {
+        let group = Group { kind, causes: vec![cause], accepted, seed, message, run: None };
+        if results.findings.add(group) {
             results.examples.push(Example { result, original_size, differs });
         }
         self.options.keep_going || accepted.is_some()
@@ -259,8 +251,7 @@ fn with_control(
     let result = run(recipe)?;
     let control = |length_ms: u64| {
         let end = result.record.begin + length_ms * MS;
-        let requests =
-            result.record.calls.iter().filter(|it| it.is_client_request(system) && it.sent <= end);
+        let requests = series::requests(system, &result.record).filter(|it| it.sent <= end);
         let control_requests = recipe.is_long().then(|| requests.map(|_| 1).sum());
         run(&Recipe {
             faults: Vec::new(),

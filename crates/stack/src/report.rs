@@ -1,8 +1,8 @@
 //! Reports: terminal output, the files of a saved run, JSON and JUnit.
 //!
-//! RULES       A record's secrets are redacted before any part of it is reported.
-//! READ NEXT   report/summary.rs → rows.rs → timeline.rs → verdict.rs → screen.rs → trace.rs →
-//!             files.rs → junit.rs → costs.rs
+//! `summary` adds up the runs of a test into a `verdict`, from which every report is made. `rows`
+//! formats a run's events, and `timeline` picks those that explain a failure. A record's secrets
+//! are redacted before any part of it is reported.
 
 mod bug_report;
 mod connections;
@@ -19,9 +19,9 @@ mod trace;
 mod verdict;
 
 pub(crate) use bug_report::embedded_recipe;
-pub(crate) use files::{RECIPE, STORY, listing, save, save_logs, saved_recipe};
+pub(crate) use files::{RECIPE, STORY, listing, new_run, save, save_logs, saved_recipe};
 pub(crate) use junit::Junit;
-pub(crate) use screen::{COLUMNS, Screen, run_number, timeline_lines};
+pub(crate) use screen::{COLUMNS, Screen, labelled, replay_label, run_number, timeline_lines};
 pub(crate) use summary::Summary;
 pub(crate) use telemetry::telemetry;
-pub(crate) use verdict::{Example, Size, Verdict};
+pub(crate) use verdict::{Example, Size, Verdict, display_label};

@@ -20,7 +20,7 @@ use crate::command::halted;
 use crate::config::System;
 use crate::fault::Recipe;
 use crate::pipeline::{Pipeline, Progress};
-use crate::report::{Screen, Verdict, saved_recipe};
+use crate::report::{Screen, Verdict, display_label, saved_recipe};
 use crate::run::Halt;
 use crate::runner::Runner;
 use crate::search::CYCLE_LENGTH;
@@ -101,11 +101,10 @@ impl<'a> SystemJob<'a> {
         let gap = verdict.coverage.gap();
         verdict.not_tested.retain(|it| Some(it) != gap.as_ref());
         let warnings = std::mem::take(&mut verdict.warnings).into_iter();
-        let warnings = warnings.filter_map(|(label, text)| match label {
+        let warnings = warnings.filter_map(|(label, text)| match display_label(label) {
             "accepted" => None,
-            "remark" => Some(text),
-            "not judged" => Some(format!("not checked: {text}")),
-            _ => Some(format!("{label}: {text}")),
+            "warning" => Some(text),
+            label => Some(format!("{label}: {text}")),
         });
         Ok(Some(CycleResult {
             identity: self.identity.clone(),
@@ -177,7 +176,7 @@ fn findings(verdict: &mut Verdict<'_>) -> Option<Vec<Finding>> {
         Some(Finding {
             kind: group.kind.clone(),
             at: group.location().map(String::from),
-            faults: group.faults().into_iter().map(String::from).collect(),
+            faults: group.faults(),
             seed: group.seed,
             message: group.message.clone(),
             outcome: match group.accepted {

@@ -4,7 +4,6 @@
 //! duplicates can change the outcome. If a cycle has two different results, both count: a bug that
 //! only one machine saw is still a bug.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -198,20 +197,15 @@ impl Totals {
 
     fn add_finding(&mut self, finding: Finding, cycle: u64) {
         let rank = |it: &Finding| (it.accepted().is_some(), it.seed, json!(it).to_string());
-        let faults = finding.faults.clone();
-        match self.groups.entry((finding.kind.clone(), finding.at.clone())) {
-            Entry::Vacant(entry) => {
-                entry.insert(Group { first: finding, faults, cycles: [cycle].into() });
-            }
-            Entry::Occupied(entry) => {
-                let group = entry.into_mut();
-                group.faults.extend(faults);
-                group.cycles.insert(cycle);
-                if rank(&finding) < rank(&group.first) {
-                    group.first = finding;
-                }
-            }
+        let key = (finding.kind.clone(), finding.at.clone());
+        let mut group =
+            Group { faults: finding.faults.clone(), cycles: [cycle].into(), first: finding };
+        if let Some(mut known) = self.groups.remove(&key) {
+            group.faults.append(&mut known.faults);
+            group.cycles.append(&mut known.cycles);
+            group.first = std::cmp::min_by_key(known.first, group.first, rank);
         }
+        self.groups.insert(key, group);
     }
 }
 

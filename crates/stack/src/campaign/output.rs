@@ -2,19 +2,20 @@
 //!
 //! All text from result files goes through `shown` or `wrapped`, which escape control characters.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::{fs, io};
 
 use anyhow::Result;
 use serde_json::json;
 use splitbrain_check::show::visible::{plural, shown, wrapped};
 use splitbrain_core::Validity;
-use splitbrain_lab::{Session, runs, write_err, write_out};
+use splitbrain_lab::{Session, write_err, write_out};
 
-use super::merged::{Group, Merged, ranges};
+use super::merged::{Merged, ranges};
 use super::result_file::Outcome;
 use crate::fault::Recipe;
-use crate::report::{COLUMNS, RECIPE, STORY, run_number};
+use crate::findings::describe;
+use crate::report::{COLUMNS, RECIPE, STORY, labelled, new_run, replay_label};
 
 const LABEL: usize = 14;
 /// The maximum number of messages with the same label. The JSON has all of them.
@@ -29,10 +30,11 @@ pub(super) fn print(merged: &Merged, file: &Path, session: &Session) -> Result<u
         let heading = format!("✗ {}  {id} at seed {seed}", merged.identity.file);
         let lines = [&heading].into_iter().chain(report);
         let report = String::from_iter(lines.map(|it| shown(it, 2 * COLUMNS) + "\n"));
-        let run = save(&Recipe { file: file.into(), ..*recipe.clone() }, &report, session);
-        let run = run.inspect_err(|why| _ = write_err(&runs::not_kept(why))).ok();
-        let label = run.as_deref().and_then(run_number).map(|it| format!("replay {it}"));
-        findings.push(row(&label.unwrap_or_default(), &describe(group)));
+        let recipe = Recipe { file: file.into(), ..*recipe.clone() };
+        let run = new_run(&session.runs, "campaign", |it| save(it, &recipe, &report));
+        let cause = describe(&group.first.kind, &group.faults, group.first.at.as_deref());
+        let cycles = plural(group.cycles.len() as u64, "cycle");
+        findings.push(row(&replay_label(run.as_deref()), &format!("{cause} (in {cycles})")));
         text += &(report + "\n");
     }
     text += &summary(merged, &findings);
@@ -51,26 +53,12 @@ pub(super) fn print(merged: &Merged, file: &Path, session: &Session) -> Result<u
     Ok(merged.validity().exit_status())
 }
 
-fn save(recipe: &Recipe, report: &str, session: &Session) -> io::Result<PathBuf> {
+fn save(directory: &Path, recipe: &Recipe, report: &str) -> io::Result<()> {
     let program = recipe.file.display().to_string();
     let verdict = json!({ "verdict": Validity::Invalid, "program": program, "seed": recipe.seed });
-    let files = [
-        ("verdict.json", format!("{verdict:#}\n")),
-        (RECIPE, serde_json::to_string_pretty(recipe)? + "\n"),
-        (STORY, format!("Found by 'splitbrain campaign'.\n\n{report}")),
-    ];
-    let directory = runs::new_folder(&session.runs, "campaign")?;
-    let written = files.iter().try_for_each(|(name, text)| fs::write(directory.join(name), text));
-    written.inspect_err(|_| runs::discard(&session.runs, &directory))?;
-    Ok(directory)
-}
-
-fn describe(Group { first, faults, cycles }: &Group) -> String {
-    let check = first.kind.check.as_ref().map(|it| format!(" in {it}")).unwrap_or_default();
-    let faults = Vec::from_iter(faults.iter().cloned()).join(" or ");
-    let cause =
-        first.at.as_ref().map_or("without faults".into(), |it| format!("after {faults} at {it:?}"));
-    format!("{}{check}, {cause} (in {})", first.kind.id, plural(cycles.len() as u64, "cycle"))
+    fs::write(directory.join("verdict.json"), format!("{verdict:#}\n"))?;
+    fs::write(directory.join(RECIPE), serde_json::to_string_pretty(recipe)? + "\n")?;
+    fs::write(directory.join(STORY), format!("Found by 'splitbrain campaign'.\n\n{report}"))
 }
 
 fn summary(merged: &Merged, findings: &[String]) -> String {
@@ -101,7 +89,5 @@ fn summary(merged: &Merged, findings: &[String]) -> String {
 }
 
 fn row(label: &str, text: &str) -> String {
-    let labels = [label].into_iter().chain(std::iter::repeat(""));
-    let lines = labels.zip(wrapped(text, COLUMNS - 2 - LABEL, 6));
-    String::from_iter(lines.map(|(label, line)| format!("  {label:<LABEL$}{line}\n")))
+    labelled(label, LABEL, wrapped(text, COLUMNS - 2 - LABEL, 6)).join("\n") + "\n"
 }

@@ -30,9 +30,7 @@ pub(crate) fn costs(system: &System, record: &Record, is_real: bool) -> Value {
     let requests = Vec::from_iter(arrived.keys().map(|it| &record.calls[*it]));
     let failed = Vec::from_iter(requests.iter().filter(|it| it.ended.is_some() && !it.is_served()));
     let first_failure = failed.first().map(|call| {
-        let response = call.response.as_ref().filter(|_| call.is_delivered);
-        let mut text =
-            format!("{} got {}", call.text, response.map_or("no response", |it| &it.text));
+        let mut text = format!("{} got {}", call.text, call.result_text());
         record.secrets.hide(&mut text);
         text
     });

@@ -3,11 +3,11 @@
 use std::env::consts::ARCH;
 use std::fs::{self, File};
 use std::io::{self, BufWriter};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use splitbrain_core::{OperationId, Time};
 use splitbrain_lab::trace_file::{self, About, Timing};
-use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs};
+use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs, write_err};
 
 use super::bug_report;
 use super::rows::{Formatter, Item, lines};
@@ -40,9 +40,8 @@ pub(crate) fn listing(
 ) -> String {
     let formatter = Formatter::new(system, result);
     let calls = formatter.entries.keys().copied().filter(|it| {
-        result.record.calls[*it].class > CallClass::Housekeeping
-            || result.record.calls[*it].is_error()
-            || !result.record.calls[*it].is_served()
+        let call = &result.record.calls[*it];
+        call.class > CallClass::Housekeeping || call.is_error() || !call.is_served()
     });
     // Skip the exits that a fault's row already describes.
     let others = result.record.entries.iter().enumerate().filter(|(at, it)| match it.kind {
@@ -61,6 +60,19 @@ pub(crate) fn listing(
     let more =
         rows.len().checked_sub(most).filter(|it| *it > 0).map(|it| format!("  and {it} more\n"));
     all.chain(more).collect()
+}
+
+/// Creates and fills a run's directory under `parent`. If that fails, it only warns the user.
+pub(crate) fn new_run(
+    parent: &Path,
+    name: &str,
+    fill: impl FnOnce(&Path) -> io::Result<()>,
+) -> Option<PathBuf> {
+    let saved = runs::new_folder(parent, name).and_then(|directory| {
+        fill(&directory).inspect_err(|_| runs::discard(parent, &directory))?;
+        Ok(directory)
+    });
+    saved.inspect_err(|why| _ = write_err(&runs::not_kept(why))).ok()
 }
 
 pub(crate) fn save_logs(directory: &Path, logs: &LogFiles) -> io::Result<()> {

@@ -67,16 +67,9 @@ impl Junit {
 
     /// The report of a test that has no verdict.
     pub(crate) fn of_error(file: &Path, error: &str) -> Self {
-        let cases = vec![(
-            BUILT_IN.into(),
-            Some(Problem::new("error", error.lines().next().unwrap_or(""))),
-        )];
-        Self {
-            suite: file.display().to_string(),
-            time: Duration::ZERO,
-            output: error.into(),
-            cases,
-        }
+        let problem = Problem::new("error", error.lines().next().unwrap_or(""));
+        let (suite, cases) = (file.display().to_string(), vec![(BUILT_IN.into(), Some(problem))]);
+        Self { suite, time: Duration::ZERO, output: error.into(), cases }
     }
 
     pub(crate) fn save(&self, path: &Path) -> Result<()> {
@@ -89,14 +82,8 @@ impl Junit {
 
     fn xml(&self) -> io::Result<Vec<u8>> {
         let (suite, output) = (&*printable(&self.suite), &printable(&self.output));
-        let count = |element| {
-            self.cases
-                .iter()
-                .flat_map(|it| &it.1)
-                .filter(|it| it.element == element)
-                .count()
-                .to_string()
-        };
+        let problems = || self.cases.iter().flat_map(|it| &it.1);
+        let count = |element| problems().filter(|it| it.element == element).count().to_string();
         let attributes = [
             ("name", suite.to_owned()),
             ("tests", self.cases.len().to_string()),

@@ -8,8 +8,9 @@ use splitbrain_lab::{Colour, Style};
 
 use super::rows::{Formatter, RowKind, lines};
 use super::timeline::timeline;
-use super::verdict::{Size, Verdict};
+use super::verdict::{Size, Verdict, display_label};
 use crate::check::Failure;
+use crate::findings::describe;
 use crate::run::RunResult;
 use crate::suggest::Suggestion;
 
@@ -44,6 +45,16 @@ pub(crate) fn timeline_lines(verdict: &Verdict<'_>) -> Vec<String> {
 
 pub(crate) fn run_number(directory: &Path) -> Option<&str> {
     directory.file_name()?.to_str()?.trim_start_matches('0').split('-').next()
+}
+
+pub(crate) fn replay_label(directory: Option<&Path>) -> String {
+    directory.and_then(run_number).map(|it| format!("replay {it}")).unwrap_or_default()
+}
+
+/// Indents lines by a column of this width, which holds the label on the first.
+pub(crate) fn labelled(label: &str, width: usize, lines: Vec<String>) -> Vec<String> {
+    let labels = [label].into_iter().chain(std::iter::repeat(""));
+    labels.zip(lines).map(|(label, line)| format!("  {label:<width$}{line}")).collect()
 }
 
 impl<'a> Screen<'a> {
@@ -96,16 +107,8 @@ impl<'a> Screen<'a> {
         let count = plural(findings.unaccepted().count() as u64, "finding");
         let mut all = vec![self.paint(BAD, &format!("✗ {count} in {}", plural(*runs, "run")))];
         for group in findings.unaccepted() {
-            let check = group.kind.check.as_ref().map(|it| format!(" in {it}")).unwrap_or_default();
-            let faults = Vec::from_iter(group.faults()).join(" or ");
-            let cause = group
-                .location()
-                .map_or("without faults".into(), |it| format!("after {faults} at {it:?}"));
-            let label = group.run.as_deref().and_then(run_number).map(|it| format!("replay {it}"));
-            all.extend(self.labelled(
-                &label.unwrap_or_default(),
-                &format!("{}{check}, {cause}", group.kind.id),
-            ));
+            let text = describe(&group.kind, &group.faults(), group.location());
+            all.extend(self.labelled(&replay_label(group.run.as_deref()), &text));
         }
         all.extend(not_tested.iter().flat_map(|it| self.labelled("not tested", it)));
         all.extend(
@@ -194,11 +197,8 @@ impl<'a> Screen<'a> {
     }
 
     fn warnings(&self) -> Vec<String> {
-        let lines = self.verdict.warnings.iter().flat_map(|(label, text)| match *label {
-            "remark" => self.labelled("warning", text),
-            "not judged" => self.labelled("not checked", text),
-            label => self.labelled(label, text),
-        });
+        let warnings = self.verdict.warnings.iter();
+        let lines = warnings.flat_map(|(label, text)| self.labelled(display_label(label), text));
         lines.map(|it| self.paint(FAULT, &it)).collect()
     }
 
@@ -207,9 +207,7 @@ impl<'a> Screen<'a> {
     }
 
     fn labelled(&self, label: &str, text: &str) -> Vec<String> {
-        let labels = [label].into_iter().chain(std::iter::repeat(""));
-        let lines = labels.zip(wrapped(text, self.columns - 2 - LABEL, 4));
-        lines.map(|(label, line)| format!("  {label:<LABEL$}{line}")).collect()
+        labelled(label, LABEL, wrapped(text, self.columns - 2 - LABEL, 4))
     }
 
     fn command(&self, command: &str, about: &str) -> String {

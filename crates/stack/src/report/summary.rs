@@ -15,7 +15,7 @@ use crate::config::System;
 use crate::fault::{FaultKind, Recipe};
 use crate::options::Options;
 use crate::protocol::{CallClass, Outcome};
-use crate::record::EntryKind;
+use crate::record::{Call, EntryKind};
 use crate::run::{RunResult, Warning};
 use crate::search::Coverage;
 use crate::time::{MS, duration};
@@ -173,42 +173,39 @@ impl<'a> Summary<'a> {
         ];
         let why_short = why_short.iter().find(|it| it.0 && self.coverage.total > 0);
         verdict.not_tested.extend(why_short.map(|it| format!("long outages and leaks: {}", it.1)));
-        let is_generated = options.injected.is_empty() && options.restarts == 0;
-        let wanted = match &options.kinds {
-            _ if !is_generated => self.totals.planned.iter().copied().collect(),
-            Some(kinds) => kinds.clone(),
-            None => FaultKind::ALL
-                .into_iter()
-                .filter(|it| {
-                    it.is_basic()
-                        || self.totals.planned.contains(it)
-                        || self.system.extra_faults.contains(it)
-                })
-                .collect(),
-        };
-        let missing = Vec::from_iter(
-            wanted.iter().filter(|it| !self.totals.fired.contains_key(it)).map(|it| it.name()),
-        );
-        if !missing.is_empty() && !has_failed && verdict.undecided.is_empty() {
-            let needs_sim = self.is_real && wanted.iter().any(|it| it.needs_simulation());
-            let text = missing.join(", ")
-                + if needs_sim {
-                    "; only 'splitbrain sim' simulates power cuts, full disks and clock jumps"
-                } else {
-                    ""
-                };
-            if options.kinds.is_some() || !is_generated || self.totals.fired.is_empty() {
-                let hint = if self.coverage.covered < self.coverage.total || self.totals.runs == 1 {
-                    "; try more runs"
-                } else {
-                    ""
-                };
-                verdict.undecided.push(format!("these faults were never injected: {text}{hint}"));
-            } else {
-                verdict.not_tested.insert(0, text);
-            }
+        if !has_failed && verdict.undecided.is_empty() {
+            self.add_missing_faults(options, &mut verdict);
         }
         verdict
+    }
+
+    /// A fault that never fired makes the test inconclusive if it was requested, or if none fired.
+    fn add_missing_faults(&self, options: &Options, verdict: &mut Verdict<'_>) {
+        let (Totals { planned, fired, runs, .. }, extra) =
+            (&self.totals, &self.system.extra_faults);
+        let is_fixed = !options.injected.is_empty() || options.restarts > 0;
+        let is_usual = |it: &FaultKind| it.is_basic() || planned.contains(it) || extra.contains(it);
+        let mut missing = match &options.kinds {
+            _ if is_fixed => planned.iter().copied().collect(),
+            Some(kinds) => kinds.clone(),
+            None => FaultKind::ALL.into_iter().filter(is_usual).collect(),
+        };
+        let needs_simulation = self.is_real && missing.iter().any(|it| it.needs_simulation());
+        missing.retain(|it| !fired.contains_key(it));
+        if missing.is_empty() {
+            return;
+        }
+        let mut text = Vec::from_iter(missing.iter().map(|it| it.name())).join(", ");
+        if needs_simulation {
+            text += "; only 'splitbrain sim' simulates power cuts, full disks and clock jumps";
+        }
+        if options.kinds.is_some() || is_fixed || fired.is_empty() {
+            let hint =
+                if self.coverage.gap().is_some() || *runs == 1 { "; try more runs" } else { "" };
+            verdict.undecided.push(format!("these faults were never injected: {text}{hint}"));
+        } else {
+            verdict.not_tested.insert(0, text);
+        }
     }
 
     /// A verdict with the statistics and warnings, which draws no conclusions.
@@ -317,14 +314,9 @@ impl<'a> Summary<'a> {
     }
 
     fn untested_recovery(&self) -> Vec<String> {
-        let untested = self.totals.warnings.iter().filter_map(|(warning, it)| match warning {
-            Warning::RecoveryUntested(why) => Some(format!(
-                "recovery of {} in {}: {}",
-                it.text,
-                plural(it.runs, "run"),
-                why.reason()
-            )),
-            _ => None,
+        let untested = self.totals.warnings.iter().filter_map(|(warning, it)| {
+            let Warning::RecoveryUntested(why) = warning else { return None };
+            Some(format!("recovery of {} in {}: {}", it.text, plural(it.runs, "run"), why.reason()))
         });
         untested.collect()
     }
@@ -334,13 +326,10 @@ impl<'a> Summary<'a> {
         if self.system.checks.is_empty() {
             gaps.push("your data: the file has no [checks]".into());
         }
-        let unsuccessful =
-            self.totals.unsuccessful.iter().filter_map(|it| Some((it.0, it.1.as_ref()?)));
-        gaps.extend(
-            unsuccessful
-                .take(3)
-                .map(|(kind, got)| format!("{kind}, which never succeeded; it got {got}")),
-        );
+        let unsuccessful = self.totals.unsuccessful.iter().filter_map(|(kind, got)| {
+            Some(format!("{kind}, which never succeeded; it got {}", got.as_ref()?))
+        });
+        gaps.extend(unsuccessful.take(3));
         for (id, check) in self.system.checks.iter_enumerated() {
             if check.during && !self.totals.warnings.contains_key(&Warning::Checked(id)) {
                 gaps.push(format!(
@@ -365,9 +354,8 @@ impl Totals {
             record.entries.iter().find(|it| matches!(it.kind, EntryKind::Fault { .. }));
         for series in all.iter().filter(|it| it.source != Source::Service && it.is_work()) {
             let got = self.unsuccessful.entry(series.label()).or_insert_with(|| {
-                let call = series.attempts.first().and_then(|it| it.call);
-                let mut got =
-                    call.map_or("no response", |it| record.calls[it].result_text()).to_owned();
+                let call = series.attempts.first().and_then(|it| it.call_in(record));
+                let mut got = call.map_or("no response", Call::result_text).to_owned();
                 record.secrets.hide(&mut got);
                 Some(got)
             });

@@ -6,11 +6,9 @@ use serde_json::{Value, json};
 use splitbrain_core::Validity;
 
 use super::deploy::DeployTotals;
-use crate::check::{Failure, cause, lost_connections};
+use crate::check::{Failure, cause, lost_connections, series};
 use crate::config::{Accepted, System};
-use crate::fault::FindingKind;
-
-use crate::findings::Findings;
+use crate::findings::{Findings, title};
 use crate::run::RunResult;
 use crate::search::Coverage;
 use crate::suggest::Suggestion;
@@ -56,39 +54,35 @@ pub(crate) struct Size {
 
 impl Size {
     pub(crate) fn of(system: &System, result: &RunResult) -> Self {
-        let requests =
-            result.record.calls.iter().filter(|it| it.is_client_request(system)).count() as u64;
+        let requests = series::requests(system, &result.record).count() as u64;
         Self { faults: result.fired.len() as u64, requests }
+    }
+}
+
+/// How a warning's label is shown. The JSON keeps the original labels for compatibility.
+pub(crate) fn display_label(label: &str) -> &str {
+    match label {
+        "remark" => "warning",
+        "not judged" => "not checked",
+        label => label,
     }
 }
 
 impl<'a> Verdict<'a> {
     pub(super) fn new(system: &'a System, is_real: bool) -> Self {
-        let (
-            runs,
-            time,
-            result,
-            original_size,
-            differs,
-            undecided,
-            rows,
-            warnings,
-            costs,
-            not_tested,
-        ) = Default::default();
         Self {
             system,
             is_real,
-            runs,
-            time,
-            result,
-            original_size,
-            differs,
-            undecided,
-            rows,
-            warnings,
-            costs,
-            not_tested,
+            runs: 0,
+            time: Duration::ZERO,
+            result: None,
+            original_size: None,
+            differs: false,
+            undecided: Vec::new(),
+            rows: Vec::new(),
+            warnings: Vec::new(),
+            costs: Value::Null,
+            not_tested: Vec::new(),
             coverage: Coverage::default(),
             findings: Findings::default(),
             others: None,
@@ -121,22 +115,16 @@ impl<'a> Verdict<'a> {
         for Accepted { name, kind, at, reason } in &self.system.accepted {
             if findings.groups.iter().any(|it| it.accepted.is_some_and(|it| it.name == *name)) {
                 self.warnings.push(("accepted", format!("{name} ({}): {reason}", kind.id)));
-                self.not_tested.extend(
-                    at.iter()
-                        .map(|it| format!("further faults like those already accepted at {it}")),
-                );
+                let gap = |it| format!("further faults like those already accepted at {it}");
+                self.not_tested.extend(at.iter().map(gap));
             } else if self.validity() == Validity::Valid {
-                self.warnings.push((
-                    "accepted",
-                    format!("{name} did not occur; remove it if the bug is fixed"),
-                ));
+                let text = format!("{name} did not occur; remove it if the bug is fixed");
+                self.warnings.push(("accepted", text));
             }
         }
-        for FindingKind { id, check } in
-            findings.muted.iter().filter(|_| kept_going || self.original_size.is_none())
-        {
-            let check = check.as_ref().map(|it| format!(" in {it}")).unwrap_or_default();
-            self.not_tested.push(format!("other causes of {id}{check}"));
+        if kept_going || self.original_size.is_none() {
+            let muted = findings.muted.iter().map(title);
+            self.not_tested.extend(muted.map(|it| format!("other causes of {it}")));
         }
         self.findings = findings;
     }
