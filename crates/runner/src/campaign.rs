@@ -42,7 +42,7 @@ use units::{SEEDS_MAX, units};
 use work::Work;
 
 pub use job::{Finish, Job, Show, run_here};
-pub use result_file::{VERDICT, other_results, result_paths, write};
+pub use result_file::{VERDICT, other_results, parse_result, result_paths, write};
 pub use units::{Share, joined, missing};
 pub use worker::{Queue, Taken, Tasks, Worker};
 

@@ -1,11 +1,9 @@
 //! Result files: one for each unit of a campaign.
 //!
-//! PROBLEM     Workers are killed, disks are full, and people copy files by hand. A damaged file
-//!             must not change the verdict unnoticed.
-//! IDEA        The name says which campaign and which seeds a file is for, so a folder can be
-//!             sorted without reading the files. Each file has a checksum, and appears in one step.
-//! RULES       The content depends only on the node, the settings and the seeds. The elapsed time
-//!             is beside it, and is never compared.
+//! Workers are killed, disks fill up, and people copy files by hand, so each file has a checksum
+//! and is written atomically. Its name says which campaign and seeds it is for, so a directory can
+//! be sorted without reading the files. The content depends only on the node, the settings and the
+//! seeds. The elapsed time is stored next to it, and is never compared.
 
 use std::cmp::Reverse;
 use std::fs::{self, File};
@@ -14,6 +12,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{Fingerprint, SharedSort};
 use splitbrain_sim::Subject;
@@ -176,31 +175,7 @@ impl Named {
     }
 
     fn content(&self) -> Result<Content> {
-        #[derive(Deserialize)]
-        struct Head {
-            format: String,
-            version: u32,
-        }
-        let mut text = Vec::new();
-        File::open(&self.path)?.take(BYTES_MAX + 1).read_to_end(&mut text)?;
-        if text.len() as u64 > BYTES_MAX {
-            bail!("not a result file: it is larger than 16 MiB");
-        }
-        let damaged = |error: serde_json::Error| match error.is_eof() {
-            true => "the file is damaged: unexpected end of file".to_owned(),
-            false => format!("the file is damaged: {error}"),
-        };
-        let head: Head = serde_json::from_slice(&text).map_err(damaged)?;
-        if head.format != FORMAT {
-            bail!("not a result file: its format is {:?}", head.format);
-        }
-        if head.version != VERSION {
-            bail!(
-                "the file has format version {}, but this program reads version {VERSION}",
-                head.version
-            );
-        }
-        let whole: Whole<Content> = serde_json::from_slice(&text).map_err(damaged)?;
+        let whole: Whole<Content> = parse_result(File::open(&self.path)?, FORMAT, VERSION)?;
         let content = whole.content;
         if content.checksum()? != whole.checksum {
             bail!("the file is damaged: its checksum is wrong");
@@ -211,6 +186,38 @@ impl Named {
         }
         Ok(content)
     }
+}
+
+/// Parses a result file from either kind of campaign. The caller verifies the checksum.
+///
+/// # Errors
+/// When the file is too large or damaged, or has a different format or version.
+pub fn parse_result<T: DeserializeOwned>(file: impl Read, format: &str, version: u32) -> Result<T> {
+    #[derive(Deserialize)]
+    struct Head {
+        format: String,
+        version: u32,
+    }
+    let mut text = Vec::new();
+    file.take(BYTES_MAX + 1).read_to_end(&mut text)?;
+    if text.len() as u64 > BYTES_MAX {
+        bail!("not a result file: it is larger than 16 MiB");
+    }
+    let damaged = |error: serde_json::Error| match error.is_eof() {
+        true => "the file is damaged: unexpected end of file".to_owned(),
+        false => format!("the file is damaged: {error}"),
+    };
+    let head: Head = serde_json::from_slice(&text).map_err(damaged)?;
+    if head.format != format {
+        bail!("not a result file: its format is {:?}", head.format);
+    }
+    if head.version != version {
+        bail!(
+            "the file has format version {}, but this program reads version {version}; upgrade splitbrain to read it",
+            head.version
+        );
+    }
+    Ok(serde_json::from_slice(&text).map_err(damaged)?)
 }
 
 /// Writes a file in one step, because another process may read it.

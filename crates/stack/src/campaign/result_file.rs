@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::Read as _;
+use std::io::Read;
 use std::ops::Range;
 use std::path::Path;
 
@@ -10,6 +10,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use splitbrain_check::show::visible::shown;
+use splitbrain_runner::campaign::parse_result;
 
 use super::identity::{Identity, hash};
 use super::request::whole_cycles;
@@ -18,7 +19,6 @@ use crate::search::CYCLE_LENGTH;
 
 const FORMAT: &str = "splitbrain-system-campaign";
 const VERSION: u32 = 1;
-const BYTES_MAX: u64 = 16 << 20;
 const DAMAGED: &str = "the file is damaged";
 
 #[derive(Serialize, Deserialize)]
@@ -108,9 +108,7 @@ pub fn is_valid_result(bytes: &[u8]) -> bool {
 pub(super) fn read(path: &Path, expected: Option<&Identity>) -> Result<CycleResult> {
     let read = || {
         ensure!(path.is_file(), "not a regular file");
-        let mut bytes = Vec::new();
-        File::open(path)?.take(BYTES_MAX + 1).read_to_end(&mut bytes)?;
-        let result = parse(&bytes)?;
+        let result = parse(File::open(path)?)?;
         let name = result.identity.file_name(&result.seeds);
         ensure!(path.ends_with(&name), "the file was renamed; its name should be {name}");
         expected.map_or(Ok(()), |it| it.check_same(&result.identity))?;
@@ -119,16 +117,8 @@ pub(super) fn read(path: &Path, expected: Option<&Identity>) -> Result<CycleResu
     read().map_err(|why| anyhow!(shown(&format!("{}: {why:#}", path.display()), 500)))
 }
 
-fn parse(bytes: &[u8]) -> Result<CycleResult> {
-    ensure!(bytes.len() as u64 <= BYTES_MAX, "the file is larger than the limit of 16 MiB");
-    let file: Value = serde_json::from_slice(bytes)
-        .context("the file is damaged, or is not a campaign result")?;
-    ensure!(file["format"] == FORMAT, "this is not a result of a system.toml campaign");
-    ensure!(
-        file["version"] == VERSION,
-        "format version {} is not supported; upgrade splitbrain to read it",
-        file["version"]
-    );
+fn parse(file: impl Read) -> Result<CycleResult> {
+    let file: Value = parse_result(file, FORMAT, VERSION)?;
     let result = CycleResult::deserialize(&file["content"]).context(DAMAGED)?;
     result.validate().context(DAMAGED)?;
     let sum = checksum(file["content"].clone());
