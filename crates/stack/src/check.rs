@@ -25,6 +25,8 @@ pub(crate) mod vacuous;
 
 use splitbrain_check::show::visible::plural;
 
+#[cfg(test)]
+pub(crate) use failure::Unrecovered;
 pub(crate) use failure::{CHECK, CheckResult, DEPLOY_FAILED, EXIT, Failure, LOST, NO_PROGRESS};
 pub(crate) use model::{history, model};
 pub(crate) use once::once;

@@ -110,3 +110,40 @@ impl<'a> Findings<'a> {
         Recipe { faults, muted: self.muted.clone(), ..recipe.clone() }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::system;
+    use crate::testing::lost_response;
+
+    #[test]
+    fn a_finding_is_muted_after_three_failures_unless_it_is_accepted_at_their_call() {
+        let system =
+            system("accepted.known = { finding = 'PROTO-EXIT', at = ['app'], reason = 'x' }");
+        let kind = FindingKind { id: "PROTO-EXIT".into(), check: None };
+        // The location of each failure's fault, and the number of findings that fail the test.
+        for (locations, count, is_muted) in [
+            (&[Some("a"), Some("b")][..], 2, false),
+            (&[Some("a"), Some("b"), Some("a")], 2, true),
+            (&[None], 1, true),
+            (&[Some("app"); 3], 0, false),
+            (&[Some("app"), Some("app"), Some("a")], 1, false),
+        ] {
+            let mut findings = Findings::default();
+            for location in locations {
+                let cause = Vec::from_iter(location.map(|it| lost_response(it, 1)));
+                findings.add(Group {
+                    accepted: accepted(&system, &kind, &cause),
+                    kind: kind.clone(),
+                    causes: vec![cause],
+                    seed: 0,
+                    message: String::new(),
+                    run: None,
+                });
+            }
+            assert_eq!(findings.unaccepted().count(), count, "{locations:?}");
+            assert_eq!(findings.muted.contains(&kind), is_muted, "{locations:?}");
+        }
+    }
+}

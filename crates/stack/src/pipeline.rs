@@ -5,6 +5,8 @@
 //! shrinker doesn't wait for late work, so its result is confirmed by a run that does.
 
 #[cfg(test)]
+mod control_tests;
+#[cfg(test)]
 mod tests;
 
 use splitbrain_core::Validity;

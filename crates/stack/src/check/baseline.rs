@@ -231,3 +231,72 @@ pub(crate) fn expectations(system: &System, all: &[Series<'_>]) -> BTreeMap<Stri
     });
     expected.collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::{assert_says, record, system};
+
+    fn check(calls: &str, expected: &str) {
+        let system = system("");
+        let Validation { problems, warnings } = validate(&system, &record(&system, 2_000, calls));
+        let warning = warnings.first().map(|_| "only a warning".to_owned());
+        assert_says(calls, &problems.into_iter().next().or(warning).unwrap_or_default(), expected);
+    }
+
+    #[test]
+    fn a_request_must_mostly_work_without_faults() {
+        for (results, expected) in [
+            ("200*10", ""),
+            ("200*5 @1500 open", "POST /pay hangs"),
+            ("200*5 @1501 open", ""),
+            ("200*5 +600 lost", "POST /pay hangs"),
+            ("+600 lost 200*5 lost", "only a warning"),
+            ("200*2 500*3", "failed 3 of 5 times"),
+            ("200*3 500*3", "only a warning"),
+            ("200 500*2", "only a warning"),
+            ("500*5 200*2", "only a warning"),
+            ("200 503*8 200", "only a warning"),
+            ("200*9 500*8", "failed the last 8 times"),
+            ("200*9 500*7", "only a warning"),
+            ("200 409*10", "1 of 11 requests succeeded"),
+            ("200 409*9", "only a warning"),
+            ("200*3 409*3", ""),
+            ("409*3; c app GET /: 200*9", "0 of 3 write requests succeeded"),
+            ("409*2; c app GET /: 200*9", ""),
+            ("200*7 401*8", "denied in the last 8 of 15"),
+            ("200*8 401*8", ""),
+            ("200*2 401*7", "only a warning"),
+        ] {
+            check(&format!("c app POST /pay: {results}"), expected);
+        }
+    }
+
+    #[test]
+    fn a_client_must_send_a_request() {
+        check("", "c never reached a server");
+        check("c app connect: refused", "c never reached a server");
+        check("c db connect: ok; c db BEGIN: ok", "c connected, but never read or wrote");
+        check("c db connect: ok; c db SELECT t: ok", "");
+    }
+
+    #[test]
+    fn a_call_is_steady_if_it_spans_a_third_of_the_run_and_reaches_the_last_third() {
+        let system = system("");
+        for (results, is_steady, always_succeeded) in [
+            ("ok @600 ok", true, true),
+            ("ok @599 ok", false, true),
+            ("@599 ok @900 ok", true, true),
+            ("@600 ok @900 ok", false, true),
+            ("ok*9 open", true, true),
+            ("ok*9 23505", true, false),
+        ] {
+            let calls = format!("c app GET /: 200*10; app db INSERT t: {results}");
+            let record = record(&system, 1_000, &calls);
+            let all = expectations(&system, &series::all(&system, &record));
+            let insert = &all["app → db: INSERT t"];
+            assert_eq!(insert.is_steady, is_steady, "{results}");
+            assert_eq!(insert.always_succeeded, always_succeeded, "{results}");
+        }
+    }
+}

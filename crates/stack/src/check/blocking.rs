@@ -149,3 +149,53 @@ impl Transaction<'_> {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::{record, system};
+
+    fn count_blocked(calls: &str) -> usize {
+        let system = system("deploy.v2.migrate = 'x {db}'");
+        let long_polls = ["app → db: SELECT slow".into()].into();
+        let recipe = Recipe { long_polls, ..Recipe::default() };
+        let blockage = longest(&system, &recipe, &record(&system, 5_000, calls), &system.deploy[0]);
+        blockage.map_or(0, |it| it.queries.len())
+    }
+
+    #[test]
+    fn a_query_was_blocked_if_it_ended_with_the_migration_or_timed_out() {
+        for (query, expected) in [
+            ("db SELECT t: @1000 +950 ok", 1),
+            ("db SELECT t: @1000 +949 ok", 0),
+            ("db SELECT t: @1000 +1500 ok", 1),
+            ("db SELECT t: @1000 +1501 ok", 0),
+            ("db SELECT t: @1949 +60 ok", 1),
+            ("db SELECT t: @1950 +60 ok", 0),
+            ("db SELECT t: @500 +1500 ok", 1),
+            ("db SELECT t: @499 +1500 ok", 0),
+            ("db SELECT t: @1000 +100 lost 57014 55P03", 3),
+            ("db SELECT t: @1000 +100 23505", 0),
+            ("db SELECT slow: @1000 +1000 ok*2", 2),
+            ("db SELECT slow: @1000 +1000 ok", 0),
+            ("db SELECT pg_sleep(1): @1000 +1000 ok", 0),
+            ("worker-1 GET /: @1000 +1000 ok", 0),
+        ] {
+            let calls = format!("migrate-v2 db ALTER t: @500 +1500 ok; app {query}");
+            assert_eq!(count_blocked(&calls), expected, "{query}");
+        }
+    }
+
+    #[test]
+    fn a_migration_holds_its_locks_until_it_commits_or_fails() {
+        for (migration, expected) in [
+            ("LOCK t: ok; migrate-v2 db COMMIT: @1990 ok", 1),
+            ("LOCK t: 55P03; migrate-v2 db COMMIT: @1990 ok", 0),
+            ("CREATE INDEX i: +2000 ok", 1),
+            ("CREATE INDEX CONCURRENTLY i: +2000 ok", 0),
+        ] {
+            let calls = format!("migrate-v2 db {migration}; app db SELECT t: @1000 +1000 ok");
+            assert_eq!(count_blocked(&calls), expected, "{migration}");
+        }
+    }
+}

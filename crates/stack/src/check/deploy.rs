@@ -185,3 +185,48 @@ impl StepRun<'_> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::{host, record, system};
+    use crate::fault::Expected;
+
+    #[test]
+    fn a_step_fails_if_it_exceeds_its_limits() {
+        let system = &system("deploy.v2 = { migrate = 'x {db}', max-failed = 1 }");
+        let reliable = Expected { always_succeeded: true, ..Expected::default() };
+        let recipe = &Recipe {
+            expected: [("c → app: POST /pay".into(), reliable)].into(),
+            long_polls: ["c → app: GET /events".into()].into(),
+            ..Recipe::default()
+        };
+        for (calls, expected) in [
+            ("c app POST /pay: 500*2 200", DEPLOY_ERRORS),
+            ("c app POST /pay: 500 200", ""),
+            ("c app POST /pay: 404*2 200", DEPLOY_ERRORS),
+            ("c app GET /maybe: 404*2 200", ""),
+            ("c app POST /pay: lost*2 200", DEPLOY_ERRORS),
+            ("c app GET /events: lost*2 200", ""),
+            ("c db INSERT t: 42703*2 ok", DEPLOY_ERRORS),
+            ("c db INSERT t: 23505*2 ok", ""),
+            // The app restarts between 1 s and 2 s, which explains only a lost connection.
+            ("c app POST /pay: 500 @989 lost", DEPLOY_ERRORS),
+            ("c app POST /pay: 500 @990 lost", ""),
+            ("c app POST /pay: 500 @2101 lost", DEPLOY_ERRORS),
+            ("c app POST /pay: 500 @2100 lost", ""),
+            ("c app POST /pay: @1500 500*2", DEPLOY_ERRORS),
+            ("c app connect: @1500 refused*2", ""),
+            ("c worker-1 GET /: @1500 500*2; worker-1 app GET /: @1500 lost*2", ""),
+            ("migrate-v2 db ALTER t: +1001 ok; app db SELECT t: +1001 ok", DEPLOY_BLOCKED),
+            ("migrate-v2 db ALTER t: +1000 ok; app db SELECT t: +1000 ok", ""),
+        ] {
+            let (record, step) = (&record(system, 3_000, calls), &system.deploy[0]);
+            let (host, downtime) = (host(system, "app"), 1_000 * MS..2_000 * MS);
+            let replacements = vec![Replacement { host, previous: 0, version: 0, downtime }];
+            let (_, failures) =
+                StepRun { system, recipe, record, step, start: 0, replacements }.assess();
+            assert_eq!(String::from_iter(failures.iter().map(Failure::id)), expected, "{calls}");
+        }
+    }
+}

@@ -127,7 +127,8 @@ mod tests {
         let note = notes_for(4, faults(4));
         assert!(note.contains("worker stopped calling app after 4 faults at GET /jobs"), "{note}");
         assert_eq!(notes_for(5, faults(4)), "");
-        assert_eq!(notes_for(1, faults(1)), "");
+        assert!(notes_for(3, faults(3)).contains("after 3 faults"));
+        assert_eq!(notes_for(2, faults(2)), "");
     }
 
     #[test]

@@ -401,3 +401,104 @@ impl Recovery<'_> {
         format!("{caller} has sent no {} since {}", last.kind.signature, duration(since))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::baseline::expectations;
+    use crate::check::fixture::{assert_says, record, system};
+
+    const PAY: &str = "c app POST /pay";
+    const WORK: &str = "worker-1 db UPDATE jobs";
+
+    /// The `usual` calls succeed until the faults end at 1 s. The deadline is then at 31 s for
+    /// failing requests, and at 91 s for other symptoms.
+    fn assess(system: &System, usual: &[&str], now_ms: u64, later: &str) -> String {
+        let usual = String::from_iter(usual.iter().map(|it| format!("{it}: ok*10;")));
+        let expected = expectations(system, &series::all(system, &record(system, 1_000, &usual)));
+        let recovery = Recovery {
+            system,
+            recipe: &Recipe { expected, ..Recipe::default() },
+            record: &record(system, now_ms, &(usual + later)),
+            healed: SECOND,
+            ready: SECOND,
+            patience: 90 * SECOND,
+            is_caller_alive: &|_| true,
+            has_clients: true,
+            backoff: 0,
+            since: Position::default(),
+            in_flight: BTreeSet::new(),
+        };
+        match recovery.assess() {
+            Assessment { failure: Some(failure), .. } => failure.finding.sentence,
+            Assessment { should_wait: true, .. } => "keep waiting".into(),
+            Assessment { untested, .. } => {
+                String::from_iter(untested.iter().map(|it| it.0.reason()))
+            }
+        }
+    }
+
+    #[test]
+    fn a_request_must_work_again_by_its_deadline() {
+        let (outage, unclear) = ("app still does not serve", Untested::StillFailing.reason());
+        for (now_ms, results, expected) in [
+            (31_000, "@30000 200", ""),
+            (31_000, "@30000 500*3", outage),
+            (30_999, "@30000 500*3", "keep waiting"),
+            (31_000, "@30000 500*2", unclear),
+            (31_000, "@15999 open", outage),
+            (31_000, "@16000 open", unclear),
+            (31_000, "@15790 500*3", outage),
+            (31_000, "@15789 500*3", unclear),
+            (31_000, "200; c app connect: @30000 refused*3", outage),
+            (31_000, "@999 200", Untested::NotRepeated.reason()),
+            (30_999, "@999 200", "keep waiting"),
+            (91_000, "@90000 409*3", "is still rejected"),
+            (90_999, "@90000 409*3", "keep waiting"),
+            (91_000, "@90000 404*3", Untested::StateLost.reason()),
+            (91_000, "@89000 500*3 200*7", "intermittently"),
+            (91_000, "@89000 500*3 200*8", ""),
+            (91_000, "@88790 500*3 200", "intermittently"),
+            (91_000, "@88789 500*3 200", ""),
+            // Each relapse takes another eight successes.
+            (91_000, "@89000 500*2 200 500 200*15", "intermittently"),
+            (91_000, "@89000 500*2 200 500 200*16", ""),
+        ] {
+            let actual = assess(&system(""), &[PAY], now_ms, &format!("{PAY}: {results}"));
+            assert_says(results, &actual, expected);
+        }
+    }
+
+    #[test]
+    fn a_worker_must_resume_under_load_unless_other_calls_replace_its_own() {
+        let (stopped, replaced) = ("worker → db has not resumed", Untested::Replaced.reason());
+        for (last_request_ms, calls, expected) in [
+            (80_990, "", stopped),
+            (80_989, "", Untested::NotRepeated.reason()),
+            (90_000, "worker-2 db UPDATE jobs: @90000 ok", ""),
+            (90_000, "worker-1 db INSERT spool: @84990 ok*3", replaced),
+            (90_000, "worker-1 db INSERT spool: @84989 ok*3", stopped),
+            (90_000, "worker-1 db INSERT spool: @90000 ok*2", stopped),
+            (90_000, "app db UPDATE jobs: @90000 ok*3", replaced),
+            (90_000, "app db INSERT spool: @90000 ok*3", stopped),
+            (90_000, &format!("{WORK}: @90000 lost*3 ok"), ""),
+            (
+                90_000,
+                &format!("{WORK}: @90000 lost*3; worker-2 db UPDATE jobs: @90000 ok"),
+                "still fails",
+            ),
+        ] {
+            let calls = format!("{PAY}: @{last_request_ms} 200; {calls}");
+            assert_says(&calls, &assess(&system(""), &[PAY, WORK], 91_000, &calls), expected);
+        }
+    }
+
+    #[test]
+    fn a_long_poll_may_time_out_but_must_not_be_cut_off() {
+        let system = system("test.long-polls = ['POST /pay']");
+        for (wait_ms, expected) in [(201, Untested::LongPoll.reason()), (200, "does not serve")] {
+            let calls = format!("{PAY}: @30000 +{wait_ms} lost*3");
+            assert_says(&calls, &assess(&system, &[PAY], 31_000, &calls), expected);
+        }
+    }
+}

@@ -229,3 +229,39 @@ pub(crate) fn longest_outage(all: &[Series<'_>], long_polls: &BTreeSet<String>) 
         });
     outages.max_by_key(|it| it.length)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::{record, system};
+
+    #[test]
+    fn a_long_poll_is_slow_and_has_something_to_wait_for() {
+        let system = system("clients.d = 'x {app}'\ntest.long-polls = ['GET /declared']");
+        for (calls, expected) in [
+            ("c app GET /declared: 200", true),
+            ("app db BLPOP jobs: ok", true),
+            ("app db SELECT t: +500 ok", true),
+            ("app db SELECT t: +499 ok", false),
+            ("c app GET /a: +500 200", false),
+            ("c app GET /a: +500 200; d app POST /b: 200", true),
+            ("c app GET /a: +499 200; d app POST /b: 200", false),
+            ("c app GET /a: +500 200; d app POST /b: 500", false),
+            // Another thread of the same client can wake it, but its next request cannot.
+            ("c app GET /a: +500 200; c app POST /b: @499 200", true),
+            ("c app GET /a: +500 200; c app POST /b: @500 200", false),
+            ("c app GET /a: open; d app POST /b: @900 200", true),
+            ("c app PUT /a: open; d app POST /b: @900 200", false),
+            // The writers stopped when it began to wait.
+            ("c app GET /a: 200 open; d app POST /b: @300 200", true),
+            ("c app GET /a: 200 open; d app POST /b: @301 200", false),
+        ] {
+            let record = record(&system, 2_000, calls);
+            assert_eq!(
+                all(&system, &record)[0].is_long_poll(&system, &record),
+                expected,
+                "{calls}"
+            );
+        }
+    }
+}

@@ -107,3 +107,30 @@ fn rows_are_told_with_their_columns() {
     assert_eq!(rows("a=1\nb=\n").unwrap(), "the query returns a=1, b=");
     assert_eq!(rows("a=1\n\na=2\n").unwrap(), "the query returns 2 rows, such as a=1");
 }
+
+#[test]
+fn a_known_or_possibly_late_effect_does_not_hide_another_finding() {
+    let (system, record) = (parse(FILE).unwrap(), record("1 ok pay 1, 1 ok pay 2, 1 fail pay 3"));
+    for (effects, muted, expected) in [
+        ("2\n2", "", "ONCE-DUPLICATE"),
+        ("2\n2", "ONCE-DUPLICATE", "ONCE-LOST"),
+        ("2\n2\n3", "ONCE-DUPLICATE", "ONCE-REFUSED"),
+        ("1\n2\n2", "ONCE-DUPLICATE", "passes"),
+    ] {
+        let result = once(&system, &record, "pay", false, effects, &|id| id == muted);
+        fixture::assert_says(effects, &describe(result), expected);
+    }
+}
+
+#[test]
+fn output_is_buffered_if_most_operations_show_no_traffic() {
+    let system = parse(FILE).unwrap();
+    let Rule::Model(rule) = &system.checks.raw[0].rule else { panic!("it has a model") };
+    for (silent, expected) in [(2, "passes"), (3, "output is buffered")] {
+        let mut record = record(&["1 invoke read null, 1 ok read 0"; 4].join(", "));
+        record
+            .entries
+            .retain(|it| it.at >= 2 * silent || !matches!(it.kind, EntryKind::RequestSent(_)));
+        fixture::assert_says("four reads", &describe(model(&system, &record, rule)), expected);
+    }
+}

@@ -170,6 +170,7 @@ fn always_passes(source: &str, is_query: bool) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::check::fixture::{record, system};
 
     #[test]
     fn commands_that_ignore_their_result_are_recognized() {
@@ -196,5 +197,30 @@ mod tests {
         }
         assert!(always_passes("select * from t where a = NULL", true).is_some());
         assert_eq!(always_passes("select * from t where a is null", true), None);
+    }
+
+    #[test]
+    fn a_check_needs_a_program_that_uses_its_server_and_writes_its_tables() {
+        let system = system("checks.paid.sql = 'select * from orders join items'");
+        for (calls, is_used, is_written) in [
+            ("", false, false),
+            ("app db connect: ok; app db BEGIN: ok", false, false),
+            ("app db INSERT orders: 42P01", false, false),
+            ("db db SELECT orders: ok", false, false),
+            ("app db SELECT orders: ok", true, false),
+            ("app db INSERT users: ok", true, false),
+            ("app db INSERT orders: ok", true, true),
+            ("app db INSERT items: ok", true, true),
+            ("app db TRUNCATE users , orders: ok", true, true),
+            ("app db bytes: ok", true, true),
+        ] {
+            let mut usage = Usage::default();
+            usage.add(
+                &system,
+                &record(&system, 0, &format!("{calls}; check-paid db SELECT orders: ok")),
+            );
+            assert_eq!(usage.unused(&system).is_empty(), is_used, "{calls}");
+            assert_eq!(usage.warnings(&system).is_empty(), is_written, "{calls}");
+        }
     }
 }

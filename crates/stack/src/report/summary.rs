@@ -407,3 +407,43 @@ impl Totals {
             Some((outage.length, format!("longest: {length} for {label}, {cause} (seed {seed})")));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::assert_says;
+    use crate::config::parse;
+    use crate::testing::WALLET;
+
+    #[test]
+    fn a_check_must_be_decided_in_most_runs() {
+        let system = parse(WALLET).unwrap();
+        for (undecided, runs, should_stop) in [(1, 1, true), (5, 10, true), (5, 11, false)] {
+            let mut summary = Summary::new(&system, false, Vec::new());
+            let occurrences = Occurrences { runs: undecided, seed: 0, text: String::new() };
+            summary.totals.runs = runs;
+            summary.totals.warnings.insert(Warning::Undecided(0.into()), occurrences);
+            assert_eq!(summary.should_stop(), should_stop, "{undecided} of {runs}");
+        }
+    }
+
+    #[test]
+    fn some_fault_must_fire_and_so_must_each_requested_one() {
+        use FaultKind::{Crash, Reset};
+        let system = parse(WALLET).unwrap();
+        for (kinds, fired, expected) in [
+            (None, None, "never injected: lost-answer"),
+            (None, Some(Crash), ""),
+            (Some(vec![Crash, Reset]), Some(Crash), "never injected: reset"),
+            (Some(vec![Crash]), Some(Crash), ""),
+            (Some(Vec::new()), None, ""),
+        ] {
+            let mut summary = Summary::new(&system, false, Vec::new());
+            summary.totals.runs = 10;
+            summary.totals.fired.extend(fired.map(|it| (it, 1)));
+            let case = format!("{kinds:?}, {fired:?}");
+            let verdict = summary.verdict(&Options { kinds, ..Options::default() }, false);
+            assert_says(&case, &verdict.undecided.concat(), expected);
+        }
+    }
+}
