@@ -4,8 +4,6 @@
 //! a whole cycle of seeds instead, and each cycle starts from scratch. Its result therefore doesn't
 //! depend on which worker ran it, or on what that worker ran before. The queue carries only seed
 //! ranges and results: every command comes from the worker's own `system.toml`.
-//!
-//! READ NEXT   campaign/request.rs → identity.rs → result_file.rs → job.rs → merged.rs → output.rs
 
 mod identity;
 mod job;
@@ -37,6 +35,7 @@ pub use result_file::is_valid_result;
 /// Runs a campaign, or this worker's share of it, and returns the exit code.
 pub fn run(request: &Request, queue: Option<Queue>, stop: &AtomicBool) -> Result<u8> {
     let (system, session) = (config::read(&request.file)?, Session::here(request.json));
+    request.check_faults(&system)?;
     let job = SystemJob::new(request, &system, stop)?;
     if job.seeds != request.seeds {
         write_err(&format!("note: rounded the seeds to whole cycles: {:?}\n", job.seeds))?;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_check::show::visible::count;
 use splitbrain_runner::campaign::Share;
 
-use crate::config;
+use crate::config::{self, System};
 use crate::fault::FaultKind;
 use crate::options::{Budget, Options};
 use crate::search::CYCLE_LENGTH;
@@ -36,8 +36,13 @@ pub struct Request {
 impl Request {
     /// Finds mistakes early, so that the user doesn't wait for a build to learn about them.
     pub fn validate(&self) -> Result<()> {
-        config::read(&self.file)?;
+        self.check_faults(&config::read(&self.file)?)?;
         self.cycles().map(drop)
+    }
+
+    /// Rejects the faults that have nothing to hit, as `sim` does.
+    pub(super) fn check_faults(&self, system: &System) -> Result<()> {
+        self.options(self.seeds.clone()).fixed_faults(system).map(drop)
     }
 
     /// The cycles that belong to this part.
@@ -73,4 +78,24 @@ pub(super) fn whole_cycles(seeds: &Range<u64>) -> Result<Range<u64>> {
     (end.saturating_sub(start) <= SEEDS_MAX).then_some(start..end).with_context(|| {
         format!("a campaign is limited to {} seeds; choose a smaller range", count(SEEDS_MAX))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::fixture::{assert_says, system};
+
+    #[test]
+    fn a_requested_fault_needs_a_target() {
+        for (kind, expected) in
+            [("crash", ""), ("failover", "needs a replica"), ("deploy", "nothing to deploy")]
+        {
+            let request = serde_json::json!({
+                "file": "system.toml", "seeds": 0..12, "kinds": [kind], "short_runs": false,
+                "shrink": 0, "threads": 1, "splitbrain": "", "json": false,
+            });
+            let error = Request::deserialize(request).unwrap().check_faults(&system("")).err();
+            assert_says(kind, &error.map(|it| it.to_string()).unwrap_or_default(), expected);
+        }
+    }
 }
