@@ -197,7 +197,8 @@ impl Report<'_> {
             text += "No network fault or crash is needed.";
         } else {
             text += "Then cause these events at the points shown in the timeline:\n\n";
-            for row in self.rows.iter().filter(|it| it.kind == RowKind::Fault) {
+            let is_step = |it: &&Row| matches!(it.kind, RowKind::Fault | RowKind::Deploy);
+            for row in self.rows.iter().filter(is_step) {
                 _ = writeln!(text, "1. {}", span(&row.words(COLUMNS)));
             }
             text +=
@@ -254,5 +255,32 @@ impl Report<'_> {
             }
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::scripted::{Input, Script};
+    use crate::config::parse;
+    use crate::fault::{Fault, FaultKind, FaultTarget, Trigger};
+    use crate::testing::{WALLET, execute, recipe, wallet};
+
+    #[test]
+    fn the_steps_to_reproduce_include_the_deploy() {
+        let system = &parse(&format!("{WALLET}deploy.v2.migrate = 'x'")).unwrap();
+        let mut wallet = wallet(true);
+        let script: Script = Box::new(move |io, name, input| match (name, input) {
+            ("migrate-v2", Input::Start) => io.exit(3),
+            (_, input) => wallet(io, name, input),
+        });
+        let deploy = Fault::new(FaultKind::Deploy, Trigger::AtMs(300), FaultTarget::Deploy);
+        let result = &execute(system, script, &recipe(vec![deploy])).ok().unwrap();
+        let failure = result.failure.as_ref().unwrap();
+        let rows = key_events(&Formatter::new(system, result), failure);
+        let migration = rows.iter().find(|it| it.kind == RowKind::Deploy).unwrap().text.clone();
+        let (config, secrets) = Default::default();
+        let steps = Report { system, result, failure, rows, config, secrets }.steps();
+        assert!(steps.contains(&format!("1. `{migration}`")), "{steps}");
     }
 }
