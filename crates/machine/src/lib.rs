@@ -1,16 +1,16 @@
 //! Runs unmodified programs deterministically: the same seed gives the same run.
 //!
-//! PROBLEM     A program reads real clocks and real randomness, and the kernel schedules its
-//!             threads as it likes. Its failures cannot be reproduced.
-//! IDEA        A supervisor intercepts every system call that could differ between runs, and runs
-//!             one thread at a time. Once all threads block, the machine has handled its input, so
-//!             the simulator can treat it like any other node. Most of the kernel is not emulated:
-//!             descriptors, epoll, pipes, files and signals are real.
-//! RULES       1. A machine's network reaches only other machines.
-//!             2. Real time decides nothing, except that a thread is stuck.
-//!             3. No process outlives splitbrain.
-//! CAVEATS     Requires Linux on x86-64 or aarch64. This is neither a sandbox nor a public API.
-//! READ NEXT   wire.rs → machine.rs → supervisor.rs; subject.rs → cluster.rs
+//! An ordinary program's failures are hard to reproduce, because it reads real clocks and real
+//! randomness, and the kernel schedules its threads unpredictably. Here, a supervisor intercepts
+//! every system call that could differ between runs, and runs one thread at a time. Once all
+//! threads block, the machine has handled its input, so the simulator can treat it like any other
+//! node. Most of the kernel is not emulated: descriptors, epoll, pipes, files and signals are real.
+//!
+//! A machine's network reaches only other machines, real time is used only to detect a stuck
+//! thread, and no process outlives splitbrain.
+//!
+//! This crate requires Linux on x86-64 or aarch64, and is neither a sandbox nor a public API.
+//! Read `wire.rs`, `machine.rs` and `supervisor.rs` first, then `subject.rs` and `cluster.rs`.
 
 #![doc(hidden)]
 #![expect(
@@ -18,6 +18,7 @@
     reason = "this crate works with real processes, threads and environment variables"
 )]
 
+mod behavior;
 mod cluster;
 pub mod folders;
 mod machine;
@@ -31,6 +32,7 @@ mod supervisor;
 mod supervisor;
 pub mod wire;
 
+pub use behavior::Behavior;
 pub use cluster::{CALL, SPIN};
 pub use machine::Machine;
 pub use preflight::Unavailable;

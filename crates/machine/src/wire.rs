@@ -23,11 +23,7 @@ pub const DEFAULT_DATE: u64 = 1_700_000_000;
 /// The latest revision of a machine's behaviour. Recipes store the revision that they were made
 /// with, so that improving the simulation does not change saved runs.
 ///
-/// Revision 1 adds network interfaces, TCP timers, `SO_REUSEPORT`, pacing of failed connections,
-/// file times, blocking `sendfile`, per-file `msync` and job control.
-///
-/// Revision 2 adds TCP acknowledgements and the retransmission timeout, keeps file times fixed when
-/// the wall clock jumps, handles `stat` and signals with less work, and enables the setup caches.
+/// [`Behavior`](crate::Behavior) lists the differences between revisions.
 pub const REVISION: u32 = 2;
 
 /// The first message to a supervisor.

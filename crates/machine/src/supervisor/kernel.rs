@@ -12,11 +12,11 @@ use super::net::{Network, Pacing, Services};
 use super::stdio::Stdio;
 use super::timers::{TimerId, Timers};
 use super::tracee::{Threads, procfs};
+use crate::behavior::Behavior;
 use crate::wire::Setup;
 
 pub(super) struct Kernel {
-    /// See [`REVISION`](crate::wire::REVISION).
-    pub(super) revision: u32,
+    pub(super) behavior: Behavior,
     pub(super) clock: Clock,
     pub(super) threads: Threads,
     pub(super) stdio: Stdio,
@@ -45,8 +45,9 @@ impl Kernel {
         namespaces::set_hostname(setup)?;
         let mut effects = Effects::default();
         let overlays = Overlays::mount(setup, &mut effects)?;
+        let behavior = Behavior::of(setup.revision);
         Ok(Self {
-            revision: setup.revision,
+            behavior,
             clock: Clock::new(setup.date()),
             threads: Threads::new(),
             stdio: Stdio::default(),
@@ -54,7 +55,7 @@ impl Kernel {
             services: Services::default(),
             pacing: Pacing::default(),
             disk: Disk::new(initial_files)?,
-            metadata: Metadata::new(setup.revision, overlays.devices())?,
+            metadata: Metadata::new(behavior, overlays.devices())?,
             overlays,
             bytecode: setup.bytecode.clone().map(Bytecode::new),
             trust: setup.root_certificate.clone().map(Trust::install).transpose()?,

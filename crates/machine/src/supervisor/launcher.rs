@@ -10,6 +10,7 @@ use nix::sys::{ptrace, signal};
 
 use super::fs::Trust;
 use super::{arch, namespaces, syscall};
+use crate::behavior::Behavior;
 use crate::stage;
 use crate::wire::{DISK, Program, Setup};
 
@@ -39,7 +40,7 @@ pub(super) fn launch(args: &[OsString]) -> Result<()> {
     disable_aslr()?;
     wait_for_tracer()?;
     arch::trap_cycle_counter().context("failed to intercept reads of the CPU's cycle counter")?;
-    syscall::install_filter(revision.to_string_lossy().parse()?)?;
+    syscall::install_filter(Behavior::of(revision.to_string_lossy().parse()?))?;
     let error = Command::new(program).args(args).exec();
     Err(error).with_context(|| format!("failed to start {}", program.display()))
 }

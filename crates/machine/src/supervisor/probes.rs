@@ -10,6 +10,7 @@ use super::net::Network;
 use super::tracee::ptrace::{self, Event, PidFd};
 use super::tracee::{Memory, Tid};
 use super::{arch, launcher, namespaces, syscall};
+use crate::behavior::Behavior;
 use crate::preflight::Feature;
 use crate::stage;
 use crate::wire::{REVISION, Setup};
@@ -59,7 +60,7 @@ pub(super) fn launch() -> Result<()> {
         writeln!(io::stderr(), "{REAL_COUNTER}")?;
     }
     announce(Feature::Seccomp)?;
-    syscall::install_filter(REVISION)?;
+    syscall::install_filter(Behavior::of(REVISION))?;
     std::thread::yield_now(); // any call that the filter intercepts
     Ok(())
 }

@@ -1,11 +1,11 @@
 //! Runs a machine's threads one at a time, in an order that depends only on the seed.
 //!
-//! IDEA        The seed picks a thread and the number of system calls in its turn. A thread whose
-//!             call would block stays stopped, and the call is retried after anything changes.
-//! RULES       1. A call is handled immediately before its thread runs. Otherwise another thread
-//!                could consume its data, and it would block in the real kernel.
-//!             2. Each call takes a microsecond, so that loops on the clock terminate. A machine
-//!                gets at most a millisecond ahead of the simulator.
+//! The seed picks a thread and the number of system calls in its turn. A thread whose call would
+//! block stays stopped, and the call is retried after anything changes.
+//!
+//! A call is handled immediately before its thread runs. Otherwise another thread could consume its
+//! data, and it would block in the real kernel. Each call takes a microsecond, so that loops on the
+//! clock terminate. A machine gets at most a millisecond ahead of the simulator.
 
 use anyhow::Result;
 use splitbrain_core::Rng;
@@ -141,7 +141,7 @@ impl Scheduler {
         }
         let observer = self.log.as_mut().map(|log| log.at(now));
         let stop = kernel.threads.resume(tid, now, &mut kernel.entropy, observer)?;
-        if matches!(stop, Stop::Signal(_)) && kernel.revision >= 1 {
+        if matches!(stop, Stop::Signal(_)) && kernel.behavior.has_job_control {
             kernel.threads.apply_terminal_stop(tid)?;
         }
         let Some(thread) = kernel.threads.all.get_mut(&tid) else { return Ok(false) };

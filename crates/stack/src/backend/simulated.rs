@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, anyhow, bail};
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::wire::{self, Effect, Input, Kind as Packet, Order, Segment, Setup, What};
-use splitbrain_machine::{CALL, Core, Machine, SPIN};
+use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
 use typed_index_collections::TiVec;
 
 use super::disks::Disks;
@@ -364,7 +364,7 @@ impl Backend for Simulated<'_> {
     }
 
     fn initialize_disk(&mut self, host: HostId, server: &Path, launch: Launch) -> bool {
-        self.system.revision >= 2
+        Behavior::of(self.system.revision).caches_preset_disks
             && self.hosts[host].machine.is_none()
             && preset_disk::create(self.system, server, launch, &self.disks.initialized(host))
     }
@@ -374,7 +374,7 @@ impl Backend for Simulated<'_> {
     }
 
     fn caches_bytecode(&self) -> bool {
-        self.system.revision >= 2
+        Behavior::of(self.system.revision).caches_bytecode
     }
 
     fn share_bytecode(&mut self) -> Result<()> {

@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt;
 
 use rustix::fs::{FileType, major};
 
+use crate::behavior::Behavior;
 use crate::supervisor::abi::{Stat, Timespec};
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::Descriptor;
@@ -17,7 +18,7 @@ const PROC: usize = 1;
 const FIRST_OVERLAY: usize = 3;
 
 pub(crate) struct Metadata {
-    revision: u32,
+    behavior: Behavior,
     /// The devices of the file systems that this machine has mounted.
     mounts: Vec<u64>,
     /// Stable replacements for numbers that come from host-wide counters.
@@ -56,11 +57,11 @@ struct Times {
 }
 
 impl Metadata {
-    pub(crate) fn new(revision: u32, overlays: impl Iterator<Item = u64>) -> io::Result<Self> {
+    pub(crate) fn new(behavior: Behavior, overlays: impl Iterator<Item = u64>) -> io::Result<Self> {
         let mounts = [TMP, "/proc", SHARED_MEMORY].map(|path| Ok(std::fs::metadata(path)?.dev()));
         let mounts = mounts.into_iter().chain(overlays.map(Ok)).collect::<io::Result<_>>()?;
         let (devices, inodes, times) = Default::default();
-        Ok(Self { revision, mounts, devices, inodes, times, initial_time: None })
+        Ok(Self { behavior, mounts, devices, inodes, times, initial_time: None })
     }
 
     pub(crate) fn is_disk(&self, device: u64) -> bool {
@@ -109,9 +110,9 @@ impl Metadata {
         };
         let Times { accessed, modified, changed } =
             self.times.get(&file).copied().unwrap_or_default();
-        let times = match self.revision {
-            0 => [changed.filter(|_| self.is_disk(device)); 3],
-            _ => [accessed, modified, changed],
+        let times = match self.behavior.tracks_file_times {
+            false => [changed.filter(|_| self.is_disk(device)); 3],
+            true => [accessed, modified, changed],
         };
         [stat.st_atime, stat.st_mtime, stat.st_ctime] = times.map(|time| time.unwrap_or(initial));
         if is_volatile && !self.is_disk(device) {
@@ -122,9 +123,9 @@ impl Metadata {
     }
 
     fn initial_time(&mut self, clock: Clock) -> u64 {
-        match self.revision {
-            0 | 1 => clock.realtime_at_start(),
-            _ => *self.initial_time.get_or_insert(clock.realtime_at_start()),
+        match self.behavior.pins_initial_file_time {
+            false => clock.realtime_at_start(),
+            true => *self.initial_time.get_or_insert(clock.realtime_at_start()),
         }
     }
 

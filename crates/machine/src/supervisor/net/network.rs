@@ -17,6 +17,7 @@ use super::socket::{Socket, SocketId, SocketState};
 use super::table::SocketTable;
 use super::tcp::{Connection, Failure, State};
 use super::unix;
+use crate::behavior::Behavior;
 use crate::supervisor::abi::int;
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::{Descriptor, readiness};
@@ -28,7 +29,7 @@ const READ_EVENTS: EventFlags = EventFlags::ET.union(EventFlags::IN).union(Event
 
 pub(crate) struct Network {
     machine: u16,
-    revision: u32,
+    behavior: Behavior,
     now: u64,
     /// The number of machines that this one can connect to.
     reachable: usize,
@@ -74,7 +75,7 @@ impl Network {
         net::listen(&hub, BACKLOG)?;
         Ok(Self {
             machine: setup.me,
-            revision: setup.revision,
+            behavior: Behavior::of(setup.revision),
             now: 0,
             reachable: if setup.is_server { setup.names.len() } else { 0 },
             forwards: setup.forwards.iter().copied().collect(),
@@ -130,7 +131,7 @@ impl Network {
         let id = SocketId(name.strip_prefix("end ")?.parse().ok()?);
         let peer = self.sockets.get(id)?.peer;
         self.sockets.set_inode(id, file.stat.st_ino);
-        if self.revision >= 1 {
+        if self.behavior.inherits_socket_options {
             self.inherit_options(id, listener);
         }
         peer
@@ -143,9 +144,10 @@ impl Network {
 
     /// Must be called after a socket's options change.
     pub(crate) fn apply_options(&mut self, id: SocketId) {
-        if let Some(endpoint) = self.endpoints.get_mut(&id).filter(|_| self.revision >= 1) {
+        if let Some(endpoint) = self.endpoints.get_mut(&id).filter(|_| self.behavior.has_tcp_timers)
+        {
             let mut timeouts = self.sockets[id].timeouts();
-            if self.revision < 2 || endpoint.route.peer == self.machine {
+            if !self.behavior.tracks_tcp_acks || endpoint.route.peer == self.machine {
                 timeouts.retransmission = None;
             }
             endpoint.tcp.at(self.now).set_timeouts(timeouts);
@@ -166,7 +168,8 @@ impl Network {
         if !self.is_local(*address.ip()) {
             return Err(Errno::ADDRNOTAVAIL);
         }
-        let is_shared = self.revision >= 1 && self.socket(id).is_enabled(libc::SO_REUSEPORT);
+        let is_shared =
+            self.behavior.shares_ports && self.socket(id).is_enabled(libc::SO_REUSEPORT);
         self.socket(id).local = self.ports.bind(fd, address, is_shared.then_some(id))?;
         Ok(())
     }
@@ -216,7 +219,7 @@ impl Network {
     pub(crate) fn acknowledge(&mut self, ack: &Ack) {
         let Ack { receiver, number, is_from_client, port, length } = *ack;
         let route = Route { peer: receiver, number, is_client: is_from_client, server_port: port };
-        if let Some(&id) = self.by_route.get(&route).filter(|_| self.revision >= 2) {
+        if let Some(&id) = self.by_route.get(&route).filter(|_| self.behavior.tracks_tcp_acks) {
             self.endpoints.entry(id).and_modify(|endpoint| endpoint.tcp.on_ack(length));
             self.settle(id);
         }
@@ -381,7 +384,7 @@ impl Network {
     fn next_client_port(&mut self) -> u16 {
         loop {
             let port = self.ports.next_ephemeral();
-            let may_be_taken = self.revision >= 2 && self.ports.has_wrapped;
+            let may_be_taken = self.behavior.skips_ports_in_use && self.ports.has_wrapped;
             let has_port = |id: &SocketId| self.sockets[*id].local.port() == port;
             // There are more ports than descriptors, so one is always free.
             if !may_be_taken || !self.endpoints.keys().any(has_port) {

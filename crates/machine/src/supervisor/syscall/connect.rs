@@ -24,7 +24,7 @@ pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
     }
     match ipv4_address(call, call.args[1])? {
         // Let the program send its query, so that the warning can name the host.
-        Some(to) if to.port() == dns::PORT && kernel.revision >= 1 => {
+        Some(to) if to.port() == dns::PORT && kernel.behavior.accepts_dns_queries => {
             kernel.services.set(&file, Service::Dns);
             return Ok(Outcome::SUCCESS);
         }
@@ -39,7 +39,9 @@ pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 fn connect_tcp(kernel: &mut Kernel, call: &mut Call, id: SocketId, file: &Descriptor) -> Result {
     let socket = kernel.network.socket(id);
-    if socket.state == SocketState::ConnectFailed && socket.error.is_none() && kernel.revision >= 1
+    if socket.state == SocketState::ConnectFailed
+        && socket.error.is_none()
+        && kernel.behavior.reuses_failed_sockets
     {
         replace_socket(kernel, call, id, file)?;
         return connect(kernel, call);
@@ -49,7 +51,7 @@ fn connect_tcp(kernel: &mut Kernel, call: &mut Call, id: SocketId, file: &Descri
         start_handshake(kernel, call, id, file, tcp_address(call)?)?;
     }
     let (is_blocking, is_interrupted) = (file.is_blocking()?, is_interrupted(kernel, call)?);
-    let timed_out = kernel.revision >= 1
+    let timed_out = kernel.behavior.times_out_connect
         && is_blocking
         && has_socket_timed_out(kernel, call, file, Timeout::Send)?;
     let socket = kernel.network.socket(id);

@@ -4,6 +4,7 @@ use rustix::io::Errno;
 use syscalls::Sysno;
 
 use super::handler::Handler;
+use crate::behavior::Behavior;
 
 pub(crate) struct Syscall {
     pub(super) numbers: &'static [Sysno],
@@ -13,8 +14,8 @@ pub(crate) struct Syscall {
     pub(super) action: Action,
     /// Limits the action to some arguments. With others, the call runs natively.
     pub(super) condition: Option<Condition>,
-    /// On machines with an older [`REVISION`](crate::wire::REVISION), the call runs natively.
-    pub(super) since: u32,
+    /// Whether a machine applies the action. If not, the call runs natively.
+    pub(super) is_enabled: fn(Behavior) -> bool,
     /// Whether it exchanges data or hands over to another thread, so that a stall could matter.
     pub(crate) may_stall: bool,
     /// Whether the thread learns the time from it, or has slept in it.
@@ -53,7 +54,7 @@ pub(super) const fn row(
         format,
         action,
         condition: None,
-        since: 0,
+        is_enabled: |_| true,
         may_stall: false,
         reveals_time: false,
         only_polls: false,
@@ -77,8 +78,12 @@ impl Syscall {
         Self { condition: Some(condition), ..self }
     }
 
-    pub(super) const fn since(self, revision: u32) -> Self {
-        Self { since: revision, ..self }
+    pub(super) const fn for_interfaces(self) -> Self {
+        Self { is_enabled: |behavior| behavior.has_network_interfaces, ..self }
+    }
+
+    pub(super) const fn for_file_times(self) -> Self {
+        Self { is_enabled: |behavior| behavior.tracks_file_times, ..self }
     }
 
     pub(super) const fn may_stall(self) -> Self {

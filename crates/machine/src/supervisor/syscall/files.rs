@@ -56,7 +56,10 @@ fn create_or_resize(kernel: &mut Kernel, call: &Call, path: PathArg, size: Optio
     {
         paths::report_if_real(kernel, &path);
         // An overlay may have given the file a new inode.
-        if let (Some(_), Ok(file), 1..) = (size, fs::metadata(&path), kernel.revision) {
+        if kernel.behavior.tracks_file_times
+            && size.is_some()
+            && let Ok(file) = fs::metadata(&path)
+        {
             kernel.metadata.touch((&file).into(), Touch::Modified, kernel.clock);
         }
     }
@@ -172,7 +175,7 @@ pub(super) fn msync(kernel: &mut Kernel, call: &mut Call) -> Result {
     if int(flags) & libc::MS_SYNC == 0 {
         return Ok(Outcome::Continue);
     }
-    if kernel.revision == 0 {
+    if !kernel.behavior.syncs_only_mapped_files {
         return start_sync(kernel, call, None);
     }
     // Without MS_SYNC, the kernel only validates the arguments.

@@ -11,15 +11,16 @@ use seccompiler::{
 
 use super::entry::{Action, Condition};
 use super::table;
+use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::SECCOMP_ARCH;
 use crate::supervisor::fs::Trust;
 
 /// Applies the filter to this process and its descendants.
-pub(crate) fn install_filter(revision: u32) -> Result<()> {
+pub(crate) fn install_filter(behavior: Behavior) -> Result<()> {
     let mut allowed = BTreeMap::new();
     for (number, row) in table::all() {
-        if matches!(row.action, Action::Native) || revision < row.since {
+        if matches!(row.action, Action::Native) || !(row.is_enabled)(behavior) {
             allowed.insert(number.id().into(), Vec::new());
         } else if matches!(number.name(), "open" | "openat") && Trust::is_installed() {
             // Even a read-only call is intercepted, because it may open a CA bundle.

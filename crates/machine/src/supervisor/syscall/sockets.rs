@@ -31,7 +31,9 @@ pub(super) fn socket(kernel: &mut Kernel, call: &mut Call) -> Result {
             return Ok(Outcome::Continue);
         }
         (libc::AF_INET6, _) => "an IPv6 socket".into(),
-        (libc::AF_NETLINK, _) if int(protocol) == libc::NETLINK_ROUTE && kernel.revision >= 1 => {
+        (libc::AF_NETLINK, _)
+            if int(protocol) == libc::NETLINK_ROUTE && kernel.behavior.has_network_interfaces =>
+        {
             let flags = int(kind) & !SOCK_TYPE_MASK;
             let file = create_unix_socket(kernel, call, libc::SOCK_DGRAM | flags)?;
             kernel.services.add_netlink(&file)?;
@@ -132,7 +134,7 @@ pub(super) fn setsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
     }
     let length = usize::try_from(int(length)).map_err(|_| Errno::INVAL)?;
     let value = call.memory.bytes(value, length.min(OPTION_SIZE_MAX))?;
-    if let Some((_, valid)) = timer_option(option).filter(|_| kernel.revision >= 1)
+    if let Some((_, valid)) = timer_option(option).filter(|_| kernel.behavior.has_tcp_timers)
         && !value.get(..i32::SIZE).is_some_and(|value| valid.contains(&i32::decode(value)))
     {
         return Err(Errno::INVAL.into());
@@ -164,9 +166,9 @@ pub(super) fn getsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
                 .deny("the socket option TCP_INFO", Errno::NOPROTOOPT)
                 .into());
         }
-        _ => {
-            timer_option(option).filter(|_| kernel.revision >= 1).map_or(0, |(default, _)| default)
-        }
+        _ => timer_option(option)
+            .filter(|_| kernel.behavior.has_tcp_timers)
+            .map_or(0, |(default, _)| default),
     };
     return_bytes(call, buffer, length, &value.to_bytes())
 }

@@ -18,8 +18,11 @@ use crate::supervisor::tracee::{Call, IfMapped};
 
 pub(super) fn fstat(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, buffer, ..] = call.args;
-    let file =
-        if kernel.revision >= 2 { kernel.threads.duplicate(call.pid, int(fd))? } else { None };
+    let file = if kernel.behavior.stats_in_supervisor {
+        kernel.threads.duplicate(call.pid, int(fd))?
+    } else {
+        None
+    };
     respond(kernel, call, file, buffer)
 }
 
@@ -41,7 +44,7 @@ pub(super) fn lstat(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 /// Returns `None` if the thread must find the file itself.
 fn look_up(kernel: &mut Kernel, call: &Call, path: u64, flags: i32) -> Result<Option<OwnedFd>> {
-    if kernel.revision < 2 {
+    if !kernel.behavior.stats_in_supervisor {
         return Ok(None);
     }
     let Some(path) = call.memory.path(path).if_mapped()? else { return Ok(None) };
@@ -99,7 +102,9 @@ fn as_seen_by_program(stat: &rustix::fs::Stat) -> Stat {
 fn rewrite(kernel: &mut Kernel, call: &Call, stat: &mut Stat) {
     kernel.metadata.rewrite(stat, kernel.clock);
     // A file that was just changed must not seem to be from the future.
-    if kernel.revision >= 1 && stat.st_ctime.nanos().abs_diff(kernel.clock.realtime()) < TICK {
+    if kernel.behavior.tracks_file_times
+        && stat.st_ctime.nanos().abs_diff(kernel.clock.realtime()) < TICK
+    {
         kernel.threads.all.entry(call.tid).and_modify(|thread| thread.has_seen_time = true);
     }
 }

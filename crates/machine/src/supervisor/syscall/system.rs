@@ -119,7 +119,7 @@ fn proc_file(kernel: &mut Kernel, call: &Call, path: &str) -> Option<String> {
             let state = if owner.is_some_and(|thread| thread.is_stopped) { 'T' } else { 'R' };
             format!("{} (program) {state}{}\n", call.pid, " 1000".repeat(49))
         }
-        "dev" if kernel.revision >= 1 => {
+        "dev" if kernel.behavior.has_network_interfaces => {
             let counters = Interface::all(kernel.network.address())
                 .map(|interface| format!("{:>6}:{}\n", interface.name, " 0".repeat(16)));
             real_lines(|line| line.contains('|'))? + &counters.concat()

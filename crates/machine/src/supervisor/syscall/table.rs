@@ -1,8 +1,8 @@
 //! What a machine does with each system call. A call that is not listed ends the run with a
 //! finding.
 //!
-//! RULES       Every intercepted call advances the clock and the scheduler's random numbers.
-//!             Intercepting one that was native therefore needs a new revision.
+//! Every intercepted call advances the clock and the scheduler's random numbers.
+//! Intercepting one that was native therefore needs a new revision.
 
 use std::sync::LazyLock;
 
@@ -39,7 +39,9 @@ const DESCRIPTORS: &[Syscall] = &[
     native(sys![eventfd2, inotify_rm_watch, pidfd_open], "dx"),
     native(sys![epoll_ctl], "dddx"),
     native(sys![inotify_add_watch], "dpx"),
-    handle(sys![ioctl], "dxx", interfaces::ioctl).when(IsOneOf(1, interfaces::REQUESTS)).since(1),
+    handle(sys![ioctl], "dxx", interfaces::ioctl)
+        .when(IsOneOf(1, interfaces::REQUESTS))
+        .for_interfaces(),
     native(sys![lseek], "dld"),
     native(sys![memfd_create, pipe2], "xx"),
     native(sys![pread64, preadv], "dxll"),
@@ -84,12 +86,14 @@ const FILES: &[Syscall] = &[
     native(sys![getdents64], "dxl"),
     native(sys![readlinkat], "dpxl"),
     native(sys![umask], "o"),
-    handle(sys![utimensat], "dpxx", attributes::utimensat).since(1),
-    handle(sys![fchmod], "do", |k, c| attributes::change(k, c, Fd)).since(1),
-    handle(sys![fchown], "ddd", |k, c| attributes::change(k, c, Fd)).since(1),
-    handle(sys![fchmodat], "dpo", |k, c| attributes::change(k, c, Relative(0))).since(1),
-    handle(sys![fchmodat2], "dpox", |k, c| attributes::change(k, c, Relative(c.args[3]))).since(1),
-    handle(sys![fchownat], "dpddx", |k, c| attributes::change(k, c, Relative(c.args[4]))).since(1),
+    handle(sys![utimensat], "dpxx", attributes::utimensat).for_file_times(),
+    handle(sys![fchmod], "do", |k, c| attributes::change(k, c, Fd)).for_file_times(),
+    handle(sys![fchown], "ddd", |k, c| attributes::change(k, c, Fd)).for_file_times(),
+    handle(sys![fchmodat], "dpo", |k, c| attributes::change(k, c, Relative(0))).for_file_times(),
+    handle(sys![fchmodat2], "dpox", |k, c| attributes::change(k, c, Relative(c.args[3])))
+        .for_file_times(),
+    handle(sys![fchownat], "dpddx", |k, c| attributes::change(k, c, Relative(c.args[4])))
+        .for_file_times(),
     handle(sys![openat], "dpx", |k, c| files::open(k, c, At(1)))
         .when(HasAnyFlag(2, O_CREAT | O_TRUNC)),
     handle(sys![mkdirat, mknodat], "dpo", |k, c| files::create(k, c, At(1))),
@@ -201,13 +205,14 @@ const LEGACY: &[Syscall] = &[
     native(legacy![getdents, signalfd], "dxl"),
     native(legacy![readlink], "pxl"),
     native(legacy![access], "po"),
-    handle(legacy![chmod], "po", |k, c| attributes::change(k, c, Path)).since(1),
-    handle(legacy![chown], "pdd", |k, c| attributes::change(k, c, Path)).since(1),
-    handle(legacy![lchown], "pdd", |k, c| attributes::change(k, c, Link)).since(1),
-    handle(legacy![utime], "px", attributes::utime).since(1),
-    handle(legacy![utimes], "px", |k, c| attributes::utimes(k, c, Path, c.args[1])).since(1),
+    handle(legacy![chmod], "po", |k, c| attributes::change(k, c, Path)).for_file_times(),
+    handle(legacy![chown], "pdd", |k, c| attributes::change(k, c, Path)).for_file_times(),
+    handle(legacy![lchown], "pdd", |k, c| attributes::change(k, c, Link)).for_file_times(),
+    handle(legacy![utime], "px", attributes::utime).for_file_times(),
+    handle(legacy![utimes], "px", |k, c| attributes::utimes(k, c, Path, c.args[1]))
+        .for_file_times(),
     handle(legacy![futimesat], "dpx", |k, c| attributes::utimes(k, c, Relative(0), c.args[2]))
-        .since(1),
+        .for_file_times(),
     handle(legacy![open], "px", |k, c| files::open(k, c, Cwd(0)))
         .when(HasAnyFlag(1, O_CREAT | O_TRUNC)),
     handle(legacy![creat], "po", files::creat),

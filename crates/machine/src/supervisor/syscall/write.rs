@@ -134,7 +134,7 @@ fn send_to_service(
 pub(super) fn sendfile(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [output, input, offset, count, ..] = call.args;
     let (output, input) = (descriptor(kernel, call, output)?, descriptor(kernel, call, input)?);
-    if kernel.revision == 0 && (!is_stream(&output) || output.is_blocking()?) {
+    if !kernel.behavior.allows_blocking_sendfile && (!is_stream(&output) || output.is_blocking()?) {
         return Err(kernel.effects.deny("a blocking sendfile", Errno::INVAL).into());
     }
     if !input.kind().is_file() || kernel.metadata.is_proc(input.stat.st_dev) {

@@ -1,0 +1,80 @@
+//! The differences between machine revisions.
+//!
+//! Almost any change to the simulation alters digests, so a saved run replays with the revision
+//! that it was recorded with. This is the only place that says what a revision number means. To
+//! change the simulation, add a field here and enable it from the next
+//! [`REVISION`](crate::wire::REVISION).
+
+/// The features of a simulated machine. The latest revision enables all of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Behavior {
+    /// Programs can list network interfaces through netlink, `ioctl` and `/proc/net/dev`.
+    pub has_network_interfaces: bool,
+    /// The TCP keepalive and timeout options are validated, have defaults and take effect.
+    pub has_tcp_timers: bool,
+    /// An accepted socket inherits its listener's options.
+    pub inherits_socket_options: bool,
+    /// Sockets with `SO_REUSEPORT` can bind to the same port.
+    pub shares_ports: bool,
+    /// Loopback traffic arrives before the next system call instead of at the end of the turn.
+    pub delivers_loopback_immediately: bool,
+    /// A thread is delayed if it retries a failing connection in a tight loop.
+    pub paces_failed_connections: bool,
+    /// A socket can connect again after a failed attempt.
+    pub reuses_failed_sockets: bool,
+    /// A blocking `connect` respects `SO_SNDTIMEO`.
+    pub times_out_connect: bool,
+    /// Programs can send DNS queries, so that a warning can name the unknown host.
+    pub accepts_dns_queries: bool,
+    /// Files have separate access, modification and change times, which programs can set.
+    pub tracks_file_times: bool,
+    /// `sendfile` is not limited to non-blocking streams.
+    pub allows_blocking_sendfile: bool,
+    /// `msync` syncs the files in its address range instead of the whole disk.
+    pub syncs_only_mapped_files: bool,
+    /// Signals such as `SIGSTOP` and `SIGCONT` stop and resume processes.
+    pub has_job_control: bool,
+    /// A connection to another machine times out if its data is not acknowledged.
+    pub tracks_tcp_acks: bool,
+    /// After the ephemeral ports wrap around, new connections skip those still in use.
+    pub skips_ports_in_use: bool,
+    /// Unchanged files keep their times when the wall clock jumps.
+    pub pins_initial_file_time: bool,
+    /// The supervisor handles `stat` itself where it can, without resuming the thread.
+    pub stats_in_supervisor: bool,
+    /// After a signal to one process, only that process is checked for its effects.
+    pub checks_only_signal_target: bool,
+    /// A preset's disk is initialized on a separate machine and cached.
+    pub caches_preset_disks: bool,
+    /// Python bytecode is cached between runs.
+    pub caches_bytecode: bool,
+}
+
+impl Behavior {
+    /// Returns the behavior of machines with the given revision.
+    pub const fn of(revision: u32) -> Self {
+        Self {
+            has_network_interfaces: revision >= 1,
+            has_tcp_timers: revision >= 1,
+            inherits_socket_options: revision >= 1,
+            shares_ports: revision >= 1,
+            delivers_loopback_immediately: revision >= 1,
+            paces_failed_connections: revision >= 1,
+            reuses_failed_sockets: revision >= 1,
+            times_out_connect: revision >= 1,
+            accepts_dns_queries: revision >= 1,
+            tracks_file_times: revision >= 1,
+            allows_blocking_sendfile: revision >= 1,
+            syncs_only_mapped_files: revision >= 1,
+            has_job_control: revision >= 1,
+            tracks_tcp_acks: revision >= 2,
+            skips_ports_in_use: revision >= 2,
+            pins_initial_file_time: revision >= 2,
+            stats_in_supervisor: revision >= 2,
+            checks_only_signal_target: revision >= 2,
+            caches_preset_disks: revision >= 2,
+            caches_bytecode: revision >= 2,
+        }
+    }
+}
