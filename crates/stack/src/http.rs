@@ -1,15 +1,17 @@
 //! Whole HTTP/1 messages, for the code that sends, answers or looks inside them. The decoder in
 //! protocol/http.rs keeps only a summary of each message.
 //!
-//! READ NEXT   http/message.rs → route.rs → content.rs
+//! Both use `framing.rs` to find the end of a body. Start reading at `message.rs`.
 
 mod content;
+mod framing;
 mod message;
 mod route;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use content::{Body, Content, expand, expand_url, placeholders};
+pub(crate) use framing::{Framing, HEADERS_MAX, is_bodiless};
 pub(crate) use message::{Message, Reader};
 pub(crate) use route::Route;
 

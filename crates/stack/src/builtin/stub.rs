@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::generated;
 use crate::backend::{Event, Packet};
 use crate::config::{Received, Stub, System, Target};
-use crate::http::{Message, Reader};
+use crate::http::{Message, Reader, is_bodiless};
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::record::bare;
 
@@ -204,7 +204,7 @@ impl Response {
         let Self { status, headers, body, is_replayed } = self;
         let reason = if *status < 400 { "OK" } else { "Error" };
         let replayed = if *is_replayed { "Idempotent-Replayed: true\r\n" } else { "" };
-        let body = if request.method == "HEAD" || [204, 304].contains(status) { "" } else { body };
+        let body = if is_bodiless(&request.method, *status) { "" } else { body };
         format!("HTTP/1.1 {status} {reason}\r\n{headers}{replayed}\r\n{body}").into()
     }
 }

@@ -5,7 +5,8 @@ use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 use splitbrain_check::show::visible::shown;
 
-const HEADERS_MAX: usize = 128;
+use super::framing::{Framing, HEADERS_MAX, is_bodiless};
+
 const MESSAGE_MAX: usize = 16 << 20;
 
 /// A request has no status, and a response has no method or target.
@@ -25,7 +26,7 @@ pub(crate) struct Reader {
     request_method: Option<String>,
     buffer: Vec<u8>,
     /// The message whose body is still arriving.
-    partial: Option<Message>,
+    partial: Option<(Message, Framing)>,
     is_closed: bool,
 }
 
@@ -116,21 +117,24 @@ impl Reader {
 
     /// Returns true once for each request whose sender is waiting for `100 Continue`.
     pub(crate) fn take_expectation(&mut self) -> bool {
-        let headers = self.partial.as_mut().map(|it| &mut it.headers);
+        let headers = self.partial.as_mut().map(|(message, _)| &mut message.headers);
         headers.is_some_and(|all| all.extract_if(.., |it| it.0 == "expect").count() > 0)
     }
 
     /// The next complete message. After an error, the rest of the stream cannot be read.
     pub(crate) fn next(&mut self) -> Result<Option<Message>, String> {
-        if self.buffer.len() + self.partial.as_ref().map_or(0, |it| it.body.len()) > MESSAGE_MAX {
+        if self.buffer.len() + self.partial.as_ref().map_or(0, |it| it.0.body.len()) > MESSAGE_MAX {
             return Err(format!("the message is larger than {} MiB", MESSAGE_MAX >> 20));
         }
         while self.partial.is_none() {
             let head = self.read_head().map_err(|why| format!("it is not HTTP/1: {why}"))?;
             let Some(head) = head else { return Ok(None) };
-            self.partial = Some(head).filter(|it| !(100..200).contains(&it.status));
+            if !(100..200).contains(&head.status) {
+                let framing = self.framing(&head)?;
+                self.partial = Some((head, framing));
+            }
         }
-        Ok(if self.read_body()? { self.partial.take() } else { None })
+        Ok(if self.read_body()? { self.partial.take().map(|(message, _)| message) } else { None })
     }
 
     fn read_head(&mut self) -> Result<Option<Message>, httparse::Error> {
@@ -156,49 +160,29 @@ impl Reader {
         Ok(Some(message))
     }
 
+    fn framing(&self, head: &Message) -> Result<Framing, &'static str> {
+        Ok(match (&self.request_method, head.header("content-length")) {
+            (Some(method), _) if is_bodiless(method, head.status) => Framing::COMPLETE,
+            _ if head.header("transfer-encoding").is_some() => Framing::Chunk(0),
+            (_, Some(length)) => {
+                Framing::Length(length.parse().map_err(|_| "its Content-Length is not a number")?)
+            }
+            (Some(_), None) => Framing::UntilClose,
+            (None, None) => Framing::COMPLETE,
+        })
+    }
+
     /// Returns whether the body is complete.
     fn read_body(&mut self) -> Result<bool, String> {
-        let Some(message) = &mut self.partial else { return Ok(false) };
-        if self.request_method.as_deref() == Some("HEAD") || [204, 304].contains(&message.status) {
-            return Ok(true);
+        let Some((message, framing)) = &mut self.partial else { return Ok(false) };
+        let mut offset = 0;
+        while let (consumed @ 1.., content) =
+            framing.consume(&self.buffer[offset..]).map_err(|_| "it has an invalid chunk size")?
+        {
+            message.body.extend_from_slice(content);
+            offset += consumed;
         }
-        if message.header("transfer-encoding").is_some() {
-            return read_chunks(&mut self.buffer, &mut message.body);
-        }
-        let length = match message.header("content-length") {
-            Some(length) => length.parse().map_err(|_| "its Content-Length is not a number")?,
-            None if self.request_method.is_none() => 0,
-            None if self.is_closed => self.buffer.len(),
-            None => return Ok(false),
-        };
-        let is_complete = self.buffer.len() >= length;
-        if is_complete {
-            message.body = self.buffer.drain(..length).collect();
-        }
-        Ok(is_complete)
+        self.buffer.drain(..offset);
+        Ok(*framing == Framing::COMPLETE || *framing == Framing::UntilClose && self.is_closed)
     }
-}
-
-/// Moves the complete chunks into the body. Returns whether the last one has arrived.
-fn read_chunks(buffer: &mut Vec<u8>, body: &mut Vec<u8>) -> Result<bool, String> {
-    let mut offset = 0;
-    let is_complete = loop {
-        let rest = &buffer[offset..];
-        let parsed =
-            httparse::parse_chunk_size(rest).map_err(|_| "it has an invalid chunk size")?;
-        let Status::Complete((start, size)) = parsed else { break false };
-        if size == 0 {
-            let trailers = rest.windows(4).position(|it| it == b"\r\n\r\n");
-            offset += trailers.map_or(0, |it| it + 4);
-            break trailers.is_some();
-        }
-        let end = start + usize::try_from(size).map_or(MESSAGE_MAX, |it| it.min(MESSAGE_MAX));
-        if rest.len() < end + 2 {
-            break false;
-        }
-        body.extend_from_slice(&rest[start..end]);
-        offset += end + 2;
-    };
-    buffer.drain(..offset);
-    Ok(is_complete)
 }

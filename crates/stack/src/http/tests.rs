@@ -55,3 +55,20 @@ fn values_survive_a_round_trip_through_every_part_of_a_request() {
         assert_eq!(request.field("header.X"), None);
     }
 }
+
+#[test]
+fn a_route_matches_whole_segments() {
+    let route = Route::parse("POST /orders/{id}/pay").unwrap();
+    for (method, target, expected) in [
+        ("POST", "/orders/7/pay", true),
+        ("POST", "/orders/7/pay/?next=/a", true),
+        ("PUT", "/orders/7/pay", false),
+        ("POST", "/orders/pay", false),
+        ("POST", "/orders/7/payment", false),
+        ("POST", "/orders/7/pay/now", false),
+    ] {
+        let request =
+            Message { method: method.into(), target: target.into(), ..Message::default() };
+        assert_eq!(route.matches(&request), expected, "{method} {target}");
+    }
+}

@@ -1,18 +1,18 @@
 //! HTTP/1, with the message framing of RFC 9112.
 //!
-//! RULES       A request is emitted after its body, and a response after its headers.
-//!             A fault that delays those bytes therefore delays what the receiver acts on.
+//! A request is emitted after its body, and a response after its headers. A fault that delays those
+//! bytes therefore delays what the receiver acts on.
 
 use std::collections::VecDeque;
 
 use httparse::{EMPTY_HEADER, Header, Status};
 
-use super::decoder::Protocol;
 use super::decoder::{
-    CallClass, Consumed, DecodeError, Decoder, Outcome, ProtocolEvent, Request, Response, TEXT_MAX,
+    CallClass, Consumed, DecodeError, Decoder, Excerpt, Outcome, Protocol, ProtocolEvent, Request,
+    Response, StreamId, TEXT_MAX, report_passwords, text_of,
 };
-use super::decoder::{Excerpt, StreamId, report_passwords, text_of};
 use super::signature::{Resource, Signature};
+use crate::http::{Framing, HEADERS_MAX, is_bodiless};
 use crate::ids::Side;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
@@ -21,8 +21,6 @@ pub(super) const PROTOCOL: Protocol = Protocol {
     detect: |from, bytes| matches!((from, bytes), (Side::Caller, [b'A'..=b'Z', ..])),
     decoder: || Box::<Http>::default(),
 };
-
-const HEADERS_MAX: usize = 128;
 
 #[derive(Default)]
 pub(super) struct Http {
@@ -39,17 +37,8 @@ pub(super) struct Http {
 }
 
 struct Body {
-    /// The bytes remaining in the body, or in the current chunk and its CRLF.
-    left: u64,
-    state: State,
+    framing: Framing,
     content: Excerpt,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
-    Whole,
-    Chunks,
-    Trailers,
 }
 
 /// A request without its body.
@@ -97,45 +86,25 @@ fn is_blocking(headers: &[Header<'_>]) -> bool {
 }
 
 impl Body {
-    /// `default_length` applies if no header specifies one.
-    fn new(headers: &[Header<'_>], default_length: u64) -> Result<Self, DecodeError> {
+    /// `default` applies if no header specifies the framing.
+    fn new(headers: &[Header<'_>], default: Framing) -> Result<Self, DecodeError> {
         let coding = header(headers, "transfer-encoding").unwrap_or_default().to_lowercase();
-        let (state, left) = match header(headers, "content-length") {
-            _ if coding.ends_with("chunked") => (State::Chunks, 0),
-            Some(length) => (State::Whole, length.parse().map_err(|_| DecodeError)?),
-            None => (State::Whole, default_length),
+        let framing = match header(headers, "content-length") {
+            _ if coding.ends_with("chunked") => Framing::Chunk(0),
+            Some(length) => Framing::Length(length.parse().map_err(|_| DecodeError)?),
+            None => default,
         };
-        Ok(Self { left, state, content: Excerpt::default() })
+        Ok(Self { framing, content: Excerpt::default() })
     }
 
     fn is_complete(&self) -> bool {
-        self.state == State::Whole && self.left == 0
+        self.framing == Framing::COMPLETE
     }
 
     fn consume(&mut self, bytes: &[u8]) -> Consumed {
-        if self.left > 0 {
-            let length = usize::try_from(self.left).map_or(bytes.len(), |it| it.min(bytes.len()));
-            let content = self.left.saturating_sub(if self.state == State::Chunks { 2 } else { 0 });
-            let content = usize::try_from(content).map_or(length, |it| it.min(length));
-            self.content.push(&bytes[..content]);
-            self.left -= length as u64;
-            return Ok(length);
-        }
-        if self.state == State::Trailers {
-            let length = bytes.iter().position(|it| *it == b'\n').map_or(0, |at| at + 1);
-            self.state = if matches!(length, 1 | 2) { State::Whole } else { State::Trailers };
-            return Ok(length);
-        }
-        let Status::Complete((length, size)) =
-            httparse::parse_chunk_size(bytes).map_err(|_| DecodeError)?
-        else {
-            return Ok(0);
-        };
-        match size {
-            0 => self.state = State::Trailers,
-            _ => self.left = size.saturating_add(2),
-        }
-        Ok(length)
+        let (consumed, content) = self.framing.consume(bytes).map_err(|_| DecodeError)?;
+        self.content.push(content);
+        Ok(consumed)
     }
 }
 
@@ -150,7 +119,8 @@ impl Http {
         let request = request(method, target, head.headers, events);
         self.pending.push_back(request.signature.verb.clone());
         self.awaits_continue = header(head.headers, "expect").is_some();
-        (self.request, self.request_body) = (Some(request), Some(Body::new(head.headers, 0)?));
+        self.request_body = Some(Body::new(head.headers, Framing::COMPLETE)?);
+        self.request = Some(request);
         Ok(length)
     }
 
@@ -172,10 +142,11 @@ impl Http {
         }
         let method = self.pending.pop_front().ok_or(DecodeError)?;
         self.is_upgraded = code == 101 || method == "CONNECT" && code < 300;
-        let is_empty = self.is_upgraded || method == "HEAD" || [204, 304].contains(&code);
-        let body = if is_empty { Body::new(&[], 0)? } else { Body::new(head.headers, u64::MAX)? };
+        if !self.is_upgraded && !is_bodiless(&method, code) {
+            let body = Body::new(head.headers, Framing::UntilClose)?;
+            self.response = (!body.is_complete()).then(|| (code.to_string(), body));
+        }
         events.push(ProtocolEvent::Response(response));
-        self.response = Some((code.to_string(), body)).filter(|it| !it.1.is_complete());
         Ok(length)
     }
 }
@@ -186,10 +157,7 @@ impl Decoder for Http {
     }
 
     fn is_mid_response(&self) -> bool {
-        // A body without a length ends with its connection.
-        self.response
-            .as_ref()
-            .is_some_and(|(_, body)| body.left.saturating_add(body.content.size) < u64::MAX)
+        self.response.as_ref().is_some_and(|(_, body)| body.framing != Framing::UntilClose)
     }
 
     fn request(&mut self, bytes: &[u8], events: &mut Vec<ProtocolEvent>) -> Consumed {
