@@ -53,7 +53,7 @@ impl Log {
 }
 
 /// How likely a line is to explain a failure.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Severity {
     MentionsError,
     ErrorLevel,
@@ -176,5 +176,37 @@ mod tests {
         );
         check(r#"{"s":"E","msg":"x"}|{"s":"I","error":"stop"}"#, r#"{"s":"E","msg":"x"}"#);
         check("listening|done", "");
+    }
+
+    #[test]
+    fn lines_are_ranked_by_severity() {
+        use Severity::{ErrorLevel, Exception, MentionsError};
+        for (line, expected) in [
+            ("TypeError: x", Some(Exception)),
+            ("  TypeError: x", None),
+            ("psycopg.errors.UniqueViolation: x", Some(Exception)),
+            ("panic: nil map", Some(Exception)),
+            ("12:00 ERROR no pool", Some(ErrorLevel)),
+            ("12:00 WARN no pool", None),
+            ("level=error", Some(ErrorLevel)),
+            ("level=info errors=0", Some(MentionsError)),
+            (r#"{"level":50}"#, Some(ErrorLevel)),
+            (r#"{"level":40}"#, None),
+        ] {
+            assert_eq!(severity(line), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn only_unhandled_errors_end_a_thread() {
+        for (line, expected) in [
+            ("Exception in thread Thread-1:", true),
+            ("Exception in callback f()", false),
+            ("ERROR:asyncio:Task exception was never retrieved", true),
+            ("thread 'worker' panicked at a.rs:1:2:", true),
+            ("thread 'worker' started", false),
+        ] {
+            assert_eq!(is_thread_death(line), expected, "{line}");
+        }
     }
 }

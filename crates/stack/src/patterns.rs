@@ -1,9 +1,9 @@
 //! Learns which segments of paths and keys are IDs, so that `/orders/abc` becomes `/orders/*`.
 //!
-//! PROBLEM     If an ID is taken for a name, its call never recurs and no fault can target it.
-//! IDEA        Compare all values seen after the same prefix. Names recur, within a run and across
-//!             runs, while IDs keep being replaced by new ones.
-//! CAVEATS     Where there is too little variation to tell, a segment with digits counts as an ID.
+//! If an ID is mistaken for a name, its call never recurs and no fault can target it. We therefore
+//! compare all values seen after the same prefix. Names recur, within a run and across runs, while
+//! IDs keep being replaced by new ones. Where there is too little variation to tell, a segment with
+//! digits counts as an ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -158,5 +158,44 @@ mod tests {
         check(&[&"/oauth2 /s3 ".repeat(5)], "/s3", "/s3");
         check(&[&"/user1 /user2 ".repeat(5)], "/user1", "/*");
         check(&[], "/api/v1/users/7/charge", "/api/v1/users/*/charge");
+    }
+
+    #[test]
+    fn without_evidence_only_short_words_and_versions_are_names() {
+        for (segment, expected) in [
+            ("order-items_all.json", true),
+            ("order-items_all.jsonl", false),
+            ("v9", true),
+            ("v10", false),
+            ("s3", false),
+        ] {
+            assert_eq!(is_word(segment), expected, "{segment}");
+        }
+    }
+
+    #[test]
+    fn each_threshold_separates_names_from_ids() {
+        let distinct = |count| {
+            String::from_iter(('a'..='z').chain('A'..='Z').take(count).map(|it| format!("/{it} ")))
+        };
+        for (run, path, expected) in [
+            // The number of short-lived values.
+            (distinct(7), "/a", "/a"),
+            (distinct(8), "/a", "/*"),
+            // A value is short-lived if it spans less than a third of the run.
+            (distinct(11).replace("/e", "/a /e"), "/a", "/a"),
+            (distinct(12).replace("/e", "/a /e"), "/a", "/*"),
+            // The number of recurring values.
+            (distinct(29).repeat(2), "/a", "/a"),
+            (distinct(30).repeat(2), "/a", "/*"),
+            // Among that many, a name must be three times as frequent as the average.
+            (distinct(30).repeat(2) + &"/a ".repeat(5), "/a", "/a"),
+            (distinct(30).repeat(2) + &"/a ".repeat(4), "/a", "/*"),
+            // The number of digits in a name.
+            ("/s3 /base64 ".repeat(5), "/base64", "/base64"),
+            ("/s3 /sha256 ".repeat(5), "/sha256", "/*"),
+        ] {
+            check(&[&run], path, expected);
+        }
     }
 }

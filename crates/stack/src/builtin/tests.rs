@@ -39,7 +39,11 @@ fn an_operation_fails_only_if_no_attempt_can_have_taken_effect() {
     for (statuses, end) in [
         (&[201][..], End::Ok),
         (&[0, 503, 302], End::Ok),
+        (&[399], End::Ok),
+        (&[400], End::Failed),
+        (&[408, 408, 408], End::Unknown),
         (&[409], End::Failed),
+        (&[499], End::Failed),
         (&[429, 429, 429], End::Failed),
         (&[0, 409], End::Unknown),
         (&[500, 500, 500], End::Unknown),

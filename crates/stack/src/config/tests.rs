@@ -131,3 +131,35 @@ fn every_preset_can_be_configured() {
         assert!(templates.all(|it| !it.fill(&|_| "X".into()).contains('$')), "{}", preset.title);
     }
 }
+
+#[test]
+fn a_machine_must_listen_only_if_something_uses_its_port() {
+    for (machine, client, expected) in [
+        ("'x'", "x", false),
+        ("'x {app}'", "x", false),
+        ("'x {{port}}'", "x", false),
+        ("'x {port}'", "x", true),
+        ("{ run = 'x', port = 80 }", "x", true),
+        ("{ run = 'x', publish = 80 }", "x", true),
+        ("'x'", "x {worker.host}", true),
+    ] {
+        let text =
+            format!("machines = {{ worker = {machine}, app = 'x' }}\nclients.c = '{client}'");
+        assert_eq!(parse(&text).unwrap().programs[ProgramId(0)].listens, expected, "{text}");
+    }
+}
+
+#[test]
+fn presets_are_ready_only_once_they_accept_clients() {
+    for (name, line, expected) in [
+        ("postgres", "database system is ready to accept connections", true),
+        ("postgres", "database system is ready to accept read-only connections", true),
+        ("postgres", "the database system is not yet accepting connections", false),
+        ("redis", "Ready to accept connections tcp", true),
+        ("redis", "Server initialized", false),
+        ("mysql", "/usr/sbin/mysqld: ready for connections.", true),
+        ("mysql", "X Plugin ready for connections.", false),
+    ] {
+        assert_eq!(line.contains(&presets::Preset::named(name).unwrap().ready), expected, "{line}");
+    }
+}

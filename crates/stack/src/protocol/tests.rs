@@ -1,5 +1,6 @@
 //! Conversations in each protocol, split into packets of various sizes.
 
+mod classification;
 mod http2;
 mod mysql;
 mod postgres;

@@ -102,3 +102,27 @@ fn secrets_are_redacted_in_place_and_everywhere_else() {
     check("password=password token='token'", "***=*** ***='***'");
     check("http://10.0.0.1:8080/a", "http://10.0.0.1:8080/a");
 }
+
+#[test]
+fn only_the_name_of_a_secret_makes_a_field_secret() {
+    use super::Secrecy::{All, None, Texts};
+    for (name, expected) in [
+        ("password_hash", All),
+        ("password_changed_at", None),
+        ("DB_PASS", All),
+        ("bypass", None),
+        ("apiKey", Texts),
+        ("idempotency_key", None),
+        ("unlock_token", Texts),
+        ("lock_token", None),
+    ] {
+        assert_eq!(super::field_secrecy(name), expected, "{name}");
+    }
+}
+
+#[test]
+fn short_secrets_and_keywords_are_not_redacted_elsewhere() {
+    check("pwd=abc abc", "pwd=*** abc");
+    check("pwd=abcd abcd", "pwd=*** ***");
+    check("pwd=null null", "pwd=*** null");
+}

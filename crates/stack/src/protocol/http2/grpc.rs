@@ -107,3 +107,46 @@ pub(super) fn status(trailers: &[Header<'_>]) -> Option<Response> {
     let text = format!("{name} {}", text_of(&Vec::from_iter(percent_decode_str(&message))));
     Some(Response { code: Some(name.into()), ..Response::new(text.trim_end().into(), outcome) })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn methods_are_classified_by_their_first_word() {
+        use CallClass::{Read, Write};
+        for (path, class, is_blocking) in [
+            ("/a.B/Get", Read, false),
+            ("/a.B/GetOrder", Read, false),
+            ("/a.B/GetOrCreateCart", Write, false),
+            ("/a.B/FindAndModify", Write, false),
+            ("/a.B/Readmit", Write, false),
+            ("/a.B/ListOrders", Read, false),
+            ("/a.B/Listen", Read, true),
+            ("/a.B/WatchlistAdd", Write, false),
+            ("/a.B/Check", Write, false),
+            ("/grpc.health.v1.Health/Check", Read, false),
+        ] {
+            let request = Method::new(path).request("gRPC");
+            assert_eq!((request.class, request.is_blocking), (class, is_blocking), "{path}");
+        }
+    }
+
+    #[test]
+    fn statuses_have_outcomes() {
+        use Outcome::{Failed, Rejected, Success};
+        for (code, expected) in [
+            ("0", Success),
+            ("4", Failed),
+            ("5", Rejected),
+            ("12", Rejected),
+            ("13", Failed),
+            ("16", Rejected),
+            ("17", Failed),
+            ("x", Failed),
+        ] {
+            let trailers = [Header { name: "grpc-status", value: code.as_bytes() }];
+            assert_eq!(status(&trailers).unwrap().outcome, expected, "{code}");
+        }
+    }
+}
