@@ -133,6 +133,12 @@ impl Response {
     pub(crate) fn new(text: String, outcome: Outcome) -> Self {
         Self { stream: StreamId::default(), text, outcome, code: None, rows: None }
     }
+
+    /// An error from a database or broker. Unless the server has failed, it is a rejection.
+    pub(super) fn error(message: &str, code: Option<String>, has_failed: bool) -> Self {
+        let outcome = if has_failed { Outcome::Failed } else { Outcome::Rejected };
+        Self { code, ..Self::new(format!("error: {message}"), outcome) }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -206,10 +212,12 @@ pub(super) fn text_of(bytes: &[u8]) -> String {
     let text = head.utf8_chunks().next().map_or("", |chunk| chunk.valid());
     let lost = head.len() - text.len();
     let is_cut = head.len() < bytes.len();
-    if lost > if is_cut { 3 } else { 0 }
-        || text.contains(|it: char| it.is_control() && !it.is_whitespace())
-    {
+    if lost > if is_cut { 3 } else { 0 } || !is_printable(text) {
         return format!("({} bytes)", bytes.len());
     }
     Vec::from_iter(text.split_whitespace()).join(" ") + if is_cut { "…" } else { "" }
+}
+
+pub(super) fn is_printable(text: &str) -> bool {
+    !text.contains(|it: char| it.is_control() && !it.is_whitespace())
 }

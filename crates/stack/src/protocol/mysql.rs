@@ -24,7 +24,7 @@ use super::decoder::{
 use super::signature::Signature;
 use super::sql::Transaction;
 use crate::ids::Side;
-use crate::secrets::{Secrecy, field_secrecy};
+use crate::secrets::Secrecy;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "mysql",
@@ -211,8 +211,7 @@ impl Mysql {
         events: &mut Vec<ProtocolEvent>,
     ) -> (Request, Reply) {
         let query = &statement.query;
-        let secrecy =
-            values.iter().flatten().map(|it| field_secrecy(it)).fold(query.secrecy, Ord::max);
+        let secrecy = query.secrecy_with(values);
         if secrecy == Secrecy::All {
             report_passwords(&query.unredacted(values).replace('`', ""), events);
         }

@@ -1,8 +1,8 @@
 //! The PostgreSQL protocol, version 3.
 //!
-//! IDEA        A request is a simple query, or a batch of messages ending in `Sync` or `Flush`.
-//!             This file decodes the client's messages, for which the library has no parser.
-//! READ NEXT   postgres/pipeline.rs → reply.rs → values.rs
+//! A request is a simple query, or a batch of messages ending in `Sync` or `Flush`. This file
+//! decodes the client's messages, for which the library has no parser. `pipeline` matches the
+//! server's messages to them, and `reply` summarizes each response.
 
 mod pipeline;
 mod reply;
@@ -25,7 +25,7 @@ use super::signature::Signature;
 use super::sql::Transaction;
 use super::v1;
 use crate::ids::Side;
-use crate::secrets::{Secrecy, field_secrecy};
+use crate::secrets::Secrecy;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "postgres",
@@ -168,9 +168,7 @@ impl Postgres {
     ) -> Portal {
         let query = &statement.query;
         self.v1.add_sql(query.v1.clone());
-        // In a table of settings, the name of a password is itself a value.
-        let secrecy =
-            values.iter().flatten().map(|it| field_secrecy(it)).fold(query.secrecy, Ord::max);
+        let secrecy = query.secrecy_with(values);
         if secrecy == Secrecy::All {
             report_passwords(&query.unredacted(values), events);
         }

@@ -4,6 +4,7 @@ mod builtins;
 mod classify;
 mod literals;
 mod mysql;
+mod rows;
 #[cfg(test)]
 mod tests;
 mod transaction;
@@ -11,28 +12,19 @@ mod transaction;
 use classify::Syntax;
 pub(super) use classify::{Effect, Statement};
 use literals::{Piece, pieces};
+use rows::literal;
+pub(super) use rows::{Column, Rows};
 pub(super) use transaction::Transaction;
 
 use super::decoder::{CallClass, TEXT_MAX};
 use super::v1;
-use crate::secrets::{HIDDEN, Secrecy, secrecy};
+use crate::secrets::{HIDDEN, Secrecy, field_secrecy, secrecy};
 
 pub(super) struct Query {
     pub(super) statements: Vec<Statement>,
     pub(super) v1: v1::Kind,
     pub(super) secrecy: Secrecy,
     text: String,
-}
-
-/// Formats a value as a SQL literal, or redacts it.
-pub(super) fn literal(value: Option<&str>, secrecy: Secrecy) -> String {
-    let is_number = |text: &str| text.replacen(['.', '-'], "", 2).parse::<u128>().is_ok();
-    match (value, secrecy) {
-        (None, _) => "NULL".into(),
-        (Some(number), Secrecy::None | Secrecy::Texts) if is_number(number) => number.into(),
-        (Some(text), Secrecy::None) => format!("'{text}'"),
-        (Some(_), _) => HIDDEN.into(),
-    }
 }
 
 impl Query {
@@ -50,15 +42,20 @@ impl Query {
         let (sql, mut line) = (String::from_utf8_lossy(bytes), v1::one_line(bytes));
         let (v1, mentioned) = (v1::sql(&line), secrecy(&sql));
         // Comments use the word "token" too freely to justify hiding every value.
-        let secrecy = if mentioned == Secrecy::Texts { code_secrecy(&sql) } else { mentioned };
+        let secrecy =
+            if mentioned == Secrecy::Texts { secrecy(&uncommented(&sql)) } else { mentioned };
         if mentioned != Secrecy::None && line.contains("--") {
             // On one line, a comment has no end, and an apostrophe in it would start a string.
-            let code = pieces(&sql).map(|it| if it.0 == Piece::Comment { " " } else { it.1 });
-            line = v1::one_line(String::from_iter(code).as_bytes());
+            line = v1::one_line(uncommented(&sql).as_bytes());
         }
         let statements =
             literals::normalize(&sql).into_iter().map(|it| classify::cached(it, syntax)).collect();
         Self { statements, v1, secrecy, text: without_columns(&without_preamble(&line)) }
+    }
+
+    /// The secrecy once these values are bound. In a settings table, a password's name is a value.
+    pub(super) fn secrecy_with(&self, values: &[Option<String>]) -> Secrecy {
+        values.iter().flatten().map(|value| field_secrecy(value)).fold(self.secrecy, Ord::max)
     }
 
     /// The start of the query, with these values in place of `$1`, `$2`, ...
@@ -91,11 +88,8 @@ impl Query {
     }
 }
 
-/// The secrecy of a query without its comments.
-fn code_secrecy(sql: &str) -> Secrecy {
-    secrecy(&String::from_iter(
-        pieces(sql).map(|it| if it.0 == Piece::Comment { " " } else { it.1 }),
-    ))
+fn uncommented(sql: &str) -> String {
+    pieces(sql).map(|(piece, source)| if piece == Piece::Comment { " " } else { source }).collect()
 }
 
 /// Omits leading statements such as `BEGIN` and `SET`, which many queries share.

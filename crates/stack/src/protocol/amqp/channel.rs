@@ -196,17 +196,13 @@ impl Channel {
                 self.respond("empty", events);
             }
             Method::Settle { tag, multiple, verb } => {
-                let response = match verb {
-                    "ACK" => Response::new("confirmed".into(), Outcome::Success),
-                    _ => Response::new("nacked".into(), Outcome::Rejected),
+                let (text, outcome) = match verb {
+                    "ACK" => ("confirmed", Outcome::Success),
+                    _ => ("nacked", Outcome::Rejected),
                 };
-                for tag in
-                    Vec::from_iter(self.unconfirmed.extract_if(tags(tag, multiple), |_| true))
-                {
-                    events.push(ProtocolEvent::Response(Response {
-                        stream: self.stream(tag),
-                        ..response.clone()
-                    }));
+                let settled = self.unconfirmed.extract_if(tags(tag, multiple), |_| true);
+                for tag in Vec::from_iter(settled) {
+                    events.push(self.response(tag, text, outcome));
                 }
             }
             _ => {}
@@ -215,12 +211,10 @@ impl Channel {
 
     fn on_publish(&mut self, request: Request, events: &mut Vec<ProtocolEvent>) {
         let Mode::Confirm { published } = self.mode else { return self.write(request, events) };
-        self.mode = Mode::Confirm { published: published + 1 };
-        self.unconfirmed.insert(published + 1);
-        events.push(ProtocolEvent::Request(Request {
-            stream: self.stream(published + 1),
-            ..request
-        }));
+        let tag = published + 1;
+        self.mode = Mode::Confirm { published: tag };
+        self.unconfirmed.insert(tag);
+        events.push(ProtocolEvent::Request(Request { stream: self.stream(tag), ..request }));
     }
 
     fn on_delivery(
@@ -269,8 +263,12 @@ impl Channel {
     fn respond(&mut self, text: &str, events: &mut Vec<ProtocolEvent>) {
         let Some(pending) = self.pending.checked_sub(1) else { return };
         self.pending = pending;
-        let response = Response::new(text.into(), Outcome::Success);
-        events.push(ProtocolEvent::Response(Response { stream: self.stream(0), ..response }));
+        events.push(self.response(0, text, Outcome::Success));
+    }
+
+    fn response(&self, tag: u64, text: &str, outcome: Outcome) -> ProtocolEvent {
+        let stream = self.stream(tag);
+        ProtocolEvent::Response(Response { stream, ..Response::new(text.into(), outcome) })
     }
 
     fn cancel(&self, consumer: &str) -> Request {

@@ -2,7 +2,7 @@
 
 use bytes::Buf;
 
-use crate::protocol::decoder::{CallClass, Outcome, Response, take, text_of};
+use crate::protocol::decoder::{CallClass, Response, take, text_of};
 
 const CONNECTION: u16 = 10;
 const CHANNEL: u16 = 20;
@@ -209,9 +209,8 @@ impl<'a> Fields<'a> {
 
     fn error(&mut self, class: u16) -> Option<Response> {
         let reason = self.name()?;
-        let outcome = if class == CHANNEL { Outcome::Rejected } else { Outcome::Failed };
         let code = reason.split(' ').next().map(String::from);
-        Some(Response { code, ..Response::new(format!("error: {reason}"), outcome) })
+        Some(Response::error(&reason, code, class == CONNECTION))
     }
 
     fn password(&mut self) -> Option<String> {
@@ -253,4 +252,17 @@ impl<'a> Fields<'a> {
 fn route(exchange: &str, key: &str) -> String {
     let separator = if exchange.is_empty() || key.is_empty() { "" } else { ":" };
     [exchange, separator, key].concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn closing_a_channel_is_a_rejection_and_closing_the_connection_is_a_failure() {
+        use crate::protocol::decoder::Outcome::{Failed, Rejected};
+        for (class, expected) in [(CHANNEL, Rejected), (CONNECTION, Failed)] {
+            assert_eq!(Fields(b"\0\0\x02no").error(class).unwrap().outcome, expected);
+        }
+    }
 }

@@ -5,7 +5,7 @@
 
 use bytes::Buf;
 
-use crate::protocol::decoder::{TEXT_MAX, take, text_of};
+use crate::protocol::decoder::{TEXT_MAX, is_printable, take, text_of};
 
 const DEPTH_MAX: usize = 8;
 
@@ -52,13 +52,13 @@ fn field(bytes: &mut &[u8], depth: usize) -> Option<String> {
 }
 
 fn nested(bytes: &[u8], depth: usize) -> String {
-    let lacks = |test: fn(char) -> bool| str::from_utf8(bytes).is_ok_and(|it| !it.contains(test));
-    if !lacks(char::is_control)
+    let text = str::from_utf8(bytes).ok();
+    if text.is_none_or(|it| it.contains(char::is_control))
         && depth < DEPTH_MAX
         && let (fields, true) = fields(bytes, depth + 1)
     {
         format!("{{{fields}}}")
-    } else if lacks(|it| it.is_control() && !it.is_whitespace()) {
+    } else if text.is_some_and(is_printable) {
         format!("\"{}\"", text_of(bytes))
     } else {
         format!("({} bytes)", bytes.len())

@@ -7,9 +7,9 @@ use std::rc::Rc;
 use bytes::Buf;
 
 use super::values::{Type, length, string};
-use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, report_secret, take, text_of};
-use crate::protocol::sql::{Query, literal};
-use crate::secrets::{Secrecy, field_secrecy, secrecy};
+use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, take, text_of};
+use crate::protocol::sql::{Column, Query, Rows};
+use crate::secrets::Secrecy;
 
 /// Capabilities.
 const DEPRECATE_EOF: u64 = 1 << 24;
@@ -21,7 +21,6 @@ const CACHE_METADATA: u64 = 1 << 36;
 const MORE_RESULTS: u16 = 8;
 const CURSOR_EXISTS: u16 = 64;
 
-const COLUMNS_SHOWN: usize = 20;
 /// The errors for a full disk or table, a storage failure, too little memory, too many
 /// connections, a shutdown, an interrupted query and a killed connection.
 const FAILURES: [u16; 9] = [1021, 1114, 1030, 1037, 1041, 1040, 1053, 1317, 1927];
@@ -33,14 +32,7 @@ pub(super) struct Prepared {
     pub(super) types: RefCell<Vec<Type>>,
     /// The size of each parameter that was sent ahead of the next execution.
     pub(super) long_data: RefCell<BTreeMap<usize, usize>>,
-    columns: RefCell<Vec<Column>>,
-}
-
-struct Column {
-    kind: Type,
-    /// What its name means for the whole row.
-    secrecy: Secrecy,
-    is_password: bool,
+    columns: RefCell<Vec<Column<Type>>>,
 }
 
 /// The form of a command's response.
@@ -74,8 +66,8 @@ pub(super) struct Reply {
     expected: Expected,
     state: State,
     secrecy: Secrecy,
-    first_row: String,
-    returned: Option<u64>,
+    /// `None` unless the response has a result set.
+    rows: Option<Rows>,
     affected: u64,
     error: Option<Response>,
 }
@@ -95,20 +87,17 @@ impl Reply {
 
     pub(super) fn to(statement: Rc<Prepared>, expected: Expected, secrecy: Secrecy) -> Self {
         let state = if expected == Expected::Fetch { State::Rows } else { State::Header };
-        let (statement_id, status, awaits_file, first_row, returned, affected, error) =
-            Default::default();
         Self {
             statement,
-            statement_id,
-            status,
-            awaits_file,
+            statement_id: None,
+            status: None,
+            awaits_file: false,
             expected,
             state,
             secrecy,
-            first_row,
-            returned,
-            affected,
-            error,
+            rows: None,
+            affected: 0,
+            error: None,
         }
     }
 
@@ -158,13 +147,8 @@ impl Reply {
         let mut verbs = self.statement.query.statements.iter().map(|it| &*it.signature.verb);
         let counts_rows = self.expected != Expected::Prepare
             && verbs.any(|it| ["INSERT", "UPDATE", "DELETE", "REPLACE"].contains(&it));
-        let rows = self.returned.or(counts_rows.then_some(self.affected));
-        let text = match (self.returned, rows) {
-            (Some(1), _) => self.first_row,
-            (Some(count @ 2..), _) => format!("{count} rows: {} …", self.first_row),
-            (_, Some(count @ (0 | 2..))) => format!("{count} rows"),
-            _ => "ok".into(),
-        };
+        let rows = self.rows.as_ref().map(|it| it.count).or(counts_rows.then_some(self.affected));
+        let text = self.rows.unwrap_or_default().summary(rows);
         Response { rows, ..Response::new(text_of(text.as_bytes()), Outcome::Success) }
     }
 
@@ -188,7 +172,7 @@ impl Reply {
             }
             _ => {
                 let count = length(&mut body)?;
-                self.returned.get_or_insert(0);
+                self.rows.get_or_insert_default();
                 if capabilities & (CACHE_METADATA | OPTIONAL_METADATA) != 0 && body == [0] {
                     return Some(self.expect_definitions(0, eof));
                 }
@@ -217,20 +201,12 @@ impl Reply {
     }
 
     fn on_row(&mut self, body: &[u8], events: &mut Vec<ProtocolEvent>) {
-        *self.returned.get_or_insert(0) += 1;
-        let (is_first, columns) = (self.returned == Some(1), self.statement.columns.borrow());
-        if !is_first && !columns.iter().any(|it| it.is_password) {
-            return;
-        }
-        let read = if self.expected == Expected::Text { text_row } else { binary_row };
-        let values = read(body, &columns).unwrap_or_default();
-        for (_, value) in columns.iter().zip(&values).filter(|it| it.0.is_password) {
-            value.iter().for_each(|it| report_secret(it, events));
-        }
-        if is_first {
-            let secrecy = columns.iter().map(|it| it.secrecy).fold(self.secrecy, Ord::max);
-            let shown = values.iter().take(COLUMNS_SHOWN).map(|it| literal(it.as_deref(), secrecy));
-            self.first_row = Vec::from_iter(shown).join(", ");
+        let (rows, columns) = (self.rows.get_or_insert_default(), self.statement.columns.borrow());
+        if rows.add(&columns) {
+            let read = if self.expected == Expected::Text { text_row } else { binary_row };
+            let values = read(body, &columns).unwrap_or_default();
+            let value = |index: usize| values.get(index)?.clone();
+            rows.inspect(&columns, values.len(), value, self.secrecy, events);
         }
     }
 }
@@ -241,28 +217,22 @@ pub(super) fn error(body: &[u8]) -> Option<Response> {
     let code = body.try_get_u16_le().ok()?;
     let sqlstate = if body.starts_with(b"#") { take(&mut body, 6)? } else { b"" };
     let has_failed = FAILURES.contains(&code) || sqlstate.starts_with(b"#08");
-    let outcome = if has_failed { Outcome::Failed } else { Outcome::Rejected };
-    let response = Response::new(format!("error: {}", text_of(body)), outcome);
-    Some(Response { code: Some(code.to_string()), ..response })
+    Some(Response::error(&text_of(body), Some(code.to_string()), has_failed))
 }
 
-fn column(mut body: &[u8], capabilities: u64) -> Option<Column> {
+fn column(mut body: &[u8], capabilities: u64) -> Option<Column<Type>> {
     const UNSIGNED: u8 = 32;
     let [_catalog, _schema, _table_alias, _table, alias, name] =
         [(); 6].map(|()| string(&mut body));
     if capabilities & EXTENDED_METADATA != 0 {
         string(&mut body)?;
     }
-    let (fields, names) =
-        (string(&mut body)?.get(..8)?, [alias?, name?].map(String::from_utf8_lossy));
-    Some(Column {
-        kind: Type { code: fields[6], is_unsigned: fields[7] & UNSIGNED != 0 },
-        secrecy: names.iter().map(|it| secrecy(it)).max()?,
-        is_password: names.iter().any(|it| field_secrecy(it) == Secrecy::All),
-    })
+    let fields = string(&mut body)?.get(..8)?;
+    let kind = Type { code: fields[6], is_unsigned: fields[7] & UNSIGNED != 0 };
+    Some(Column::new(kind, &[&String::from_utf8_lossy(alias?), &String::from_utf8_lossy(name?)]))
 }
 
-fn text_row(mut body: &[u8], columns: &[Column]) -> Option<Vec<Option<String>>> {
+fn text_row(mut body: &[u8], columns: &[Column<Type>]) -> Option<Vec<Option<String>>> {
     let values = columns.iter().map(|_| match body {
         [0xfb, ..] => take(&mut body, 1).map(|_| None),
         _ => string(&mut body).map(|it| Some(text_of(it))),
@@ -271,7 +241,28 @@ fn text_row(mut body: &[u8], columns: &[Column]) -> Option<Vec<Option<String>>> 
 }
 
 /// The NULL bitmap follows a zero byte, and its first two bits are unused.
-fn binary_row(body: &[u8], columns: &[Column]) -> Option<Vec<Option<String>>> {
+fn binary_row(body: &[u8], columns: &[Column<Type>]) -> Option<Vec<Option<String>>> {
     let (nulls, mut body) = body.get(1..)?.split_at_checked((columns.len() + 2).div_ceil(8))?;
     (2..).zip(columns).map(|(bit, it)| it.kind.read_nullable(&mut body, nulls, bit)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_have_outcomes() {
+        for (code, rest, expected) in [
+            (1021_u16, "#HY000disk full", Outcome::Failed),
+            (1040, "too many connections", Outcome::Failed),
+            (1062, "#23000duplicate entry", Outcome::Rejected),
+            (1158, "#08S01read error", Outcome::Failed),
+            (1205, "#HY000lock wait timeout", Outcome::Rejected),
+            (1213, "#40001deadlock", Outcome::Rejected),
+            (1317, "#70100interrupted", Outcome::Failed),
+        ] {
+            let packet = [&[0xff][..], &code.to_le_bytes(), rest.as_bytes()].concat();
+            assert_eq!(error(&packet).unwrap().outcome, expected, "{rest}");
+        }
+    }
 }

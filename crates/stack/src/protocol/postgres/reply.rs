@@ -9,11 +9,10 @@ use fallible_iterator::FallibleIterator;
 use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, RowDescriptionBody};
 
 use super::values;
-use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, report_secret, text_of};
-use crate::protocol::sql::{Effect, Query, literal};
-use crate::secrets::{Secrecy, field_secrecy, secrecy};
+use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, text_of};
+use crate::protocol::sql::{Column, Effect, Query, Rows};
+use crate::secrets::Secrecy;
 
-const COLUMNS_SHOWN: usize = 20;
 /// The SQLSTATE classes for connection, resource, operator, system and internal errors.
 const FAILURES: [&str; 5] = ["08", "53", "57", "58", "XX"];
 
@@ -21,15 +20,8 @@ const FAILURES: [&str; 5] = ["08", "53", "57", "58", "XX"];
 pub(super) struct Prepared {
     pub(super) query: Query,
     pub(super) parameters: RefCell<Vec<u32>>,
-    pub(super) columns: RefCell<Vec<Column>>,
-}
-
-pub(super) struct Column {
-    oid: u32,
-    format: u16,
-    /// What its name means for the whole row.
-    secrecy: Secrecy,
-    is_password: bool,
+    /// Each column's type OID and format.
+    pub(super) columns: RefCell<Vec<Column<(u32, u16)>>>,
 }
 
 /// A statement with bound parameters.
@@ -43,8 +35,7 @@ pub(super) struct Portal {
 
 #[derive(Default)]
 pub(super) struct Reply {
-    first_row: String,
-    returned: u64,
+    rows: Rows,
     /// The last command tag, and the sum of the row counts in all tags.
     tag: String,
     counted: Option<u64>,
@@ -58,14 +49,9 @@ impl Prepared {
     }
 
     pub(super) fn describe(&self, body: &RowDescriptionBody) -> io::Result<()> {
-        let columns = body.fields().map(|it| {
-            Ok(Column {
-                oid: it.type_oid(),
-                format: it.format().cast_unsigned(),
-                secrecy: secrecy(it.name()),
-                is_password: field_secrecy(it.name()) == Secrecy::All,
-            })
-        });
+        let columns = body
+            .fields()
+            .map(|it| Ok(Column::new((it.type_oid(), it.format().cast_unsigned()), &[it.name()])));
         self.columns.replace(columns.collect()?);
         Ok(())
     }
@@ -97,30 +83,18 @@ impl Reply {
         row: &DataRowBody,
         events: &mut Vec<ProtocolEvent>,
     ) -> io::Result<()> {
-        self.returned += 1;
         let columns = portal.statement.columns.borrow();
-        if self.returned > 1 && !columns.iter().any(|it| it.is_password) {
+        if !self.rows.add(&columns) {
             return Ok(());
         }
         let ranges: Vec<_> = row.ranges().collect()?;
         let value = |index: usize| {
             let bytes = row.buffer().get(ranges.get(index)?.clone()?)?;
-            let (oid, format) = columns.get(index).map_or((0, 0), |it| (it.oid, it.format));
-            Some(values::display(
-                bytes,
-                oid,
-                values::format_at(&portal.formats, index).unwrap_or(format),
-            ))
+            let (oid, format) = columns.get(index).map_or((0, 0), |it| it.kind);
+            let format = values::format_at(&portal.formats, index).unwrap_or(format);
+            Some(values::display(bytes, oid, format))
         };
-        for password in (0..columns.len()).filter(|it| columns[*it].is_password).filter_map(value) {
-            report_secret(&password, events);
-        }
-        if self.returned == 1 {
-            let secrecy = columns.iter().map(|it| it.secrecy).fold(portal.secrecy, Ord::max);
-            let shown = (0..ranges.len().min(COLUMNS_SHOWN)).map(value);
-            self.first_row =
-                Vec::from_iter(shown.map(|it| literal(it.as_deref(), secrecy))).join(", ");
-        }
+        self.rows.inspect(&columns, ranges.len(), value, portal.secrecy, events);
         Ok(())
     }
 
@@ -137,9 +111,7 @@ impl Reply {
             body.fields().map(|it| Ok((it.type_(), text_of(it.value_bytes())))).collect()?;
         let field = |tag| fields.get(&tag).map_or("", String::as_str);
         let has_failed = FAILURES.iter().any(|it| field(b'C').starts_with(it));
-        let outcome = if has_failed { Outcome::Failed } else { Outcome::Rejected };
-        let response = Response::new(format!("error: {}", field(b'M')), outcome);
-        self.error = Some(Response { code: fields.get(&b'C').cloned(), ..response });
+        self.error = Some(Response::error(field(b'M'), fields.get(&b'C').cloned(), has_failed));
         // Poolers send only the localized severity, and may hang up after a connection error.
         Ok(field(b'V') != "ERROR" && (field(b'S') != "ERROR" || field(b'C').starts_with("08")))
     }
@@ -149,19 +121,13 @@ impl Reply {
         if let Some(error) = &self.error {
             return error.clone();
         }
-        let Self { first_row, returned, tag, counted, is_commit_rejected, .. } =
-            std::mem::take(self);
-        let text = match (returned, row_count(&tag)) {
-            _ if is_commit_rejected => {
-                return Response::new("rolled back".into(), Outcome::Rejected);
-            }
-            (0, Some(count @ (0 | 2..))) => format!("{count} rows"),
-            (0, _) if tag == "ROLLBACK" => "rolled back".into(),
-            (0, _) => "ok".into(),
-            (1, _) => first_row,
-            _ => format!("{returned} rows: {first_row} …"),
-        };
-        let rows = counted.or((returned > 0).then_some(returned));
-        Response { rows, ..Response::new(text_of(text.as_bytes()), Outcome::Success) }
+        let Self { rows, tag, counted, is_commit_rejected, .. } = std::mem::take(self);
+        if is_commit_rejected {
+            return Response::new("rolled back".into(), Outcome::Rejected);
+        }
+        let count = counted.or((rows.count > 0).then_some(rows.count));
+        let is_rollback = rows.count == 0 && tag == "ROLLBACK";
+        let text = if is_rollback { "rolled back".into() } else { rows.summary(row_count(&tag)) };
+        Response { rows: count, ..Response::new(text_of(text.as_bytes()), Outcome::Success) }
     }
 }

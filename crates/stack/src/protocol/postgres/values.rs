@@ -5,7 +5,7 @@ use bytes::Buf;
 use fallible_iterator::FallibleIterator;
 use postgres_protocol::types::{self, Range, RangeBound};
 
-use crate::protocol::decoder::{TEXT_MAX, text_of};
+use crate::protocol::decoder::{TEXT_MAX, is_printable, text_of};
 
 /// The nesting limit for arrays, ranges and records.
 const DEPTH_MAX: usize = 4;
@@ -118,9 +118,7 @@ fn hex(bytes: &[u8], separator: &str) -> String {
 
 /// Long binary data is left out: it may be a serialized object, and hex would evade redaction.
 fn bytea(bytes: &[u8]) -> String {
-    let is_text = str::from_utf8(bytes)
-        .is_ok_and(|it| !it.contains(|c: char| c.is_control() && !c.is_whitespace()));
-    if is_text || bytes.len() > BYTES_SHOWN {
+    if str::from_utf8(bytes).is_ok_and(is_printable) || bytes.len() > BYTES_SHOWN {
         text_of(bytes)
     } else {
         format!("\\x{}", hex(bytes, ""))
