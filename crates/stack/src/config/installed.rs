@@ -66,26 +66,37 @@ fn find(directories: &[PathBuf], name: &str) -> Option<PathBuf> {
 }
 
 fn find_server(preset: &Preset, path: &[PathBuf]) -> Result<Option<PathBuf>> {
-    let (Preset { title, install, .. }, mut directories) = (preset, Vec::new());
-    for (parent, begin) in install.prefixes.iter().filter_map(|it| it.rsplit_once('/')) {
-        let entries = std::fs::read_dir(parent).into_iter().flatten().flatten();
-        let versions = entries.filter(|it| it.file_name().to_string_lossy().starts_with(begin));
-        directories.extend(versions.map(|it| it.path().join("bin")));
-    }
-    directories.sort_by(|one, other| other.cmp(one));
+    let Preset { title, install, .. } = preset;
+    let directories = versioned_directories(&install.prefixes);
     let found = install.executables.iter().find_map(|it| find(path, it).or(find(&directories, it)));
     let Some(file) = found else { return Ok(None) };
     if let Some(oldest) = install.min_version {
         let printed = output(Command::new(&file).arg("--version")).unwrap_or_default();
-        let version =
-            printed.split(|it: char| !it.is_ascii_digit()).find_map(|it| it.parse::<u32>().ok());
         ensure!(
-            version.is_none_or(|it| it >= oldest),
+            major_version(&printed).is_none_or(|it| it >= oldest),
             "the preset needs {title} {oldest} or later, but found {printed}"
         );
     }
     // Redis is a symlink to an executable that picks its mode by name, so it must not be resolved.
     Ok(Some(if install.prefixes.is_empty() { file } else { file.canonicalize()? }))
+}
+
+/// The directories that match `PREFIX*/bin`, with the newest version of each prefix first.
+fn versioned_directories(prefixes: &[String]) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for (parent, start) in prefixes.iter().filter_map(|it| it.rsplit_once('/')) {
+        for entry in std::fs::read_dir(parent).into_iter().flatten().flatten() {
+            if let Some(version) = entry.file_name().to_string_lossy().strip_prefix(start) {
+                found.push((Path::new(parent).join(start), major_version(version), entry.path()));
+            }
+        }
+    }
+    found.sort();
+    found.into_iter().rev().map(|(.., directory)| directory.join("bin")).collect()
+}
+
+fn major_version(text: &str) -> Option<u32> {
+    text.split(|it: char| !it.is_ascii_digit()).find_map(|it| it.parse().ok())
 }
 
 /// Puts the real interpreter's directory ahead of its shim's.
@@ -106,4 +117,20 @@ fn skip_shim(
 fn output(command: &mut Command) -> Option<String> {
     let output = command.stdin(Stdio::null()).output().ok().filter(|it| it.status.success())?;
     Some(String::from_utf8_lossy(&output.stdout).trim().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_are_compared_as_numbers() {
+        let root = std::env::temp_dir().join(format!("splitbrain-versions-{}", std::process::id()));
+        for name in ["pg-14", "pg-9.6", "pg-17", "other-18"] {
+            std::fs::create_dir_all(root.join(name)).unwrap();
+        }
+        let found = versioned_directories(&[format!("{}/pg-", root.display())]);
+        std::fs::remove_dir_all(&root).unwrap();
+        assert_eq!(found, ["pg-17/bin", "pg-14/bin", "pg-9.6/bin"].map(|it| root.join(it)));
+    }
 }
