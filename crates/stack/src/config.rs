@@ -1,7 +1,7 @@
 //! Reads `system.toml`: the programs, the hosts that run their instances, and the checks.
 //!
-//! READ NEXT   config/model.rs → template.rs → fields.rs → presets.rs → read.rs → checks.rs →
-//!             installed.rs
+//! Start with `model.rs`, which defines the result. `read.rs` drives the parsing, using `fields.rs`
+//! to validate values and a separate module for most tables.
 
 mod accepted;
 mod builtin;
@@ -16,6 +16,7 @@ mod login;
 mod model;
 mod operator;
 mod presets;
+mod programs;
 mod queries;
 mod read;
 mod regions;

@@ -1,6 +1,6 @@
 //! Parses the `[accepted]` table, which lists known findings.
 
-use super::fields::{Entry, Parsed, choices};
+use super::fields::{Entry, Parsed};
 use super::model::{Accepted, System};
 use crate::fault::FindingKind;
 
@@ -14,10 +14,8 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Accepted> {
     let id = required("finding", "ONCE-DUPLICATE")?.trim().to_uppercase();
     let check = fields.read("check", |field| {
         let (name, names) = (field.text()?, system.checks.iter().map(|it| &*it.name));
-        match names.clone().any(|it| it == name) {
-            true => Ok(name.to_owned()),
-            false => Err(field.error(format!("unknown check {name:?}; {}", choices(name, names)))),
-        }
+        let known = names.clone().find(|it| *it == name);
+        known.map(String::from).ok_or_else(|| field.unknown("check", name, names))
     })?;
     let at = fields.read("at", Entry::texts)?.unwrap_or_default();
     Ok(Accepted {

@@ -88,9 +88,8 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
 
 fn model(entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<Model> {
     let name = entry.text()?;
-    let unknown =
-        || format!("unknown model {name:?}; {}", choices(name, OBJECTS.iter().map(|it| it.name)));
-    let object = Object::named(name).ok_or_else(|| entry.error(unknown()))?;
+    let names = OBJECTS.iter().map(|it| it.name);
+    let object = Object::named(name).ok_or_else(|| entry.unknown("model", name, names))?;
     let initial = |field: Entry<'_>| match field.value.as_str() {
         Some(text) => Ok(Value::text(text)),
         None => Value::parse(&field.word()?).map_err(|why| field.error(why.why)),

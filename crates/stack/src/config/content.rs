@@ -50,9 +50,7 @@ fn json(entry: Entry<'_>) -> Parsed<Value> {
         DeValue::String(text) => Ok(text.to_string().into()),
         DeValue::Boolean(boolean) => Ok((*boolean).into()),
         DeValue::Datetime(time) => Ok(time.to_string().into()),
-        DeValue::Integer(it) => {
-            number(i64::from_str_radix(it.as_str(), it.radix()).ok().map(Value::from))
-        }
+        DeValue::Integer(_) => number(entry.integer::<i64>().map(Value::from)),
         DeValue::Float(it) => number(it.as_str().trim_start_matches('+').parse().ok()),
         DeValue::Array(items) => {
             items.iter().map(|it| json(Entry { value: it.get_ref(), ..entry })).collect()

@@ -2,8 +2,9 @@
 
 use super::context::Context;
 use super::fields::{Entry, Fields, Parsed, choices};
-use super::model::{Command, DeployStep, System, Version};
-use crate::ids::{HostId, ProgramId};
+use super::model::{Command, DeployStep, Role, System, Version};
+use super::programs::add_command;
+use crate::ids::ProgramId;
 use crate::time::{MS, SECOND};
 
 const KEYS: [&str; 7] =
@@ -11,10 +12,7 @@ const KEYS: [&str; 7] =
 /// Leaves room for the prefix in host names such as `concurrent-NAME`.
 const NAME_MAX: usize = 29;
 
-/// Adds a host that runs the entry's command, and is named after its key.
-type AddCommand = fn(&mut System, Entry<'_>) -> Parsed<HostId>;
-
-pub(super) fn read(system: &mut System, entry: Entry<'_>, add: AddCommand) -> Parsed<DeployStep> {
+pub(super) fn read(system: &mut System, entry: Entry<'_>) -> Parsed<DeployStep> {
     let name = entry.key;
     let has_step_keys = entry.table().is_ok_and(|it| KEYS.iter().any(|key| it.get(key).is_some()));
     if KEYS.contains(&name) && !has_step_keys {
@@ -31,7 +29,9 @@ pub(super) fn read(system: &mut System, entry: Entry<'_>, add: AddCommand) -> Pa
     let services = fields.table("rollout")?.0.into_iter().map(|it| add_version(system, name, it));
     let services = services.collect::<Parsed<Vec<_>>>()?;
     let mut command = |field: Option<Entry<'_>>| {
-        field.map(|it| add(system, Entry { key: &format!("{}-{name}", it.key), ..it })).transpose()
+        let Some(field) = field else { return Ok(None) };
+        let entry = Entry { key: &format!("{}-{name}", field.key), ..field };
+        add_command(system, entry, Role::Deploy, "a deploy command").map(Some)
     };
     let rollback = fields.get("rollback").filter(|it| it.value.as_bool() != Some(false));
     let step = DeployStep {
@@ -90,17 +90,11 @@ fn add_version(system: &mut System, step: &str, entry: Entry<'_>) -> Parsed<Prog
 }
 
 fn count(entry: Entry<'_>) -> Parsed<u64> {
-    let number = entry.value.as_integer();
-    number.and_then(|it| u64::from_str_radix(it.as_str(), it.radix()).ok()).ok_or_else(|| {
-        entry.error(format!("{} must be a number of requests, such as 0 or 10", entry.key))
-    })
+    entry.integer().ok_or_else(|| entry.expected("a number of requests, such as 0 or 10"))
 }
 
 /// The position of the step that a check's `before` or `after` names.
 pub(super) fn step_named(system: &System, entry: Entry<'_>) -> Parsed<usize> {
     let (name, names) = (entry.text()?, system.deploy.iter().map(|it| &*it.name));
-    let position = names.clone().position(|it| it == name);
-    position.ok_or_else(|| {
-        entry.error(format!("unknown deploy step {name:?}; {}", choices(name, names)))
-    })
+    names.clone().position(|it| it == name).ok_or_else(|| entry.unknown("deploy step", name, names))
 }

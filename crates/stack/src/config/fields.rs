@@ -82,7 +82,17 @@ impl<'a> Entry<'a> {
         ConfigError(self.at, why.into())
     }
 
-    fn expected(self, what: &str) -> ConfigError {
+    /// The error for a name that is not among the known ones.
+    pub(super) fn unknown<'b>(
+        self,
+        what: &str,
+        name: &str,
+        known: impl IntoIterator<Item = &'b str>,
+    ) -> ConfigError {
+        self.error(format!("unknown {what} {name:?}; {}", choices(name, known)))
+    }
+
+    pub(super) fn expected(self, what: &str) -> ConfigError {
         self.error(format!("{} must be {what}", self.key))
     }
 
@@ -130,10 +140,14 @@ impl<'a> Entry<'a> {
         texts.ok_or_else(|| self.expected("a list of strings"))
     }
 
+    /// An unquoted integer in any base, if it fits in `T`.
+    pub(super) fn integer<T: TryFrom<i128>>(self) -> Option<T> {
+        let number = self.value.as_integer()?;
+        i128::from_str_radix(number.as_str(), number.radix()).ok()?.try_into().ok()
+    }
+
     pub(super) fn number(self, most: u16) -> Parsed<u16> {
-        let number = self.value.as_integer();
-        let number = number.and_then(|it| u16::from_str_radix(it.as_str(), it.radix()).ok());
-        let number = number.filter(|it| (1..=most).contains(it));
+        let number = self.integer().filter(|it| (1..=most).contains(it));
         number.ok_or_else(|| self.expected(&format!("a number from 1 to {most}, without quotes")))
     }
 

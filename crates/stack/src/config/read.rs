@@ -10,18 +10,17 @@ use super::content::unknown_placeholder;
 use super::context::{Context, read_limited};
 use super::fields::{ConfigError, Entry, Fields, Parsed, choices};
 use super::login::{self, Login};
-use super::model::{Command, Host, Program, Role, System};
+use super::model::{Command, Program, Role, System};
 use super::presets::{PRESETS, Preset};
-use super::template::{OWN, Own, Placeholder, is_in_names};
+use super::programs::{add, add_command, plain};
+use super::template::{OWN, Own, Placeholder};
 use super::{accepted, checks, clients, deploy, operator, regions, replication, stubs};
 use crate::fault::FaultKind;
-use crate::ids::HostId;
 use crate::ids::ProgramId;
 use crate::protocol::{PROTOCOLS, Protocol};
 use crate::secrets::Secrets;
 use crate::time::SECOND;
 
-const HOSTS_MAX: u16 = 64;
 const TEST_KEYS: [&str; 13] = [
     "time",
     "longest-fault",
@@ -103,20 +102,20 @@ fn system(file: Fields<'_>) -> Parsed<System> {
         add(&mut system, program, entry, &Fields::default())?;
     }
     for entry in file.table("setup")?.0 {
-        let fields = entry.program()?.only_with_context("a setup step", &["run", "env"])?;
-        let program = Program { role: Role::Setup, ..plain(entry, &fields)? };
-        add(&mut system, program, entry, &fields)?;
+        add_command(&mut system, entry, Role::Setup, "a setup step")?;
     }
     for entry in file.table("clients")?.0 {
         let program = clients::read(&system, entry)?;
         add(&mut system, program, entry, &entry.program()?)?;
     }
-    read_deploy(&mut system, &file)?;
+    for entry in file.table("deploy")?.0 {
+        let step = deploy::read(&mut system, entry)?;
+        system.deploy.push(step);
+    }
     for entry in file.table("checks")?.0 {
         let (mut check, program) = checks::read(&system, entry)?;
         if let Some(program) = program {
-            check.host = Some(system.hosts.next_key());
-            add(&mut system, program, entry, &Fields::default())?;
+            check.host = Some(add(&mut system, program, entry, &Fields::default())?);
         }
         system.checks.push(check);
     }
@@ -158,52 +157,19 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
     })
 }
 
-fn read_deploy(system: &mut System, file: &Fields<'_>) -> Parsed<()> {
-    for entry in file.table("deploy")?.0 {
-        let step = deploy::read(system, entry, deploy_command)?;
-        system.deploy.push(step);
-    }
-    Ok(())
-}
-
-fn deploy_command(system: &mut System, entry: Entry<'_>) -> Parsed<HostId> {
-    let fields = entry.program()?.only_with_context("a deploy command", &["run", "env"])?;
-    let host = system.hosts.next_key();
-    add(system, Program { role: Role::Deploy, ..plain(entry, &fields)? }, entry, &fields)?;
-    Ok(host)
-}
-
-/// A program that runs the user's command rather than a preset.
-fn plain(entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<Program> {
-    let missing = || entry.error(format!("{} needs a command: run = \"...\"", entry.key));
-    let command = Command::Shell(fields.read("run", Entry::template)?.ok_or_else(missing)?);
-    let env = fields.read("env", Entry::variables)?.unwrap_or_default();
-    Ok(Program { command, env, ..Program::default() })
-}
-
 fn machine(system: &mut System, entry: Entry<'_>) -> Parsed<()> {
-    const OWN_KEYS: [&str; 8] =
-        ["run", "port", "protocol", "ready", "setup", "files", "sqlite", "copies"];
-    const PRESET_KEYS: [&str; 8] = [
-        "preset",
-        "replica-of",
-        "synchronous",
-        "settings",
-        "user",
-        "password",
-        "database",
-        "copies",
-    ];
-    let known = |keys: &[&'static str]| {
-        [keys, &["env", "survives", "depends-on", "publish", "region"]].concat()
-    };
-    let all = known(&[&OWN_KEYS[..7], &PRESET_KEYS].concat());
+    let own = ["run", "port", "protocol", "ready", "setup", "files", "sqlite"];
+    let for_presets =
+        [&["preset", "replica-of", "synchronous", "settings"][..], &login::KEYS].concat();
+    let shared = ["copies", "env", "survives", "depends-on", "publish", "region"];
+    let known = |keys: &[&'static str]| [keys, &shared].concat();
+    let all = known(&[&own[..], &for_presets].concat());
     let fields = entry.program()?.only_with_context("a machine", &all)?;
     let preset = preset_of(system, entry, &fields)?;
     let fields = match preset {
         Some(_) if entry.value.is_str() => Fields::default(),
-        Some(_) => fields.only("a preset", &known(&PRESET_KEYS))?,
-        None => fields.only_with_context("a machine without a preset", &known(&OWN_KEYS))?,
+        Some(_) => fields.only("a preset", &known(&for_presets))?,
+        None => fields.only_with_context("a machine without a preset", &known(&own))?,
     };
     let mut program = if preset.is_some() { Program::default() } else { plain(entry, &fields)? };
     program.env = fields.read("env", Entry::variables)?.unwrap_or_default();
@@ -240,8 +206,7 @@ fn configure_preset(
     primary: Option<&str>,
 ) -> Parsed<()> {
     let login = login_of(system, preset, primary, fields)?;
-    let setting = |it: Entry<'_>| it.word();
-    let settings = fields.table("settings")?.0.into_iter().map(|it| Ok((it.key, setting(it)?)));
+    let settings = fields.table("settings")?.0.into_iter().map(|it| Ok((it.key, it.word()?)));
     let System { programs, hosts, .. } = system;
     let program = programs.last_mut().expect("it was added");
     let names = Vec::from_iter(program.hosts.iter().map(|host| hosts[*host].name.as_str()));
@@ -250,12 +215,8 @@ fn configure_preset(
             "instances of this preset would not share any data; use replica-of instead of copies",
         ));
     }
-    program.command = Command::Words(preset.args(
-        &names,
-        primary,
-        &settings.collect::<Parsed<Vec<_>>>()?,
-        &login,
-    ));
+    let settings = settings.collect::<Parsed<Vec<_>>>()?;
+    program.command = Command::Words(preset.args(&names, primary, &settings, &login));
     program.preset = Some(preset);
     program.protocol = preset.protocol.as_deref().and_then(Protocol::named);
     program.setup = preset.setup(primary, &login).map(Command::Shell);
@@ -308,9 +269,8 @@ fn kinds(list: Entry<'_>) -> Parsed<Vec<FaultKind>> {
 
 fn protocol(entry: Entry<'_>) -> Parsed<&'static Protocol> {
     let name = entry.text()?;
-    let choices = choices(name, PROTOCOLS.iter().map(|it| it.name));
-    Protocol::named(name)
-        .ok_or_else(|| entry.error(format!("unknown protocol {name:?}; {choices}")))
+    let names = PROTOCOLS.iter().map(|it| it.name);
+    Protocol::named(name).ok_or_else(|| entry.unknown("protocol", name, names))
 }
 
 /// The preset of a machine, and the name of its primary.
@@ -336,50 +296,8 @@ fn preset_of<'a>(
         return Ok(entry.value.as_str().and_then(named).map(|preset| (preset, None)));
     };
     let name = field.text()?;
-    let why = format!(
-        "unknown preset {name:?}; {}",
-        choices(name, PRESETS.iter().map(|it| &*it.names[0]))
-    );
-    Ok(Some((named(name).ok_or_else(|| field.error(why))?, None)))
-}
-
-/// Gives a program its name and its hosts.
-fn add(system: &mut System, program: Program, entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<()> {
-    let key = entry.key;
-    let is_name = key.starts_with(|it: char| it.is_ascii_alphabetic()) && key.len() <= 40;
-    if !is_name || !key.chars().all(is_in_names) {
-        return Err(
-            entry.error("a name must start with a letter and have at most 40 letters, digits, hyphens or underscores")
-        );
-    }
-    let name = match program.role {
-        Role::Setup => format!("setup-{key}"),
-        Role::Check => format!("check-{key}"),
-        Role::Machine | Role::Client | Role::Deploy => key.into(),
-    };
-    let copies = fields.read("copies", |it| it.number(HOSTS_MAX))?.unwrap_or(1);
-    let hosts =
-        (1..=copies).map(|n| if copies == 1 { name.clone() } else { format!("{name}-{n}") });
-    let hosts = Vec::from_iter(hosts);
-    let is_ours = |name: &str| name == "localhost" || OWN.iter().any(|it| it.0 == name);
-    if let Some(taken) =
-        hosts.iter().chain([&name]).find(|it| is_ours(it) || system.target(it).is_some())
-    {
-        return Err(entry.error(format!("the name {taken} is taken")));
-    }
-    let id = system.programs.next_key();
-    let hosts = Vec::from_iter(
-        hosts.into_iter().map(|name| system.hosts.push_and_get_key(Host { name, program: id })),
-    );
-    if system.hosts.len() > HOSTS_MAX.into() {
-        return Err(
-            entry.error(format!("too many programs; the limit is {HOSTS_MAX} instances in total"))
-        );
-    }
-    let context = Context::read(fields)?;
-    regions::place(system, &hosts, fields)?;
-    system.programs.push(Program { name, hosts, context, ..program });
-    Ok(())
+    let names = PRESETS.iter().map(|it| &*it.names[0]);
+    Ok(Some((named(name).ok_or_else(|| field.unknown("preset", name, names))?, None)))
 }
 
 /// Resolves placeholders, which determine the startup order and which machines must listen.

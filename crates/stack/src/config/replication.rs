@@ -1,6 +1,6 @@
 //! Reads which machines are replicas, and builds the commands for a failover.
 
-use super::fields::{Entry, Fields, Parsed, choices};
+use super::fields::{Entry, Fields, Parsed};
 use super::model::{Command, System};
 use super::presets::words;
 use super::template::Template;
@@ -82,10 +82,8 @@ fn add_args(system: &mut System, program: ProgramId, args: &str) {
 fn old_primary(entry: Entry<'_>) -> Parsed<Vec<OldPrimary>> {
     let parse = |name: &String| {
         let found = OldPrimary::ALL.into_iter().find(|it| it.0.eq_ignore_ascii_case(name));
-        let choices = choices(name, OldPrimary::ALL.map(|it| it.0));
-        found
-            .map(|it| it.1)
-            .ok_or_else(|| entry.error(format!("unknown value {name:?}; {choices}")))
+        let names = OldPrimary::ALL.map(|it| it.0);
+        found.map(|it| it.1).ok_or_else(|| entry.unknown("value", name, names))
     };
     entry.texts()?.iter().map(parse).collect()
 }
