@@ -128,3 +128,10 @@ pub(crate) enum Event {
     /// The backend cannot go on: the id of the finding, and the reason.
     Failed(HostId, &'static str, String),
 }
+
+impl Event {
+    /// Whether it says that the host is listening or has exited. Killing the host makes that stale.
+    pub(super) fn is_status_of(&self, host: HostId) -> bool {
+        matches!(self, Self::Exited(id, ..) | Self::Listening(id) if *id == host)
+    }
+}

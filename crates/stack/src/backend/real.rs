@@ -249,9 +249,7 @@ impl Backend for Real<'_> {
     fn signal(&mut self, host: HostId, signal: Signal) {
         let unix = match signal {
             Signal::Kill(_) => {
-                self.events.retain(
-                    |it| !matches!(it, Event::Exited(id, ..) | Event::Listening(id) if *id == host),
-                );
+                self.events.retain(|event| !event.is_status_of(host));
                 return self.remove(host);
             }
             Signal::Terminate => Unix::SIGTERM,

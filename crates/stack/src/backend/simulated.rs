@@ -217,6 +217,16 @@ impl<'a> Simulated<'a> {
         })
     }
 
+    /// Returns the segment that arrives at this side, and queues its acknowledgement.
+    fn receive(&mut self, connection: ConnectionId, side: Side, kind: Packet) -> Segment {
+        let Connection { positions, hosts, number, port } = self.connections[connection];
+        let segment = Segment { number, is_from_client: side == Side::Callee, port, kind };
+        if let Some(sender) = hosts[side.peer()] {
+            self.hosts[sender].acks.extend(segment.ack(positions[side]));
+        }
+        segment
+    }
+
     fn sent(&mut self, host: HostId, to: u16, segment: Segment) -> Option<Event> {
         let Segment { number, is_from_client, port, kind } = segment;
         let own = self.position(Target::Host(host));
@@ -279,10 +289,7 @@ impl Backend for Simulated<'_> {
     fn signal(&mut self, host: HostId, signal: Signal) {
         match signal {
             Signal::Kill(loss) => {
-                self.events.retain(|it| match it {
-                    Event::Exited(own, ..) | Event::Listening(own) => *own != host,
-                    _ => true,
-                });
+                self.events.retain(|event| !event.is_status_of(host));
                 self.crash(host, loss);
             }
             Signal::Terminate => self.run(host, Input::Stop),
@@ -308,12 +315,9 @@ impl Backend for Simulated<'_> {
 
     fn deliver(&mut self, connection: ConnectionId, side: Side, host: HostId, kind: Packet) {
         self.connections[connection].hosts[side] = Some(host);
-        let Connection { positions, hosts, number, port } = self.connections[connection];
-        let segment = Segment { number, is_from_client: side == Side::Callee, port, kind };
-        if let Some(sender) = hosts[side.peer()] {
-            self.hosts[sender].acks.extend(segment.ack(positions[side]));
-        }
-        self.run(host, Input::Segment { from: positions[side.peer()], segment });
+        let from = self.connections[connection].positions[side.peer()];
+        let segment = self.receive(connection, side, kind);
+        self.run(host, Input::Segment { from, segment });
     }
 
     fn open(&mut self, from: HostId, to: Target) -> ConnectionId {
@@ -326,12 +330,7 @@ impl Backend for Simulated<'_> {
     }
 
     fn acknowledge(&mut self, connection: ConnectionId, side: Side, packet: &Packet) {
-        let Connection { positions, hosts, number, port } = self.connections[connection];
-        let segment =
-            Segment { number, is_from_client: side == Side::Callee, port, kind: packet.clone() };
-        if let Some(sender) = hosts[side.peer()] {
-            self.hosts[sender].acks.extend(segment.ack(positions[side]));
-        }
+        self.receive(connection, side, packet.clone());
     }
 
     fn wait(&mut self, until: u64) -> Option<Event> {

@@ -1,6 +1,6 @@
 //! A backend that runs the built-in programs, and leaves all other hosts to the backend it wraps.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 
@@ -34,8 +34,6 @@ pub(crate) struct BuiltinHosts<'a> {
     /// The caller of each connection to a stub that has not carried any data yet.
     undetected: BTreeMap<ConnectionId, HostId>,
     sessions: BTreeMap<ConnectionId, (HostId, Session)>,
-    /// The sessions whose caller has finished sending.
-    half_closed: BTreeSet<ConnectionId>,
     /// The handshake packets for callers that were frozen before they could receive them.
     deferred: Vec<(HostId, ConnectionId, Packet)>,
 }
@@ -47,7 +45,7 @@ impl<'a> BuiltinHosts<'a> {
         certificates: Option<&'a Certificates>,
     ) -> Self {
         let (is_setup, events, clients, stubs, frozen) = Default::default();
-        let (received, undetected, sessions, half_closed, deferred) = Default::default();
+        let (received, undetected, sessions, deferred) = Default::default();
         Self {
             inner,
             system,
@@ -60,7 +58,6 @@ impl<'a> BuiltinHosts<'a> {
             received,
             undetected,
             sessions,
-            half_closed,
             deferred,
         }
     }
@@ -115,10 +112,8 @@ impl<'a> BuiltinHosts<'a> {
                     return self.decrypt(*connection, bytes);
                 }
             }
-            Event::Packet { connection, side: Side::Caller, kind: Packet::Fin }
-                if self.sessions.contains_key(connection) =>
-            {
-                self.half_closed.insert(*connection);
+            Event::Packet { connection, side: Side::Caller, kind: Packet::Fin } => {
+                self.sessions.entry(*connection).and_modify(|it| it.1.is_half_closed = true);
             }
             _ => {}
         }
@@ -151,26 +146,19 @@ impl<'a> BuiltinHosts<'a> {
     }
 
     /// Delivers a packet to a process, and encrypts it first if its connection uses TLS.
-    fn forward(&mut self, id: ConnectionId, side: Side, host: HostId, packet: Packet) {
-        match (self.sessions.get_mut(&id), packet) {
-            (Some((_, session)), Packet::Data(bytes)) => {
-                session.encrypt(&bytes);
-                self.inner.deliver(id, side, host, Packet::Data(session.take_output()));
-            }
+    fn forward(&mut self, id: ConnectionId, side: Side, host: HostId, mut packet: Packet) {
+        match (self.sessions.get_mut(&id), &mut packet) {
+            (Some((_, session)), Packet::Data(bytes)) => *bytes = session.encrypt(bytes),
             (Some((_, session)), Packet::Fin) => {
-                session.close();
-                self.inner.deliver(id, side, host, Packet::Data(session.take_output()));
-                self.inner.deliver(id, side, host, Packet::Fin);
-                if self.half_closed.remove(&id) {
+                self.inner.deliver(id, side, host, Packet::Data(session.close()));
+                if session.is_half_closed {
                     self.sessions.remove(&id);
                 }
             }
-            (Some(_), Packet::Reset) => {
-                self.sessions.remove(&id);
-                self.inner.deliver(id, side, host, Packet::Reset);
-            }
-            (_, packet) => self.inner.deliver(id, side, host, packet),
+            (Some(_), Packet::Reset) => _ = self.sessions.remove(&id),
+            _ => {}
         }
+        self.inner.deliver(id, side, host, packet);
     }
 
     fn next_event(&mut self) -> Option<Event> {

@@ -12,7 +12,11 @@ use super::certificates::Certificates;
 /// The first byte of a handshake record.
 const HANDSHAKE: u8 = 22;
 
-pub(super) struct Session(ServerConnection);
+pub(super) struct Session {
+    tls: ServerConnection,
+    /// Whether the caller has finished sending.
+    pub(super) is_half_closed: bool,
+}
 
 impl Session {
     /// Returns `None` unless the connection's first bytes start a handshake.
@@ -20,37 +24,39 @@ impl Session {
         bytes.first().filter(|it| **it == HANDSHAKE)?;
         let mut connection = ServerConnection::new(certificates.server.clone()).ok()?;
         connection.set_buffer_limit(None);
-        Some(Self(connection))
+        Some(Self { tls: connection, is_half_closed: false })
     }
 
     pub(super) fn decrypt(&mut self, mut bytes: &[u8]) -> Result<Vec<u8>, String> {
         let mut plaintext = Vec::new();
-        while !bytes.is_empty() && self.0.read_tls(&mut bytes).map_err(|it| it.to_string())? > 0 {
-            self.0.process_new_packets().map_err(|why| self.explain(&why))?;
+        while !bytes.is_empty() && self.tls.read_tls(&mut bytes).map_err(|it| it.to_string())? > 0 {
+            self.tls.process_new_packets().map_err(|why| self.explain(&why))?;
             // This ends with `WouldBlock` once it has read everything that has arrived.
-            _ = self.0.reader().read_to_end(&mut plaintext);
+            _ = self.tls.reader().read_to_end(&mut plaintext);
         }
         Ok(plaintext)
     }
 
-    pub(super) fn encrypt(&mut self, plaintext: &[u8]) {
-        self.0.writer().write_all(plaintext).expect("the buffer has no limit");
+    pub(super) fn encrypt(&mut self, plaintext: &[u8]) -> Vec<u8> {
+        self.tls.writer().write_all(plaintext).expect("the buffer has no limit");
+        self.take_output()
     }
 
-    pub(super) fn close(&mut self) {
-        self.0.send_close_notify();
+    pub(super) fn close(&mut self) -> Vec<u8> {
+        self.tls.send_close_notify();
+        self.take_output()
     }
 
     /// The bytes to send to the caller.
     pub(super) fn take_output(&mut self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        while self.0.wants_write() && self.0.write_tls(&mut bytes).is_ok() {}
+        while self.tls.wants_write() && self.tls.write_tls(&mut bytes).is_ok() {}
         bytes
     }
 
     fn explain(&self, error: &rustls::Error) -> String {
         use AlertDescription::{BadCertificate, CertificateUnknown, UnknownCA};
-        let name = self.0.server_name().unwrap_or("a stub");
+        let name = self.tls.server_name().unwrap_or("a stub");
         match error {
             rustls::Error::AlertReceived(UnknownCA | BadCertificate | CertificateUnknown) => {
                 format!(
