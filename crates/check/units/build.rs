@@ -11,14 +11,15 @@ mod patch;
 #[path = "../../builder/src/plant.rs"]
 #[expect(unreachable_pub, reason = "the builder exports it")]
 mod plant;
+#[path = "../../builder/units/planting.rs"]
+mod planting;
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::path::Path;
 
 use patch::{BUG_LINES_MAX, Patch};
-use plant::{Planted, plant};
+use plant::Planted;
+use planting::{Bugs, copy, entries, read, write};
 
 const JUDGES: &str = "../../judges/src";
 const CHECK: &str = "../src";
@@ -28,21 +29,10 @@ const PATCHES: &str = "planted";
 const WITHOUT_BUGS: &str = "without-bugs.patch";
 
 fn main() {
-    for source in [JUDGES, CHECK, PATCHES, WITHOUT_BUGS] {
-        println!("cargo::rerun-if-changed={source}");
-    }
-    if let Err(why) = build() {
-        for line in why.lines() {
-            println!("cargo::error={line}");
-        }
-    }
+    planting::run(&[JUDGES, CHECK, PATCHES, WITHOUT_BUGS], build);
 }
 
-/// The bugs of each file.
-type Bugs = BTreeMap<PathBuf, Vec<Planted>>;
-
-fn build() -> Result<(), String> {
-    let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
+fn build(out: &Path) -> Result<(), String> {
     let mut list = String::from("const BUGS: &[Bug] = &[\n");
     let mut bugs = Bugs::new();
     let judges = entries(Path::new(PATCHES))?;
@@ -67,10 +57,9 @@ fn build() -> Result<(), String> {
 
 /// Copies both packages, with all bugs.
 fn copy_judges(to: &Path, bugs: &Bugs) -> Result<(), String> {
-    const MODULE: &str = "crate::splitbrain_judges::";
-    copy(Path::new(CHECK), to, bugs, ["splitbrain_judges::", MODULE])?;
+    copy(Path::new(CHECK), to, bugs, &relocate("splitbrain_judges::"))?;
     let module = to.join("splitbrain_judges");
-    copy(Path::new(JUDGES), &module, bugs, ["crate::", MODULE])?;
+    copy(Path::new(JUDGES), &module, bugs, &relocate("crate::"))?;
     let judges = read(&module.join("lib.rs"))?;
     write(&module.with_extension("rs"), &(judges + "\nuse crate::planted;\n"))?;
     let patch = Patch::parse(&read(Path::new(WITHOUT_BUGS))?, usize::MAX)?;
@@ -83,44 +72,11 @@ fn copy_judges(to: &Path, bugs: &Bugs) -> Result<(), String> {
     write(&root, &format!("{items}\npub mod splitbrain_judges;\n"))
 }
 
-/// Copies a folder, plants the bugs of each file, and replaces the path `old` with `new`. What is
-/// in the target folder is removed.
-fn copy(from: &Path, to: &Path, bugs: &Bugs, [old, new]: [&str; 2]) -> Result<(), String> {
-    _ = fs::remove_dir_all(to);
-    let place = from.canonicalize().map_err(|error| format!("{}: {error}", from.display()))?;
-    for path in entries(from)? {
-        let target = to.join(path.file_name().unwrap_or_default());
-        if path.is_dir() {
-            copy(&path, &target, bugs, [old, new])?;
-            continue;
-        }
-        let mut text = read(&path)?;
-        if let Some(bugs) = bugs.get(&path) {
-            text = plant(&text, bugs)?;
-        }
-        // A file in another folder is included from where it is.
-        let outside = format!("include_str!(\"{}/../", place.display());
-        write(&target, &text.replace("include_str!(\"../", &outside).replace(old, new))?;
+/// Redirects the paths that start with `prefix` to the copied module, and includes files in other
+/// directories from their original location.
+fn relocate(prefix: &str) -> impl Fn(String, &Path) -> String {
+    move |text, origin| {
+        let outside = format!("include_str!(\"{}/../", origin.display());
+        text.replace("include_str!(\"../", &outside).replace(prefix, "crate::splitbrain_judges::")
     }
-    Ok(())
-}
-
-/// The content of a folder, in alphabetical order.
-fn entries(folder: &Path) -> Result<Vec<PathBuf>, String> {
-    let list = || -> io::Result<Vec<PathBuf>> {
-        fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect()
-    };
-    let mut paths = list().map_err(|error| format!("{}: {error}", folder.display()))?;
-    paths.sort();
-    Ok(paths)
-}
-
-fn read(file: &Path) -> Result<String, String> {
-    fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))
-}
-
-fn write(file: &Path, text: &str) -> Result<(), String> {
-    let folder = file.parent().unwrap_or(Path::new(""));
-    let written = fs::create_dir_all(folder).and_then(|()| fs::write(file, text));
-    written.map_err(|error| format!("{}: {error}", file.display()))
 }
