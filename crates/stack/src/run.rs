@@ -34,6 +34,8 @@ mod schedule;
 mod setup;
 mod startup_hints;
 mod state;
+#[cfg(test)]
+mod tests;
 mod warm_up;
 
 pub(crate) use phases::run;
