@@ -387,9 +387,7 @@ pub(crate) struct Expected {
 impl Recipe {
     pub(crate) const DEFAULT_ARCH: &str = "x86_64";
     pub(crate) const FORMAT: &str = "splitbrain-system-recipe";
-    /// Version 1 names calls by their spelling, and does not pace refused connections.
-    /// Version 3 adds episodes.
-    /// Version 4 decodes MySQL, AMQP and HTTP/2.
+    /// The latest version. `behavior.rs` lists how the older ones differ.
     pub(crate) const VERSION: u32 = 4;
 
     /// Whether the run consists of episodes.

@@ -18,6 +18,7 @@
 )]
 
 mod backend;
+mod behavior;
 mod builtin;
 pub mod campaign;
 mod check;

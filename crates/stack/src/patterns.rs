@@ -11,9 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::Resource;
 
-/// The number of segments that are kept, and the same in version 1 recipes.
+/// The number of segments that are kept.
 pub(crate) const SEGMENTS: usize = 12;
-pub(crate) const V1_SEGMENTS: usize = 5;
 /// This many short-lived values after one prefix are IDs.
 const SHORT_LIVED_MIN: usize = 8;
 /// This many values are IDs even if they recur.

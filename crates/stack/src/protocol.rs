@@ -55,8 +55,8 @@ impl Protocol {
 #[derive(Default)]
 pub(crate) struct ConnectionDecoder {
     protocol: Option<&'static Protocol>,
-    /// The recipe version whose protocols are decoded. Without one, they all are.
-    version: Option<u32>,
+    /// The names of the protocols that detection skips.
+    undetected: &'static [&'static str],
     decoder: Option<Box<dyn Decoder>>,
     is_opaque: bool,
     /// Whether it has become a stream, such as a WebSocket, whose messages need no response.
@@ -68,8 +68,11 @@ pub(crate) struct ConnectionDecoder {
 }
 
 impl ConnectionDecoder {
-    pub(crate) fn new(protocol: Option<&'static Protocol>, version: u32) -> Self {
-        Self { protocol, version: Some(version), ..Self::default() }
+    pub(crate) fn new(
+        protocol: Option<&'static Protocol>,
+        undetected: &'static [&'static str],
+    ) -> Self {
+        Self { protocol, undetected, ..Self::default() }
     }
 
     pub(crate) const fn protocol(&self) -> Option<&'static Protocol> {
@@ -107,8 +110,7 @@ impl ConnectionDecoder {
 
     /// Chooses the decoder. A server that is declared as `http` may also speak HTTP/2.
     fn select(&mut self, from: Side, bytes: &[u8]) {
-        let mut known =
-            PROTOCOLS.iter().filter(|it| self.version.is_none_or(|version| it.since <= version));
+        let mut known = PROTOCOLS.iter().filter(|it| !self.undetected.contains(&it.name));
         let detected = known.find(|it| (it.detect)(from, bytes));
         let names = self.protocol.zip(detected).map(|it| (it.0.name, it.1.name));
         if self.protocol.is_none() || names == Some((http::PROTOCOL.name, http2::PROTOCOL.name)) {

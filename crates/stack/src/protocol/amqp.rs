@@ -19,7 +19,6 @@ use crate::ids::Side;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "amqp",
-    since: 4,
     detect: |from, bytes| from == Side::Caller && bytes.starts_with(b"AMQP"),
     decoder: || Box::<Amqp>::default(),
 };

@@ -13,8 +13,6 @@ const BODY_MAX: usize = 16 << 10;
 pub(crate) struct Protocol {
     /// The value of the `protocol` key.
     pub(crate) name: &'static str,
-    /// The first recipe version that decodes it. Older recipes replay it as raw bytes.
-    pub(crate) since: u32,
     /// Recognizes the first bytes of a connection, given the side that sent them.
     pub(super) detect: fn(Side, &[u8]) -> bool,
     pub(super) decoder: fn() -> Box<dyn Decoder>,

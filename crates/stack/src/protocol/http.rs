@@ -17,7 +17,6 @@ use crate::ids::Side;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "http",
-    since: 1,
     detect: |from, bytes| matches!((from, bytes), (Side::Caller, [b'A'..=b'Z', ..])),
     decoder: || Box::<Http>::default(),
 };

@@ -19,7 +19,6 @@ use crate::ids::Side;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "http2",
-    since: 4,
     detect: |from, bytes| match from {
         Side::Caller => bytes.starts_with(b"PRI * HTTP/2"),
         Side::Callee => matches!(bytes, [0, 0, size, SETTINGS, 0, 0, 0, 0, 0, ..] if size % 6 == 0),

@@ -28,7 +28,6 @@ use crate::secrets::Secrecy;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "mysql",
-    since: 4,
     detect: |from, bytes| {
         matches!((from, bytes), (Side::Callee, [_, 0, 0, 0, 10, b'0'..=b'9', ..]))
     },

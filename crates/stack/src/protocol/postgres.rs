@@ -29,7 +29,6 @@ use crate::secrets::Secrecy;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "postgres",
-    since: 1,
     detect: |from, bytes| matches!((from, bytes), (Side::Caller, [0, 0, ..])),
     decoder: || Box::<Postgres>::default(),
 };

@@ -25,7 +25,6 @@ use crate::ids::Side;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
     name: "redis",
-    since: 1,
     detect: |from, bytes| matches!((from, bytes), (Side::Caller, [b'*', ..])),
     decoder: || Box::<Redis>::default(),
 };

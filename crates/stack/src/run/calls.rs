@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use typed_index_collections::TiVec;
 
 use super::network::Endpoint;
+use crate::behavior::Behavior;
 use crate::config::System;
-use crate::fault::Recipe;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId, Side};
-use crate::patterns::{SEGMENTS, V1_SEGMENTS};
+use crate::patterns::Patterns;
 use crate::protocol::{
     CallClass, ConnectionDecoder, Flow, Outcome, ProtocolEvent, Request, Response, Signature,
     StreamId,
@@ -26,10 +26,12 @@ const AFTER_INPUT: u64 = 25 * MS;
 const AFTER_OUTPUT: u64 = MS / 2;
 /// How many of a program's latest requests and deliveries may be the cause of a call.
 const CANDIDATES_MAX: usize = 16;
+const REFUSALS_BEFORE_PACING: u32 = 8;
 
 pub(super) struct CallTracker<'a> {
     system: &'a System,
-    recipe: &'a Recipe,
+    patterns: &'a Patterns,
+    behavior: Behavior,
     connections: BTreeMap<ConnectionId, Connection>,
     hosts: TiVec<HostId, Activity>,
 }
@@ -73,9 +75,9 @@ struct Activity {
 }
 
 impl<'a> CallTracker<'a> {
-    pub(super) fn new(system: &'a System, recipe: &'a Recipe) -> Self {
+    pub(super) fn new(system: &'a System, patterns: &'a Patterns, behavior: Behavior) -> Self {
         let hosts = system.hosts.iter().map(|_| Activity::default()).collect();
-        Self { system, recipe, connections: BTreeMap::new(), hosts }
+        Self { system, patterns, behavior, connections: BTreeMap::new(), hosts }
     }
 
     pub(super) fn on_boot(&mut self, host: HostId) {
@@ -125,7 +127,11 @@ impl<'a> CallTracker<'a> {
     /// Whether to slow down a host's connections. Retrying without a pause would otherwise cost
     /// a lot of CPU time for very little simulated time.
     pub(super) fn needs_pacing(&self, from: HostId, to: HostId) -> bool {
-        self.recipe.version > 1 && self.hosts[from].refusals.get(&to).is_some_and(|it| *it >= 8)
+        self.behavior.paces_refused_connections
+            && self.hosts[from]
+                .refusals
+                .get(&to)
+                .is_some_and(|&count| count >= REFUSALS_BEFORE_PACING)
     }
 
     pub(super) fn is_connecting(&self, id: ConnectionId) -> bool {
@@ -143,7 +149,7 @@ impl<'a> CallTracker<'a> {
             hosts,
             decoder: ConnectionDecoder::new(
                 self.system.program(hosts[Side::Callee]).protocol,
-                self.system.replayed_version.unwrap_or(self.recipe.version),
+                self.behavior.undetected_protocols,
             ),
             named,
             is_connecting: true,
@@ -162,7 +168,7 @@ impl<'a> CallTracker<'a> {
 
     pub(super) fn decode(&mut self, (id, from): Endpoint, bytes: &[u8]) -> Vec<ProtocolEvent> {
         let mut events = self.connection(id).decoder.feed(from, bytes);
-        for event in events.iter_mut().filter(|_| self.recipe.version == 1) {
+        for event in events.iter_mut().filter(|_| self.behavior.names_calls_by_spelling) {
             if let ProtocolEvent::Request(request) = event
                 && let Some(v1) = request.v1.take()
             {
@@ -252,7 +258,7 @@ impl<'a> CallTracker<'a> {
         id: ConnectionId,
         is_reset: bool,
     ) {
-        let is_final = is_reset && self.recipe.version > 2;
+        let is_final = is_reset && self.behavior.reset_ends_all_calls;
         let is_abandoned = |it: &CallId| is_final || record.calls[*it].sent + 20 * MS < record.now;
         for call in Vec::from_iter(self.connection(id).awaited.extract_if(.., is_abandoned)) {
             record.calls[call].ended = Some(record.now);
@@ -367,8 +373,7 @@ impl<'a> CallTracker<'a> {
         let programs = [self.system.hosts[caller].program, named];
         let (resource, server) =
             (signature.resource, &self.system.programs[programs[side.peer()]].name);
-        let segments = if self.recipe.version == 1 { V1_SEGMENTS } else { SEGMENTS };
-        signature.resource = self.recipe.patterns.apply(server, &resource, segments);
+        signature.resource = self.patterns.apply(server, &resource, self.behavior.name_segments);
         if let Some(name) = signature.resource.name_mut() {
             record.secrets.hide(name);
         }
@@ -450,8 +455,8 @@ mod tests {
     #[test]
     fn one_way_messages_succeed_on_arrival_and_cancelled_calls_end() {
         let system = crate::config::parse("machines.a = 'x'\nclients.c = 'x {a}'").unwrap();
-        let (recipe, record, id) = (Recipe::default(), &mut Record::default(), ConnectionId(0));
-        let mut tracker = CallTracker::new(&system, &recipe);
+        let (patterns, record, id) = (Patterns::default(), &mut Record::default(), ConnectionId(0));
+        let mut tracker = CallTracker::new(&system, &patterns, Behavior::of(4));
         tracker.on_connect(0, id, [HostId(1), HostId(0)], ProgramId(0));
         let [first, _, ack, call] = [
             (Flow::Delivery, "job-1", Side::Caller),
@@ -475,9 +480,12 @@ mod tests {
     #[test]
     fn responses_are_matched_by_stream_and_then_in_order() {
         let system = crate::config::parse("machines.a = 'x'\nclients.c = 'x {a}'").unwrap();
-        let recipe = Recipe::default();
-        let (mut tracker, mut record, id) =
-            (CallTracker::new(&system, &recipe), Record::default(), ConnectionId(0));
+        let patterns = Patterns::default();
+        let (mut tracker, mut record, id) = (
+            CallTracker::new(&system, &patterns, Behavior::of(4)),
+            Record::default(),
+            ConnectionId(0),
+        );
         tracker.on_connect(0, id, [HostId(1), HostId(0)], ProgramId(0));
         for stream in [1, 3, 1].map(StreamId) {
             let request = Request { stream, ..Request::housekeeping("ping") };

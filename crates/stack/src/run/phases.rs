@@ -6,6 +6,7 @@ use super::recovery::Scope;
 use super::result::{Halt, RunResult};
 use super::state::{Environment, Phase, Run, Timer};
 use crate::backend::Backend;
+use crate::behavior::Behavior;
 use crate::check::series::{self, Source};
 use crate::config::Role;
 use crate::fault::{Probe, Recipe, Trigger};
@@ -21,7 +22,7 @@ pub(crate) fn run(
     backend: &mut dyn Backend,
     recipe: &Recipe,
 ) -> Result<RunResult, Halt> {
-    let mut run = Run::new(environment, recipe, backend);
+    let mut run = Run::new(environment, recipe, Behavior::of(recipe.version), backend);
     let mut failure = match run.phases() {
         Ok(()) => None,
         Err(Halt::Failed(failure)) => Some(*failure).filter(|it| !run.is_muted(it.check, it.id())),

@@ -5,6 +5,7 @@ use super::launch::Launcher;
 use super::result::{Halt, Warning};
 use super::state::{Environment, Run};
 use crate::backend::{Backend, Disks};
+use crate::behavior::Behavior;
 use crate::check::{cause, hidden_errors};
 use crate::config::{Command, Role, System};
 use crate::fault::Recipe;
@@ -29,7 +30,8 @@ pub(crate) fn set_up(
     disks: &Disks,
 ) -> Result<SetupResult, Halt> {
     let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
-    let mut run = Run::new(environment, &recipe, backend);
+    let behavior = Behavior::of(environment.system.replayed_version.unwrap_or(recipe.version));
+    let mut run = Run::new(environment, &recipe, behavior.during_setup(), backend);
     run_steps(&mut run, disks).map_err(|halt| run.with_logs(halt))?;
     let (duration, logs) = (run.now().next_multiple_of(SECOND), run.record.log_files(run.system));
     let mut warnings = Vec::from_iter(run.warnings.remove(&Warning::HiddenError));

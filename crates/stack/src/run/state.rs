@@ -14,6 +14,7 @@ use super::redeliveries::Redeliveries;
 use super::result::{Halt, Warning};
 use super::schedule::Schedule;
 use crate::backend::{Backend, Event};
+use crate::behavior::Behavior;
 use crate::config::{Installed, Role, System};
 use crate::fault::Recipe;
 use crate::ids::{CheckId, FaultId, HostId, ProgramId};
@@ -114,6 +115,7 @@ impl<'a> Run<'a> {
     pub(super) fn new(
         environment: Environment<'a>,
         recipe: &'a Recipe,
+        behavior: Behavior,
         backend: &'a mut dyn Backend,
     ) -> Self {
         let (system, mut network) = (environment.system, Network::new(recipe.seed));
@@ -127,7 +129,7 @@ impl<'a> Run<'a> {
             hosts: system.hosts.iter().map(|_| Host::default()).collect(),
             network,
             failovers: Failovers::default(),
-            calls: CallTracker::new(system, recipe),
+            calls: CallTracker::new(system, &recipe.patterns, behavior),
             observed: ObservedOperations::default(),
             schedule: Schedule::new(recipe, system.at_once),
             output: system.hosts.iter().map(|_| Output::default()).collect(),

@@ -1,0 +1,39 @@
+//! The differences between recipe versions.
+//!
+//! A saved recipe must replay exactly as it first ran, so any change to how runs unfold needs a
+//! field here. No other code compares version numbers. The simulated machines have their own
+//! revision, whose differences are named in the `machine` crate.
+
+use crate::fault::Recipe;
+use crate::patterns::SEGMENTS;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Behavior {
+    /// Whether calls are named and classified by their first words, as in `protocol/v1.rs`.
+    pub(crate) names_calls_by_spelling: bool,
+    /// How many segments of a path or key are part of a call's name.
+    pub(crate) name_segments: usize,
+    /// Whether a host whose connections keep being refused is slowed down.
+    pub(crate) paces_refused_connections: bool,
+    /// Whether a caller that resets a connection also gives up on a request that it has just sent.
+    pub(crate) reset_ends_all_calls: bool,
+    /// The protocols that are not detected, and so are treated as raw bytes.
+    pub(crate) undetected_protocols: &'static [&'static str],
+}
+
+impl Behavior {
+    pub(crate) const fn of(version: u32) -> Self {
+        Self {
+            names_calls_by_spelling: version < 2,
+            name_segments: if version < 2 { 5 } else { SEGMENTS },
+            paces_refused_connections: version >= 2,
+            reset_ends_all_calls: version >= 3,
+            undetected_protocols: if version < 4 { &["amqp", "http2", "mysql"] } else { &[] },
+        }
+    }
+
+    /// The behavior of the setup that precedes a run. Only its protocols depend on the version.
+    pub(crate) const fn during_setup(self) -> Self {
+        Self { undetected_protocols: self.undetected_protocols, ..Self::of(Recipe::VERSION) }
+    }
+}
