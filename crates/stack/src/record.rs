@@ -1,18 +1,28 @@
 //! The record of a run: its calls, the clients' operations, and a log of everything in order.
 
+mod digest;
+mod entry;
+mod wording;
+
 use std::collections::BTreeMap;
 
+pub(crate) use entry::{
+    DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
+};
 use serde::Deserialize;
 use serde_json::Value;
-use splitbrain_core::{End, Fingerprint};
+use splitbrain_core::End;
 use typed_index_collections::TiVec;
 
 use crate::config::{Role, System};
-use crate::ids::{CallId, ConnectionId, FaultId, HostId, OperationId, ProgramId};
+use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId};
 use crate::logs::{Log, LogFiles};
 use crate::patterns::{Patterns, SEGMENTS, Sample};
 use crate::protocol::{CallClass, Flow, Outcome, Protocol, Resource, Response, Signature};
 use crate::secrets::Secrets;
+
+/// What a caller got if it gave up waiting.
+pub(crate) const NO_RESPONSE: &str = "no response";
 
 #[derive(Default)]
 pub(crate) struct Record {
@@ -140,7 +150,7 @@ impl Call {
 
     /// What the caller got, such as `500` or `no response`.
     pub(crate) fn result_text(&self) -> &str {
-        self.response.as_ref().filter(|_| self.is_delivered).map_or("no response", |it| &it.text)
+        self.response.as_ref().filter(|_| self.is_delivered).map_or(NO_RESPONSE, |it| &it.text)
     }
 
     pub(crate) fn is_served(&self) -> bool {
@@ -211,70 +221,6 @@ impl Operation {
         let words =
             [self.invocation.f.clone(), bare(&self.invocation.key), bare(&self.invocation.value)];
         Vec::from_iter(words.into_iter().filter(|it| !it.is_empty())).join(" ")
-    }
-}
-
-pub(crate) struct Entry {
-    pub(crate) at: u64,
-    pub(crate) host: HostId,
-    pub(crate) kind: EntryKind,
-}
-
-/// The digest depends on the order of the variants, so new ones go last.
-#[derive(Clone, Hash)]
-pub(crate) enum EntryKind {
-    RequestSent(CallId),
-    RequestReceived(CallId),
-    ResponseSent(CallId),
-    ResponseReceived(CallId),
-    /// The call's request or response will never arrive.
-    Dropped(CallId),
-    Invoked(OperationId),
-    Completed(OperationId),
-    /// A log line, and the request that the program was probably handling.
-    Log(String, Option<CallId>),
-    Fault {
-        fault: FaultId,
-        text: String,
-        call: Option<CallId>,
-    },
-    /// The text is empty if another entry describes the end of the fault.
-    FaultEnded {
-        fault: FaultId,
-        text: String,
-    },
-    Restarted,
-    /// Why the program exited, and whether that was unexpected.
-    Exited(String, bool),
-    WritesLost(u32),
-    Paused,
-    Resumed,
-    /// A migration starts or finishes, or an instance changes its version.
-    Deploy(String),
-    /// A later step of a fault, such as the promotion in a failover.
-    FaultStep(String),
-}
-
-impl EntryKind {
-    /// Digests are computed from fixed phrases, so that rewording a message does not change them.
-    fn for_digest(&self) -> Self {
-        const PHRASES: [(&str, &str); 6] = [
-            ("the response", "the answer"),
-            ("one instance at a time", "one copy after another"),
-            (" resumes", " goes on"),
-            ("exits unexpectedly", "ends by itself"),
-            ("exits with", "ends with"),
-            ("traffic is blocked", "nothing passes"),
-        ];
-        let mut kind = self.clone();
-        if let Self::Fault { text, .. } | Self::FaultEnded { text, .. } | Self::Exited(text, _) =
-            &mut kind
-        {
-            for (shown, hashed) in PHRASES {
-                *text = text.replace(shown, hashed);
-            }
-        }
-        kind
     }
 }
 
@@ -354,17 +300,7 @@ impl Record {
 
     /// Sets the digest, unless it is set.
     pub(crate) fn seal(&mut self, system: &System) {
-        let calls = self.calls.iter().map(|call| {
-            let request = (call.from, call.to, call.kind.name(system), &call.text, call.class);
-            let response = call.response.as_ref().map(|it| {
-                (if it.text == "no response" { "no answer" } else { &*it.text }, it.outcome)
-            });
-            (request, call.sent, response, call.ended, call.is_delivered, call.parent)
-        });
-        let entries = self.entries.iter().map(|it| (it.at, it.host, it.kind.for_digest()));
-        self.digest.get_or_insert_with(|| {
-            Fingerprint::of(&(Vec::from_iter(calls), Vec::from_iter(entries))).0
-        });
+        self.digest = self.digest.or_else(|| Some(digest::of(self, system)));
     }
 
     pub(crate) fn hide_secrets(&mut self) {
@@ -374,10 +310,7 @@ impl Record {
             texts.extend([text].into_iter().chain(response.as_mut().map(|it| &mut it.text)));
         }
         for entry in &mut self.entries {
-            if let EntryKind::Log(text, _)
-            | EntryKind::Exited(text, _)
-            | EntryKind::Fault { text, .. } = &mut entry.kind
-            {
+            if let EntryKind::Log(text, _) = &mut entry.kind {
                 texts.push(text);
             }
         }

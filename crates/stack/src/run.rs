@@ -1,44 +1,23 @@
 //! One run of a system on any backend: startup, clients and faults, recovery, and the checks.
 //!
-//! IDEA        The network, the call tracker, the hosts, the output and the fault schedule each own
-//!             their state and know nothing about the backend. `Run` passes events between them.
-//! READ NEXT   run/network.rs → calls.rs → hosts.rs → output.rs → schedule.rs → state.rs →
-//!             events.rs → lifecycle.rs → faults.rs → pacing.rs → episodes.rs → setup.rs →
-//!             phases.rs → checks.rs
+//! There are four layers, each of which uses only those before it:
+//!
+//! 1. The `world` runs programs, moves packets and records what happens. It knows nothing about
+//!    recipes or phases, and returns the events that need a decision.
+//! 2. The `components` make those decisions. Each owns its state, and none of them waits.
+//! 3. The `coordinator` is the event loop, which passes events and timers to the components.
+//! 4. The `phases` are sequential code that tells the components what to do, and waits for it.
 
-mod calls;
-mod checks;
-mod client_exit;
-mod connection_faults;
-mod deploy;
-mod episodes;
-mod events;
-mod failover;
-mod faults;
-mod hosts;
-mod launch;
-mod lifecycle;
-mod network;
-mod observed;
-mod output;
-mod pacing;
+mod components;
+mod coordinator;
 mod phases;
-mod primaries;
-mod printing;
-mod probe;
-mod recovery;
-mod redeliveries;
-mod repeat;
 mod result;
-mod schedule;
-mod setup;
-mod startup_hints;
-mod state;
+mod startup_errors;
 #[cfg(test)]
 mod tests;
-mod warm_up;
+mod world;
 
+pub(crate) use coordinator::{Environment, Mode};
 pub(crate) use phases::run;
+pub(crate) use phases::setup::{SetupResult, set_up};
 pub(crate) use result::{Halt, RunResult, Warning};
-pub(crate) use setup::{SetupResult, set_up};
-pub(crate) use state::{Environment, Mode};

@@ -202,7 +202,7 @@ fn describe_faults(system: &System, result: &RunResult) -> Vec<String> {
         .iter()
         .all(|id| culprits.iter().any(|it| it.is_like(result.recipe.fault(*id))));
     let texts = result.record.entries.iter().filter_map(|entry| {
-        let EntryKind::Fault { fault, text, .. } = &entry.kind else { return None };
+        let EntryKind::Fault { fault, .. } = &entry.kind else { return None };
         let fault = result.recipe.fault(*fault);
         culprits.iter().position(|it| it.is_like(fault)).filter(|it| seen.insert(*it))?;
         let call = fault.call().map(|it| format!(" (at {it})")).unwrap_or_default();
@@ -211,7 +211,7 @@ fn describe_faults(system: &System, result: &RunResult) -> Vec<String> {
         } else {
             format!("the likeliest of {}: ", result.fired.len())
         };
-        Some(format!("{doubt}{text}{call}"))
+        Some(format!("{doubt}{}{call}", entry.describe(system)?))
     });
     texts.collect()
 }

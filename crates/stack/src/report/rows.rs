@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_check::show::visible::{plural, shown, width};
+use splitbrain_check::show::visible::{shown, width};
 use splitbrain_core::End;
 
 use super::connections;
@@ -210,8 +210,9 @@ impl<'a> Formatter<'a> {
                     text.trim().into(),
                 ));
             }
-            EntryKind::Deploy(text) => {
-                return Some(self.row(at, RowKind::Deploy, String::new(), text.clone()));
+            EntryKind::Deploy(_) => {
+                let text = entry.describe(self.system)?;
+                return Some(self.row(at, RowKind::Deploy, String::new(), text));
             }
             EntryKind::Completed(operation) => {
                 let operation = &self.result.record.operations[*operation];
@@ -230,8 +231,8 @@ impl<'a> Formatter<'a> {
                     ..self.row(at, RowKind::Log, format!("{name}:"), operation.text())
                 });
             }
-            EntryKind::Fault { fault, text, call } => {
-                let text = &self.fault_text(*fault, text);
+            EntryKind::Fault { fault, call, .. } => {
+                let text = &self.fault_text(*fault, &entry.describe(self.system)?);
                 let (fault, call) = (
                     self.result.recipe.fault(*fault),
                     call.map(|it| &self.result.record.calls[it]),
@@ -246,14 +247,7 @@ impl<'a> Formatter<'a> {
                     _ => text.clone(),
                 }
             }
-            EntryKind::FaultEnded { text, .. } if !text.is_empty() => text.clone(),
-            EntryKind::Exited(text, _) => format!("{name} {text}"),
-            EntryKind::FaultStep(text) => text.clone(),
-            EntryKind::Restarted => format!("{name} restarts"),
-            EntryKind::WritesLost(writes) => {
-                format!("{name} loses {}", plural((*writes).into(), "unsynced write"))
-            }
-            _ => return None,
+            _ => entry.describe(self.system)?,
         };
         Some(self.row(at, RowKind::Fault, String::new(), text))
     }

@@ -22,9 +22,9 @@ pub(crate) fn telemetry(system: &System, record: &Record) -> Value {
                 continue;
             }
             EntryKind::Log(text, _) => text.clone(),
-            EntryKind::Exited(why, _) if is_machine => {
+            EntryKind::Exited(cause) if is_machine => {
                 exits.push((entry.host, entry.at));
-                format!("[supervisor] the process {why}")
+                format!("[supervisor] the process {}", cause.describe())
             }
             EntryKind::Restarted if is_machine => "[supervisor] the process starts".into(),
             _ => continue,

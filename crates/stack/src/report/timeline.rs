@@ -329,9 +329,9 @@ impl Scores<'_> {
                     });
                     if is_plain { 0 } else { NAMED }
                 }
-                EntryKind::FaultStep(_) => FAULT,
+                EntryKind::Promoted(_) => FAULT,
                 EntryKind::WritesLost(_) => NEAR,
-                EntryKind::Exited(_, true) => NEAR - 20,
+                EntryKind::Exited(cause) if cause.is_notable() => NEAR - 20,
                 EntryKind::FaultEnded { .. } if is_meanwhile => NEAR - 16,
                 EntryKind::Log(..) if is_meanwhile && program.preset.is_none() => LEAST,
                 _ => continue,

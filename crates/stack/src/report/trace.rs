@@ -13,6 +13,7 @@ use crate::protocol::CallClass;
 use crate::record::{Entry, EntryKind, Operation, Record, bare};
 
 struct Builder<'a> {
+    system: &'a System,
     record: &'a Record,
     trace: Trace,
     lanes: BTreeMap<HostId, u16>,
@@ -31,7 +32,7 @@ fn number(count: impl Into<usize>) -> u32 {
 pub(super) fn trace(system: &System, record: &Record) -> (Trace, BTreeMap<usize, EventId>) {
     let (flights, inputs, lanes, mut trace) = <(_, _, BTreeMap<_, _>, Trace)>::default();
     trace.digest = record.digest.unwrap_or(0);
-    let mut builder = Builder { record, trace, lanes, flights, inputs, fault: None };
+    let mut builder = Builder { system, record, trace, lanes, flights, inputs, fault: None };
     let is_used = |host: &HostId| record.entries.iter().any(|it| it.host == *host);
     // Services are drawn between their clients and their databases.
     let mut machines = Vec::from_iter(system.hosts_in(Role::Machine));
@@ -108,19 +109,21 @@ impl Builder<'_> {
                 (EventKind::Complete { operation: OperationId(number(*at)) }, input)
             }
             EntryKind::Log(text, _) => (EventKind::Note { text: self.text(text) }, input),
-            EntryKind::Fault { fault, text, .. } => {
+            EntryKind::Fault { fault, .. } => {
+                let text = self.text(&entry.describe(self.system)?);
                 self.fault = Some(id);
-                (EventKind::FaultBegin { injection: number(*fault), text: self.text(text) }, None)
+                (EventKind::FaultBegin { injection: number(*fault), text }, None)
             }
             EntryKind::FaultEnded { fault, .. } => {
                 (EventKind::FaultEnd { injection: number(*fault) }, None)
             }
-            EntryKind::Deploy(text) | EntryKind::FaultStep(text) => {
-                (EventKind::Note { text: self.text(text) }, self.fault)
+            EntryKind::Deploy(_) | EntryKind::Promoted(_) => {
+                (EventKind::Note { text: self.text(&entry.describe(self.system)?) }, self.fault)
             }
             EntryKind::Restarted => (EventKind::Start, None),
-            EntryKind::Exited(why, is_own) => {
-                (EventKind::Crash { why: self.text(why), lost: 0 }, self.fault.filter(|_| !is_own))
+            EntryKind::Exited(cause) => {
+                let why = self.text(&cause.describe());
+                (EventKind::Crash { why, lost: 0 }, self.fault.filter(|_| !cause.is_notable()))
             }
             EntryKind::WritesLost(writes) => {
                 (EventKind::Note { text: self.text(&format!("loses {writes} writes")) }, self.fault)

@@ -1,3 +1,4 @@
 //! Tests of whole runs on the scripted backend.
 
 mod digests;
+mod heuristics;

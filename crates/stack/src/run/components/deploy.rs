@@ -1,0 +1,137 @@
+//! Tracks the progress of a deploy, and assesses each migration, new instance and step.
+
+use crate::backend::Packet;
+use crate::check::deploy::{Replacement, StepRun};
+use crate::check::{DEPLOY_FAILED, Failure, cause, hidden_errors};
+use crate::config::{Check, DeployStep};
+use crate::fault::Recipe;
+use crate::ids::HostId;
+use crate::record::{DeployEvent, EntryKind};
+use crate::run::result::Halt;
+use crate::run::startup_errors::{not_ready, startup_error};
+use crate::run::world::{Outgoing, World};
+use crate::time::{SECOND, duration};
+
+#[derive(Default)]
+pub(crate) struct Deploy {
+    /// Whether this run includes the deploy.
+    is_planned: bool,
+    steps_started: usize,
+    steps_finished: usize,
+    /// When the current step started, and the instances that it has replaced.
+    step_start: u64,
+    replacements: Vec<Replacement>,
+}
+
+impl Deploy {
+    pub(crate) const MIGRATION_MAX: u64 = 600 * SECOND;
+
+    pub(crate) fn new(recipe: &Recipe) -> Self {
+        Self { is_planned: recipe.deploy().is_some(), ..Self::default() }
+    }
+
+    /// Whether a check fits the current schema, according to its `before` and `after`.
+    pub(crate) fn allows(&self, check: &Check) -> bool {
+        check.before.is_none_or(|step| self.steps_started <= step)
+            && check.after.is_none_or(|step| self.steps_finished > step)
+    }
+
+    /// Makes the caller of a deployed service reconnect after each HTTP response. Our load balancer
+    /// only assigns connections, so a keep-alive client would otherwise never see both versions.
+    pub(crate) fn on_sending(&self, world: &World<'_>, outgoing: &mut Outgoing) {
+        if self.is_planned
+            && outgoing.starts_response()
+            && !world.system.program(outgoing.host).versions.is_empty()
+            && let Packet::Data(bytes) = &mut outgoing.packet
+            && let Some(response) = with_connection_close(bytes)
+        {
+            *bytes = response;
+        }
+    }
+
+    pub(crate) const fn start_step(&mut self, now: u64) {
+        self.steps_started += 1;
+        self.step_start = now;
+    }
+
+    /// Records how the step affected the traffic, and returns its failures.
+    pub(crate) fn finish_step(
+        &mut self,
+        world: &mut World<'_>,
+        recipe: &Recipe,
+        step: &DeployStep,
+    ) -> Vec<Failure> {
+        let (system, record, start) = (world.system, &world.record, self.step_start);
+        let replacements = std::mem::take(&mut self.replacements);
+        let (report, failures) =
+            StepRun { system, recipe, record, step, start, replacements }.assess();
+        world.record.deploy.push(report);
+        self.steps_finished += 1;
+        failures
+    }
+
+    /// Records that an instance was restarted with another version. Fails unless it is ready.
+    pub(crate) fn on_replaced(
+        &mut self,
+        world: &mut World<'_>,
+        replacement: Replacement,
+    ) -> Result<(), Halt> {
+        let Replacement { host, previous, version, .. } = replacement;
+        self.replacements.push(replacement);
+        if !world.hosts[host].is_ready {
+            let (name, reason) = (world.system.name(host), world.output[host].reason());
+            let exit = world.hosts[host].exit.as_ref();
+            let problem = exit.map_or_else(|| not_ready(world, host), ToString::to_string);
+            let label = world.system.program(host).version_label(version);
+            let message = format!("{label} failed to start: {name} {problem}{reason}");
+            return Err(Failure::new(DEPLOY_FAILED, message).at(host).into());
+        }
+        let event = DeployEvent::Replaced { version, is_rollback: version < previous };
+        world.record.log(host, EntryKind::Deploy(event));
+        Ok(())
+    }
+
+    pub(crate) fn check_migration(world: &World<'_>, host: HostId) -> Result<(), Halt> {
+        let problem = match &world.hosts[host].exit {
+            Some(exit) if exit.is_success => {
+                let errors = hidden_errors::find(&Vec::from_iter(world.calls_of(host)));
+                let Some(call) = errors.fatal else { return Ok(()) };
+                let error = cause::describe(world.system, call);
+                format!("exited with status 0, but ignored an error: {error}")
+            }
+            Some(exit) if exit.is_not_found() => {
+                return Err(startup_error(world, host, "failed to start"));
+            }
+            Some(exit) => format!("{exit}{}", world.output[host].reason()),
+            None => format!("did not finish within {}", duration(Self::MIGRATION_MAX)),
+        };
+        let failed =
+            world.calls.made_by(host).iter().rfind(|it| !world.record.calls[**it].has_succeeded());
+        let failure = Failure::new(DEPLOY_FAILED, format!("{} {problem}", world.system.name(host)));
+        Err(Failure { calls: Vec::from_iter(failed.copied()), ..failure.at(host) }.into())
+    }
+}
+
+/// Sets `Connection: close`, if these bytes start with the whole head of a final HTTP response.
+fn with_connection_close(bytes: &[u8]) -> Option<Vec<u8>> {
+    bytes.strip_prefix(b"HTTP/1.1 ").filter(|status| !status.starts_with(b"1"))?;
+    let (head, rest) = bytes.split_at(bytes.windows(4).position(|it| it == b"\r\n\r\n")? + 2);
+    let lines = head.split_inclusive(|it| *it == b'\n');
+    let kept = lines.filter(|line| !line.to_ascii_lowercase().starts_with(b"connection:"));
+    Some(kept.chain([b"Connection: close\r\n", rest]).flatten().copied().collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_connection_header_of_a_final_response_changes() {
+        let response = b"HTTP/1.1 200 OK\r\nCONNECTION: keep-alive\r\nA: b\r\n\r\nconnection: x";
+        let closed = b"HTTP/1.1 200 OK\r\nA: b\r\nConnection: close\r\n\r\nconnection: x";
+        assert_eq!(with_connection_close(response).unwrap(), closed);
+        for other in ["HTTP/1.1 101 Switching\r\n\r\n", "HTTP/1.1 200 OK\r\nA:", "+OK\r\n\r\n"] {
+            assert_eq!(with_connection_close(other.as_bytes()), None);
+        }
+    }
+}

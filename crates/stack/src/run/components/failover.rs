@@ -1,0 +1,185 @@
+//! Promotes a replica and moves the primary's name to it, as a managed database does.
+//!
+//! Only new connections follow the name, while open ones stay with the old primary. Each primary
+//! fails over at most once per run, and never becomes primary again.
+
+use std::collections::BTreeMap;
+
+use splitbrain_core::DiskLoss;
+
+use crate::check::{Failure, LOST};
+use crate::config::Replica;
+use crate::fault::{Fault, FaultTarget, OldPrimary};
+use crate::ids::{FaultId, HostId};
+use crate::protocol::CallClass;
+use crate::record::{Effect, EntryKind, ExitCause, FailoverCause};
+use crate::run::startup_errors::startup_error;
+use crate::run::world::{Impairment, World};
+use crate::time::{MS, duration};
+
+/// How far the replica is behind in an unplanned failover.
+const LAG: u64 = 500 * MS;
+
+#[derive(Default)]
+pub(crate) struct Failovers<'a> {
+    current: Option<Failover<'a>>,
+    /// When the next step is due.
+    timer: Option<u64>,
+    is_promoting: bool,
+    /// For each old primary, its successor and the time at which its name moved.
+    moved: BTreeMap<HostId, (&'a Replica, u64)>,
+}
+
+pub(crate) enum FailoverStart {
+    Started(HostId, Effect),
+    /// One of the two servers is unhealthy, or another fault is in the way.
+    NotYet,
+    Impossible,
+}
+
+#[derive(Clone, Copy)]
+struct Failover<'a> {
+    id: FaultId,
+    fault: &'a Fault,
+    old: HostId,
+    new: &'a Replica,
+    /// The steps that have not started.
+    steps: &'static [Step],
+}
+
+enum Step {
+    Lag,
+    /// Waits for the fault's duration.
+    Wait,
+    Kill,
+    Promote,
+}
+
+impl<'a> Failovers<'a> {
+    pub(crate) const fn is_in_progress(&self) -> bool {
+        self.current.is_some()
+    }
+
+    /// The failover in progress, and the replica that it promotes.
+    pub(crate) fn current(&self) -> Option<(&'a Fault, HostId)> {
+        self.current.map(|it| (it.fault, it.new.host))
+    }
+
+    pub(crate) const fn next_timer(&self) -> Option<u64> {
+        self.timer
+    }
+
+    pub(crate) fn start(
+        &mut self,
+        world: &mut World<'a>,
+        id: FaultId,
+        fault: &'a Fault,
+        is_restarting: bool,
+    ) -> FailoverStart {
+        use Step::{Kill, Lag, Promote, Wait};
+        let (system, kind) = (world.system, fault.old_primary);
+        let FaultTarget::Machine(name) = &fault.target else { return FailoverStart::Impossible };
+        let old = system.target(name).map(|it| system.hosts_of(it)[0]);
+        let Some(old) = old.filter(|it| !self.moved.contains_key(it)) else {
+            return FailoverStart::Impossible;
+        };
+        let region = system.regions.of(old);
+        let replicas = || system.replication.of(system.hosts[old].program);
+        let survives = |host| kind != OldPrimary::CutOff || system.regions.of(host) != region;
+        let Some(new) = replicas().find(|it| survives(it.host)) else {
+            return FailoverStart::Impossible;
+        };
+        let is_healthy = world.hosts[old].is_healthy() && world.hosts[new.host].is_healthy();
+        if self.is_in_progress() || is_restarting || !is_healthy {
+            return FailoverStart::NotYet;
+        }
+        let (steps, cause): (&[Step], _) = match kind {
+            OldPrimary::Down => (&[Lag, Kill, Wait, Promote], FailoverCause::ReplicationStalled),
+            OldPrimary::ReadOnly => (&[Promote], FailoverCause::ReadOnly),
+            OldPrimary::Writable => {
+                (&[Lag, Promote, Wait, Kill], FailoverCause::ReplicaUnreachable(new.host))
+            }
+            OldPrimary::CutOff => {
+                let Some(region) = region else { return FailoverStart::Impossible };
+                world.network.cut_off(system, id, region);
+                (&[Lag, Promote, Wait, Kill], FailoverCause::RegionCutOff(region.into()))
+            }
+        };
+        if matches!(kind, OldPrimary::Down | OldPrimary::Writable) {
+            let links = replicas().flat_map(|it| [[old, it.host], [it.host, old]]);
+            world.network.impair(id, links.collect(), Impairment::Partition);
+        }
+        self.current = Some(Failover { id, fault, old, new, steps });
+        self.timer = Some(world.now());
+        FailoverStart::Started(old, Effect::Failover { primary: name.clone(), cause })
+    }
+
+    /// Starts the next step. Returns the fault if there is none left.
+    pub(crate) fn next_step(&mut self, world: &mut World<'_>) -> Option<FaultId> {
+        self.timer = None;
+        let &mut Failover { id, fault, old, new, ref mut steps } = self.current.as_mut()?;
+        match steps.split_off_first() {
+            Some(Step::Lag) => self.timer = Some(world.after(LAG)),
+            Some(Step::Wait) => self.timer = Some(world.after(fault.duration())),
+            Some(Step::Kill) => {
+                world.record.log(old, EntryKind::Exited(ExitCause::Retired));
+                world.kill(old, DiskLoss::KeepAll);
+                world.hosts[old].is_retired = true;
+                return self.next_step(world);
+            }
+            Some(Step::Promote) => {
+                self.is_promoting = true;
+                let operator = world.system.operator.expect("a file that was read has an operator");
+                world.boot(operator, Some(&new.promotion(world.system, fault.old_primary)));
+            }
+            None => {
+                self.current = None;
+                world.network.heal(id);
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// Moves the name once the replica has been promoted. Returns whether the next step is due.
+    pub(crate) fn finish_promotion(&mut self, world: &mut World<'_>) -> bool {
+        let promotion = self.current.filter(|_| self.is_promoting).zip(world.system.operator);
+        let Some((Failover { old, new, .. }, operator)) = promotion else { return false };
+        let Some(exit) = &world.hosts[operator].exit else { return false };
+        self.is_promoting = false;
+        if !exit.is_success {
+            let what = format!("failed to promote {}", world.system.name(new.host));
+            world.halt(startup_error(world, operator, &what));
+            return false;
+        }
+        self.moved.insert(old, (new, world.now()));
+        world.hosts[old].successor = Some(new.host);
+        world.hosts[new.host].extra_args.extend(new.promoted_args().map(Into::into));
+        // The other replicas reconnect by name, and so follow the new primary.
+        for replica in world.system.replication.of(new.primary) {
+            world.network.reset_link(world.now(), &world.hosts, [replica.host, old]);
+        }
+        world.record.log(new.host, EntryKind::Promoted(old));
+        true
+    }
+
+    /// Adds notes on how a failover contributed to a failure.
+    pub(crate) fn explain(&self, world: &World<'_>, failure: &mut Failure) {
+        for (old, (new, moved)) in &self.moved {
+            let [name, successor] = [*old, new.host].map(|it| world.system.name(it));
+            let stale = world.record.calls.iter().rfind(|it| {
+                it.to == *old
+                    && it.sent > *moved
+                    && it.class > CallClass::Control
+                    && world.system.program(it.from).preset.is_none()
+            });
+            if let Some(call) = stale.filter(|it| it.sent > moved + LAG) {
+                let (caller, time) = (world.system.name(call.from), duration(call.sent - moved));
+                failure.notes.push(format!("{time} after the failover, {caller} was still using a connection to the old primary {name}"));
+            }
+            if failure.id() == LOST && !new.is_synchronous && world.hosts[*old].is_retired {
+                failure.notes.push(format!("{successor} was an asynchronous replica, so it lacks the last writes that {name} acknowledged"));
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! The faults that hit a machine: its process, disk, clock or power.
+
+use std::collections::VecDeque;
+
+use splitbrain_core::DiskLoss;
+
+use super::{Hit, Undo};
+use crate::backend::Signal;
+use crate::config::Role;
+use crate::fault::{Fault, FaultKind};
+use crate::ids::{FaultId, HostId};
+use crate::record::{Effect, EntryKind, ExitCause};
+use crate::run::world::{Endpoint, World, key};
+use crate::time::MS;
+
+const POWER_CUT_LOSSES: [DiskLoss; 4] =
+    [DiskLoss::LoseAll, DiskLoss::LoseAll, DiskLoss::KeepPrefix(1), DiskLoss::Torn(0)];
+
+/// `unsent` is the destination of the request that the host was just about to send.
+pub(super) fn hit(
+    world: &mut World<'_>,
+    fault: &Fault,
+    host: HostId,
+    unsent: Option<Endpoint>,
+) -> Option<Hit> {
+    let (state, time) = (&world.hosts[host], fault.duration());
+    let is_machine = world.system.role(host) == Role::Machine;
+    if !is_machine || !state.is_running || state.may_exit || state.paused_until.is_some() {
+        return None;
+    }
+    let (loss, cause, effect) = match fault.kind {
+        FaultKind::Pause => {
+            world.hosts[host].paused_until = Some(world.after(time));
+            if let Some(to) = unsent {
+                world.network.delay_last(to, time);
+            }
+            world.backend.signal(host, Signal::Pause);
+            world.record.log(host, EntryKind::Paused);
+            return Some((host, Effect::Paused { time }, Undo::Resume(host)));
+        }
+        FaultKind::DiskFull => {
+            world.backend.signal(host, Signal::FillDisk);
+            return Some((host, Effect::DiskFull { time }, Undo::Signal(host, Signal::FreeDisk)));
+        }
+        FaultKind::ClockJump => {
+            world.backend.signal(host, Signal::ShiftClock(fault.jump_ms.into()));
+            let by = u64::from(fault.jump_ms.unsigned_abs()) * MS;
+            let effect = Effect::ClockJumped { by, is_back: fault.jump_ms < 0, time };
+            return Some((host, effect, Undo::Signal(host, Signal::ShiftClock(0))));
+        }
+        FaultKind::Crash => (DiskLoss::KeepAll, ExitCause::Killed, Effect::Killed),
+        FaultKind::PowerCut => {
+            let random = key(world.settings.seed, host).at(fault.duration_ms);
+            (POWER_CUT_LOSSES[(random % 4) as usize], ExitCause::PowerLost, Effect::PowerLost)
+        }
+        _ => return None,
+    };
+    if let Some(to) = unsent {
+        world.drop_last(to);
+    }
+    world.record.log(host, EntryKind::Exited(cause));
+    world.kill(host, loss);
+    Some((host, effect, Undo::Start(host)))
+}
+
+/// Restarts instances one at a time.
+#[derive(Default)]
+pub(super) struct RollingRestart {
+    pub(super) queue: VecDeque<(FaultId, HostId)>,
+    /// Once the first host in the queue has been sent SIGTERM, its boot count at that time.
+    stopped_boot: Option<u64>,
+}
+
+impl RollingRestart {
+    /// Returns a fault once its last instance is ready again.
+    pub(super) fn advance(&mut self, world: &mut World<'_>) -> Option<FaultId> {
+        let &(fault, host) = self.queue.front()?;
+        let state = &world.hosts[host];
+        match self.stopped_boot {
+            None if state.is_healthy() => {
+                self.stopped_boot = Some(state.boots);
+                world.terminate(host);
+            }
+            Some(boots) if state.boots == boots && !state.is_running => world.start(host),
+            Some(boots) if state.boots > boots && state.is_ready => {
+                self.stopped_boot = None;
+                self.queue.pop_front();
+                return self.queue.iter().all(|it| it.0 != fault).then_some(fault);
+            }
+            _ => {}
+        }
+        None
+    }
+}

@@ -1,0 +1,266 @@
+//! The event loop, which passes the world's events and timers to the components.
+//!
+//! The order in which the components are called is part of every run's digest.
+
+use super::components::{
+    Checks, Clients, Deploy, FailoverStart, Failovers, FaultInjector, Pacer, supervisor,
+};
+use super::result::Halt;
+use super::world::{Endpoint, Outgoing, Settings, Wakeup, World, WorldEvent};
+use crate::backend::{Backend, Event};
+use crate::behavior::Behavior;
+use crate::check::Failure;
+use crate::config::{Installed, Role, System};
+use crate::fault::{FaultKind, Recipe};
+use crate::ids::{CallId, CheckId, ConnectionId, FaultId, HostId, Side};
+use crate::protocol::Flow;
+use crate::time::MS;
+
+/// The longest step, so that a run soon notices when it is cancelled.
+const STEP_MAX: u64 = 100 * MS;
+pub(super) const POLL_INTERVAL: u64 = 100 * MS;
+
+/// What all runs of a test share.
+#[derive(Clone, Copy)]
+pub(crate) struct Environment<'a> {
+    pub(crate) system: &'a System,
+    pub(crate) installed: &'a Installed,
+    pub(crate) is_real: bool,
+    pub(crate) mode: Mode,
+    /// Whether the run should stop, because of Ctrl-C or because a lower seed has failed.
+    pub(crate) is_cancelled: &'a dyn Fn() -> bool,
+    /// Called for each injected fault, to show progress.
+    pub(crate) on_fault: &'a dyn Fn(),
+}
+
+/// Shortcuts for the shrinker, which runs a known failure many times.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Mode {
+    /// If set, only this check runs after the faults.
+    pub(crate) check: Option<CheckId>,
+    /// Whether to wait seconds rather than minutes for things that may just be late.
+    pub(crate) is_quick: bool,
+}
+
+pub(super) struct Run<'a> {
+    pub(super) environment: Environment<'a>,
+    pub(super) system: &'a System,
+    pub(super) recipe: &'a Recipe,
+    pub(super) phase: Phase,
+    pub(super) world: World<'a>,
+    pub(super) faults: FaultInjector<'a>,
+    pub(super) failovers: Failovers<'a>,
+    pub(super) deploy: Deploy,
+    pub(super) clients: Clients<'a>,
+    pub(super) pacer: Pacer,
+    pub(super) checks: Checks<'a>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Phase {
+    Start,
+    /// Faults may start.
+    Faults,
+    Recovery,
+}
+
+impl<'a> Run<'a> {
+    pub(super) fn new(
+        environment: Environment<'a>,
+        recipe: &'a Recipe,
+        behavior: Behavior,
+        backend: &'a mut dyn Backend,
+    ) -> Self {
+        let Environment { system, installed, is_real, on_fault, .. } = environment;
+        let (seed, patterns) = (recipe.seed, &recipe.patterns);
+        let routes = system.checks.iter().filter_map(|it| it.observes.as_ref()).collect();
+        let settings = Settings { installed, is_real, seed, behavior, patterns, routes };
+        Self {
+            environment,
+            system,
+            recipe,
+            phase: Phase::Start,
+            world: World::new(system, backend, settings),
+            faults: FaultInjector::new(recipe, system.at_once, on_fault),
+            failovers: Failovers::default(),
+            deploy: Deploy::new(recipe),
+            clients: Clients::new(system, recipe),
+            pacer: Pacer::default(),
+            checks: Checks::new(system, recipe),
+        }
+    }
+
+    /// Runs until the condition holds or the timeout expires. Returns whether it holds.
+    pub(super) fn until(
+        &mut self,
+        timeout: u64,
+        holds: impl Fn(&Self) -> bool,
+    ) -> Result<bool, Halt> {
+        let deadline = self.world.after(timeout);
+        loop {
+            self.world.take_halt()?;
+            if (self.environment.is_cancelled)() {
+                return Err(Halt::Cancelled);
+            }
+            if holds(self) || self.world.now() >= deadline {
+                return Ok(holds(self));
+            }
+            self.step(deadline.min(self.world.after(STEP_MAX)));
+        }
+    }
+
+    pub(super) fn advance(&mut self, time: u64) -> Result<(), Halt> {
+        self.until(time, |_| false).map(drop)
+    }
+
+    pub(super) fn wait_for_exit(&mut self, host: HostId, timeout: u64) -> Result<bool, Halt> {
+        self.until(timeout, |run| !run.world.hosts[host].is_running)
+    }
+
+    /// Like `until`, but also runs the checks that must hold during faults.
+    pub(super) fn poll(
+        &mut self,
+        timeout: u64,
+        holds: impl Fn(&Self) -> bool,
+    ) -> Result<bool, Halt> {
+        let deadline = self.world.after(timeout);
+        while !self.until(deadline.saturating_sub(self.world.now()).min(POLL_INTERVAL), &holds)? {
+            if self.world.now() >= deadline {
+                return Ok(false);
+            }
+            self.poll_checks()?;
+        }
+        Ok(true)
+    }
+
+    pub(super) fn poll_checks(&mut self) -> Result<(), Halt> {
+        // The checks slow down along with the clients.
+        let (gap, faults) = (self.pacer.gap(self.world.now()), self.faults.status());
+        let mut checks = self
+            .system
+            .checks
+            .iter_enumerated()
+            .filter(|(_, check)| check.during && self.deploy.allows(check));
+        checks.try_for_each(|(id, _)| self.checks.poll(&mut self.world, id, gap, faults))
+    }
+
+    /// Wakes the clients for this long. After that, the gaps between requests grow to `gap_max`.
+    pub(super) fn set_pace(&mut self, full_pace: u64, gap_max: u64) {
+        self.pacer.restart(self.world.now(), full_pace, gap_max);
+        self.wake_clients();
+    }
+
+    /// Returns whether the fault fired. No other fault starts during a failover.
+    pub(super) fn start_fault(&mut self, id: FaultId, trigger: Option<(Endpoint, CallId)>) -> bool {
+        let (world, fault) = (&mut self.world, self.recipe.fault(id));
+        if fault.kind != FaultKind::Failover {
+            return !self.failovers.is_in_progress() && self.faults.inject(world, id, trigger);
+        }
+        match self.failovers.start(world, id, fault, self.faults.pending_restarts() > 0) {
+            FailoverStart::Started(host, effect) => {
+                self.faults.fire(world, id, host, effect, trigger.map(|it| it.1));
+                return true;
+            }
+            FailoverStart::NotYet if self.phase == Phase::Faults && !self.recipe.is_long() => {
+                self.faults.start_at(world.after(POLL_INTERVAL), id);
+            }
+            _ => {}
+        }
+        false
+    }
+
+    fn step(&mut self, deadline: u64) {
+        self.faults.continue_rolling_restart(&mut self.world);
+        if self.failovers.finish_promotion(&mut self.world) {
+            self.continue_failover();
+        }
+        // Timers that are due at the same time fire in this order.
+        let timers: [(_, fn(&mut Self)); _] = [
+            (self.faults.next_timer(), Self::on_fault_timer),
+            (self.world.next_timer(), |run| run.world.on_timer()),
+            (self.pacer.next_timer(), Self::wake_clients),
+            (self.failovers.next_timer(), Self::continue_failover),
+        ];
+        let timers = timers.into_iter().filter_map(|(time, handler)| Some((time?, handler)));
+        let timer = timers.min_by_key(|it| it.0).filter(|it| it.0 <= deadline);
+        match self.world.wait(timer.map_or(deadline, |it| it.0)) {
+            Wakeup::Event(event) => {
+                if let Some(event) = self.pacer.admit(&mut self.world, event, self.faults.ends()) {
+                    self.on_event(event);
+                }
+            }
+            Wakeup::Arrival(to) => {
+                let calls = self.world.deliver(to).unwrap_or_default();
+                _ = calls.into_iter().any(|call| self.trigger_after_one_way(to.0, call));
+            }
+            Wakeup::Deadline => timer.into_iter().for_each(|(_, handler)| handler(self)),
+        }
+    }
+
+    fn on_fault_timer(&mut self) {
+        if let Some(due) = self.faults.on_timer(&mut self.world) {
+            self.start_fault(due, None);
+        }
+    }
+
+    fn continue_failover(&mut self) {
+        if let Some(finished) = self.failovers.next_step(&mut self.world) {
+            self.faults.end(&mut self.world, finished);
+        }
+    }
+
+    fn wake_clients(&mut self) {
+        for (host, event) in self.pacer.release(self.world.now()) {
+            self.world.wake(host);
+            self.on_event(event);
+        }
+    }
+
+    fn on_event(&mut self, event: Event) {
+        let Some(event) = self.world.handle(event) else { return };
+        let (world, faults) = (&mut self.world, self.faults.status());
+        match event {
+            WorldEvent::Sending(outgoing) => self.on_sending(outgoing),
+            WorldEvent::Exited(host, exit) => match self.system.role(host) {
+                Role::Machine => supervisor::on_exit(world, host, exit, faults),
+                Role::Client => self.clients.on_exit(world, host, &exit, faults),
+                Role::Setup | Role::Check | Role::Deploy => {}
+            },
+            WorldEvent::Misconfigured(_) if faults.any_fired => {}
+            WorldEvent::Misconfigured(why) => world.halt(Halt::error(why)),
+            WorldEvent::Failed(_, _, why) if self.phase == Phase::Start => {
+                world.halt(Halt::error(format!("{why}; 'splitbrain chaos' runs it in real time")));
+            }
+            WorldEvent::Failed(host, id, why) => world.halt(Failure::new(id, why).at(host)),
+        }
+    }
+
+    fn on_sending(&mut self, mut outgoing: Outgoing) {
+        self.faults.on_sending(&mut self.world, &outgoing);
+        if self.phase == Phase::Faults {
+            self.deploy.on_sending(&self.world, &mut outgoing);
+        }
+        if self.clients.admit(&mut self.world, &outgoing) {
+            let from = outgoing.from;
+            let mut calls = self.world.transmit(outgoing).into_iter();
+            // A packet with several calls triggers at most one fault.
+            _ = calls.any(|it| self.trigger(from, it) || self.trigger_after_one_way(from.0, it));
+        }
+    }
+
+    /// Starts the fault that targets this request or response. Returns whether one fired.
+    fn trigger(&mut self, from: Endpoint, call: CallId) -> bool {
+        if self.phase != Phase::Faults {
+            return false;
+        }
+        let due = self.faults.due(&self.world, from.1, call);
+        due.is_some_and(|fault| self.start_fault(fault, Some((from, call))))
+    }
+
+    /// A one-way message has no response. A fault that waits for one hits the caller once it has
+    /// sent the message, or the server once it has received it.
+    fn trigger_after_one_way(&mut self, connection: ConnectionId, call: CallId) -> bool {
+        self.world.record.calls[call].flow == Flow::OneWay
+            && self.trigger((connection, Side::Callee), call)
+    }
+}

@@ -1,0 +1,88 @@
+//! Runs the checks at the end of a run, and retries those that may just be early.
+
+use splitbrain_core::DiskLoss;
+
+use crate::check::{self, CHECK, CheckResult, Failure, LOST};
+use crate::config::Rule;
+use crate::ids::{CheckId, HostId};
+use crate::run::coordinator::Run;
+use crate::run::result::{Halt, Warning};
+use crate::time::{MS, SECOND, duration};
+
+/// The time before the first retry.
+const PAUSE: u64 = 500 * MS;
+
+/// How long a failing check is retried by default, in simulated and in real time. Job queues often
+/// take a minute or more to redeliver the job of a worker that died.
+pub(super) const WITHIN_SIMULATED: u64 = 360 * SECOND;
+const WITHIN_REAL: u64 = 90 * SECOND;
+/// The same while shrinking, and in real time without faults. Anything slower counts as late.
+pub(super) const WITHIN_QUICK: u64 = 10 * SECOND;
+
+pub(super) fn check_all(run: &mut Run<'_>) -> Result<(), Halt> {
+    let mut checks = Vec::from_iter(run.system.checks.iter_enumerated());
+    checks.retain(|(at, _)| run.environment.mode.check.is_none_or(|only| only == *at));
+    checks.retain(|(_, check)| run.deploy.allows(check));
+    checks.sort_by_key(|(_, check)| check.host.is_some());
+    for (at, check) in checks {
+        let outcome = match (&check.rule, check.host) {
+            (Rule::Model(model), _) => check::model(run.system, &run.world.record, model),
+            (_, Some(host)) => repeat(run, at, host)?,
+            (_, None) => CheckResult::Passed,
+        };
+        match outcome {
+            CheckResult::Failed(failure) if run.checks.is_muted(Some(at), failure.id()) => {}
+            CheckResult::Failed(failure) => {
+                return Err(Failure { check: Some(at), ..failure }.into());
+            }
+            CheckResult::Undecided(why) => {
+                _ = run.world.warnings.insert(Warning::Undecided(at), why);
+            }
+            CheckResult::Passed => {}
+        }
+    }
+    Ok(())
+}
+
+/// Runs a check until it passes, or its time is over.
+fn repeat(run: &mut Run<'_>, at: CheckId, host: HostId) -> Result<CheckResult, Halt> {
+    let (check, is_real) = (&run.system.checks[at], run.environment.is_real);
+    let is_quick = run.environment.mode.is_quick || is_real && !run.faults.status().any_fired;
+    let default = if is_real { WITHIN_REAL } else { WITHIN_SIMULATED };
+    let within = check.within.unwrap_or(if is_quick { WITHIN_QUICK } else { default });
+    let (start, mut pause, mut last_failure) = (run.world.now(), PAUSE, 0);
+    loop {
+        if run.world.hosts[host].is_running {
+            run.world.kill(host, DiskLoss::KeepAll);
+        }
+        run.world.start(host);
+        run.wait_for_exit(host, run.system.recovery)?;
+        let waited = run.world.now() - start;
+        match run.checks.evaluate(&run.world, at, host, run.faults.status())? {
+            CheckResult::Failed(mut failure) if [CHECK, LOST].contains(&failure.id()) => {
+                if waited >= within || run.checks.is_muted(Some(at), failure.id()) {
+                    if check.within.is_none() && failure.id() == LOST {
+                        failure.notes.push(format!(
+                            "still missing after {}; to wait longer, set `within` on the check",
+                            duration(within)
+                        ));
+                    }
+                    return Ok(CheckResult::Failed(failure));
+                }
+            }
+            CheckResult::Passed if check.within.is_none() && last_failure >= WITHIN_QUICK => {
+                let [failed, passed] = [last_failure, waited].map(duration);
+                let text = format!(
+                    "{} was still failing after {failed}, but passed after {passed}. To treat \
+                     this delay as a failure, set `within` on the check",
+                    check.name
+                );
+                run.world.warn(Warning::Late(at), text);
+                return Ok(CheckResult::Passed);
+            }
+            result => return Ok(result),
+        }
+        run.advance(pause.min(within - waited))?;
+        (last_failure, pause) = (waited, pause * if pause < WITHIN_QUICK { 4 } else { 2 });
+    }
+}

@@ -1,0 +1,74 @@
+//! Reads the databases on behalf of suggested checks.
+
+use splitbrain_core::DiskLoss;
+
+use super::final_checks::{WITHIN_QUICK, WITHIN_SIMULATED, check_all};
+use crate::check::{self, CHECK, Failure};
+use crate::config::{Layout, query_program};
+use crate::fault::Probe;
+use crate::ids::ProgramId;
+use crate::run::coordinator::Run;
+use crate::run::result::Halt;
+use crate::snapshot::{Snapshot, columns_query};
+use crate::time::SECOND;
+
+/// Runs the user's checks, or whatever the recipe asks for instead.
+pub(super) fn check_or_probe(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Halt> {
+    match &run.recipe.probe {
+        Probe::Nothing => return check_all(run),
+        Probe::Query(database, sql) => return expect_no_rows(run, *database, sql),
+        Probe::Snapshot if run.environment.mode.is_quick => return check_all(run),
+        Probe::Snapshot => check_all(run)?,
+        Probe::Learn => {}
+    }
+    // The snapshot leaves no trace in the report.
+    let (now, calls, entries) =
+        (run.world.record.now, run.world.record.calls.len(), run.world.record.entries.len());
+    let warnings = run.world.warnings.clone();
+    snapshots.push(take_snapshot(run));
+    run.world.record.calls.truncate(calls);
+    run.world.record.entries.truncate(entries);
+    run.world.record.logs.retain(|host, _| Some(*host) != run.system.operator);
+    (run.world.record.now, run.world.warnings) = (now, warnings);
+    Ok(())
+}
+
+/// A database that cannot be read is left out.
+pub(super) fn take_snapshot(run: &mut Run<'_>) -> Snapshot {
+    let (system, mut snapshot) = (run.system, Snapshot::default());
+    for (id, program) in system.programs.iter_enumerated() {
+        let is_replica = system.replication.is_replica(program.hosts[0]);
+        if let Some(dialect) = program.dialect().filter(|_| !is_replica)
+            && let Some(columns) = query(run, id, columns_query(dialect), Layout::Values)
+        {
+            snapshot.read(id, dialect, &columns, |sql| query(run, id, sql, Layout::Values));
+        }
+    }
+    snapshot
+}
+
+fn expect_no_rows(run: &mut Run<'_>, database: ProgramId, sql: &str) -> Result<(), Halt> {
+    let count = if run.environment.mode.is_quick { 1 } else { 3 };
+    let mut waits = [WITHIN_QUICK, 60 * SECOND, WITHIN_SIMULATED].into_iter().take(count);
+    while let Some(rows) = query(run, database, sql, Layout::Rows).and_then(|it| check::rows(&it)) {
+        let Some(wait) = waits.next() else {
+            return Err(Failure { host: run.system.operator, ..Failure::new(CHECK, rows) }.into());
+        };
+        run.advance(wait)?;
+    }
+    Ok(())
+}
+
+/// The output of a query, if it succeeds.
+fn query(run: &mut Run<'_>, database: ProgramId, sql: &str, layout: Layout) -> Option<String> {
+    let (system, host) = (run.system, run.system.operator?);
+    let program = query_program(system, database, sql, layout)
+        .filter(|it| it.disk_of.is_none() || it.disk_of == system.program(host).disk_of)?;
+    run.world.boot(host, Some(&program.command));
+    _ = run.wait_for_exit(host, system.recovery);
+    if run.world.hosts[host].is_running {
+        run.world.kill(host, DiskLoss::KeepAll);
+    }
+    let exit = run.world.hosts[host].exit.as_ref()?;
+    exit.is_success.then(|| String::from_utf8_lossy(&run.world.output[host].stdout).into())
+}

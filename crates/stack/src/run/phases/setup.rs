@@ -1,0 +1,136 @@
+//! Runs the one-time setup, whose disks every run starts from.
+
+use super::startup::bring_up;
+use super::warm_up::warm_up;
+use crate::backend::{Backend, Disks};
+use crate::behavior::Behavior;
+use crate::check::{cause, hidden_errors};
+use crate::config::{Command, Role, System};
+use crate::fault::Recipe;
+use crate::ids::{HostId, ProgramId};
+use crate::logs::LogFiles;
+use crate::run::coordinator::{Environment, Run};
+use crate::run::result::{Halt, Warning};
+use crate::run::startup_errors::{startup_error, with_logs};
+use crate::time::{MS, SECOND, duration};
+
+/// The timeout for one setup step.
+const STEP_MAX: u64 = 600 * SECOND;
+
+#[derive(Default)]
+pub(crate) struct SetupResult {
+    pub(crate) duration: u64,
+    pub(crate) warnings: Vec<String>,
+    pub(crate) logs: LogFiles,
+}
+
+/// Runs the setup and saves the disks.
+pub(crate) fn set_up(
+    environment: Environment<'_>,
+    backend: &mut dyn Backend,
+    disks: &Disks,
+) -> Result<SetupResult, Halt> {
+    let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
+    let behavior = Behavior::of(environment.system.replayed_version.unwrap_or(recipe.version));
+    let mut run = Run::new(environment, &recipe, behavior.during_setup(), backend);
+    run_steps(&mut run, disks).map_err(|halt| with_logs(&run.world, halt))?;
+    let (duration, logs) =
+        (run.world.now().next_multiple_of(SECOND), run.world.record.log_files(run.system));
+    let mut warnings = Vec::from_iter(run.world.warnings.remove(&Warning::HiddenError));
+    let bypassed = run.world.warnings.iter().filter(|it| matches!(it.0, Warning::Bypassed(_)));
+    warnings.extend(bypassed.map(|it| it.1.clone()));
+    warnings.iter_mut().for_each(|it| run.world.record.secrets.hide(it));
+    warm_up(&mut run)?;
+    Ok(SetupResult { duration, warnings, logs })
+}
+
+fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
+    let system = run.system;
+    for (at, program) in system.programs.iter_enumerated() {
+        let is_step = program.role == Role::Setup;
+        let Some(command) = program.setup.as_ref().or(is_step.then_some(&program.command)) else {
+            continue;
+        };
+        let presets = if is_step { presets_for(system, at) } else { Vec::new() };
+        bring_up(run, &[presets, program.needs.clone()].concat())?;
+        program.hosts.iter().copied().try_for_each(|host| complete(run, host, command))?;
+    }
+    // Replicas get the last changes.
+    run.advance(100 * MS)?;
+    for program in system.programs.iter().rev() {
+        let running = Vec::from_iter(
+            program.hosts.iter().copied().filter(|it| run.world.hosts[*it].is_running),
+        );
+        for host in running {
+            run.world.terminate(host);
+            run.wait_for_exit(host, STEP_MAX)?;
+        }
+    }
+    for host in system.hosts_in(Role::Machine).filter(|it| run.world.hosts[*it].boots > 0) {
+        let failed = |why| {
+            Halt::error(format!(
+                "failed to save the data directory of {}: {why}",
+                system.name(host)
+            ))
+        };
+        run.world.backend.save(host, &disks.saved(host)).map_err(failed)?;
+    }
+    Ok(())
+}
+
+/// The presets that a step refers to, their replicas, and any published ones. A step that refers
+/// to none gets them all.
+fn presets_for(system: &System, step: ProgramId) -> Vec<ProgramId> {
+    let targets = system.named_by(&system.programs[step]).into_iter();
+    let named = Vec::from_iter(targets.map(|it| system.program_of(it.0)));
+    let is_wanted = |at: ProgramId| {
+        named.is_empty()
+            || system.programs[at].publish.is_some()
+            || named.iter().any(|it| *it == at || system.programs[at].needs.contains(it))
+    };
+    system
+        .programs
+        .keys()
+        .filter(|at| system.programs[*at].preset.is_some() && is_wanted(*at))
+        .collect()
+}
+
+/// Runs a command that must succeed.
+fn complete(run: &mut Run<'_>, host: HostId, command: &Command) -> Result<(), Halt> {
+    if run.world.initialize_disk(host, command) {
+        return Ok(());
+    }
+    run.world.boot(host, Some(command));
+    run.wait_for_exit(host, STEP_MAX)?;
+    match run.world.hosts[host].exit.clone() {
+        Some(exit) if exit.is_success => {
+            check_hidden_errors(run, host)?;
+            let shared = run.world.backend.share_files(host);
+            shared
+                .and_then(|()| run.world.backend.share_bytecode())
+                .map_err(|error| Halt::error(error.to_string()))
+        }
+        Some(exit) => Err(startup_error(&run.world, host, &format!("{exit} during setup"))),
+        None => Err(startup_error(
+            &run.world,
+            host,
+            &format!("did not finish within {}", duration(STEP_MAX)),
+        )),
+    }
+}
+
+fn check_hidden_errors(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
+    let found = hidden_errors::find(&Vec::from_iter(run.world.calls_of(host)));
+    let [fatal, doubtful] =
+        [found.fatal, found.doubtful].map(|it| Some(cause::describe(run.system, it?)));
+    if let Some(error) = fatal {
+        return Err(Halt::error(format!(
+            "{} exited with status 0, but the server reported an error:\n    {error}\n  Fix or remove that statement. To make psql stop at errors, add -v ON_ERROR_STOP=1.",
+            run.system.name(host)
+        )));
+    }
+    if let Some(error) = doubtful {
+        run.world.warn(Warning::HiddenError, format!("setup ignored an error: {error}"));
+    }
+    Ok(())
+}

@@ -1,0 +1,232 @@
+//! The programs of a system, the network between them, and the record of what they do.
+
+mod calls;
+mod hosts;
+mod launch;
+mod network;
+mod observed;
+mod output;
+mod printing;
+mod processes;
+mod traffic;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use calls::CallTracker;
+pub(super) use hosts::{Exit, key};
+use hosts::{Host, Hosts};
+use network::Network;
+pub(super) use network::{Endpoint, Impairment, TICK};
+use observed::ObservedOperations;
+use output::{Output, Stream};
+use processes::ProcessTimer;
+use splitbrain_check::show::visible::{listed, shown};
+pub(super) use traffic::Outgoing;
+use typed_index_collections::TiVec;
+
+use super::result::{Halt, Warning};
+use crate::backend::{Backend, Event};
+use crate::behavior::Behavior;
+use crate::config::{Installed, Role, System};
+use crate::http::Route;
+use crate::ids::{HostId, ProgramId};
+use crate::patterns::Patterns;
+use crate::record::{Call, EntryKind, Record};
+
+const WARNINGS_MAX: usize = 20;
+
+pub(super) struct World<'a> {
+    pub(super) system: &'a System,
+    pub(super) settings: Settings<'a>,
+    pub(super) backend: &'a mut dyn Backend,
+    pub(super) hosts: Hosts,
+    pub(super) network: Network,
+    pub(super) calls: CallTracker<'a>,
+    pub(super) observed: ObservedOperations<'a>,
+    pub(super) output: TiVec<HostId, Output>,
+    pub(super) record: Record,
+    pub(super) warnings: BTreeMap<Warning, String>,
+    halt: Option<Halt>,
+    /// Each timer applies only while its host has the boot count that is stored with it.
+    timers: BTreeSet<(u64, ProcessTimer, HostId, u64)>,
+    /// The stdout of all clients, which checks get as their stdin.
+    client_output: Vec<u8>,
+    /// The files outside `{data}` that each program has changed.
+    shared_files: BTreeMap<Option<ProgramId>, BTreeSet<String>>,
+}
+
+pub(super) struct Settings<'a> {
+    pub(super) installed: &'a Installed,
+    pub(super) is_real: bool,
+    pub(super) seed: u64,
+    pub(super) behavior: Behavior,
+    pub(super) patterns: &'a Patterns,
+    /// The client requests to record as operations, each with the field that holds its ID.
+    pub(super) routes: Vec<&'a (Route, String)>,
+}
+
+/// Why [`World::wait`] returned.
+pub(super) enum Wakeup {
+    /// Pass this to [`World::handle`], now or later.
+    Event(Event),
+    /// A packet is ready for [`World::deliver`].
+    Arrival(Endpoint),
+    Deadline,
+}
+
+/// An event that the world cannot deal with on its own.
+pub(super) enum WorldEvent {
+    /// Pass this to [`World::transmit`], unless it should never be sent.
+    Sending(Outgoing),
+    Exited(HostId, Exit),
+    /// A built-in program saw something that suggests a mistake in `system.toml`.
+    Misconfigured(String),
+    /// The backend cannot run this host: the finding's ID, and a message.
+    Failed(HostId, &'static str, String),
+}
+
+impl<'a> World<'a> {
+    pub(super) fn new(
+        system: &'a System,
+        backend: &'a mut dyn Backend,
+        settings: Settings<'a>,
+    ) -> Self {
+        let mut network = Network::new(settings.seed);
+        network.regions = system.regions.clone();
+        Self {
+            system,
+            backend,
+            hosts: system.hosts.iter().map(|_| Host::default()).collect(),
+            network,
+            calls: CallTracker::new(system, settings.patterns, settings.behavior),
+            observed: ObservedOperations::new(settings.routes.clone()),
+            output: system.hosts.iter().map(|_| Output::default()).collect(),
+            record: Record::default(),
+            warnings: BTreeMap::new(),
+            halt: None,
+            timers: BTreeSet::new(),
+            client_output: Vec::new(),
+            shared_files: BTreeMap::new(),
+            settings,
+        }
+    }
+
+    pub(super) fn now(&self) -> u64 {
+        self.backend.now()
+    }
+
+    /// The time after a delay.
+    pub(super) fn after(&self, delay: u64) -> u64 {
+        self.now().saturating_add(delay)
+    }
+
+    /// The clients that are running.
+    pub(super) fn clients(&self) -> impl Iterator<Item = HostId> {
+        self.system.hosts_in(Role::Client).filter(|host| self.hosts[*host].is_running)
+    }
+
+    pub(super) fn has_clients(&self) -> bool {
+        self.clients().next().is_some()
+    }
+
+    pub(super) fn unready_machine(&self) -> Option<HostId> {
+        let mut machines = self.system.hosts_in(Role::Machine);
+        machines.find(|it| !self.hosts[*it].is_ready && !self.hosts[*it].is_retired)
+    }
+
+    /// The calls that a host has made since it started.
+    pub(super) fn calls_of(&self, host: HostId) -> impl DoubleEndedIterator<Item = &Call> {
+        self.calls.made_by(host).iter().map(|it| &self.record.calls[*it])
+    }
+
+    pub(super) fn warn(&mut self, warning: Warning, message: String) {
+        self.warnings.entry(warning).or_insert(message);
+    }
+
+    /// Asks the event loop to stop. Only the first reason is kept.
+    pub(super) fn halt(&mut self, why: impl Into<Halt>) {
+        self.halt.get_or_insert(why.into());
+    }
+
+    pub(super) fn take_halt(&mut self) -> Result<(), Halt> {
+        self.halt.take().map_or(Ok(()), Err)
+    }
+
+    /// Lets time pass until something happens, or until the deadline.
+    pub(super) fn wait(&mut self, deadline: u64) -> Wakeup {
+        let arrival = self.network.next_arrival(&self.hosts).filter(|it| it.0 <= deadline);
+        let event = self.backend.wait(arrival.map_or(deadline, |it| it.0));
+        self.record.now = self.now();
+        match (event, arrival) {
+            (Some(event), _) => Wakeup::Event(event),
+            (None, Some((_, endpoint))) => Wakeup::Arrival(endpoint),
+            (None, None) => Wakeup::Deadline,
+        }
+    }
+
+    pub(super) fn handle(&mut self, event: Event) -> Option<WorldEvent> {
+        match event {
+            Event::Connect { connection, from, to, syn } => self.connect(connection, from, to, syn),
+            Event::Packet { connection, side, kind } => {
+                return self.decode((connection, side), kind).map(WorldEvent::Sending);
+            }
+            Event::Exited(host, is_success, status) => {
+                let exit = Exit { is_success, status };
+                self.flush_output(host);
+                self.disconnect(host);
+                self.hosts[host].exit = Some(exit.clone());
+                return Some(WorldEvent::Exited(host, exit));
+            }
+            Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
+            Event::Failed(host, id, why) => {
+                let message = format!("{}: {}", self.system.name(host), shown(&why, 400));
+                return Some(WorldEvent::Failed(host, id, message));
+            }
+            Event::Stdout(host, bytes) => self.on_output(host, Stream::Stdout, &bytes),
+            Event::Stderr(host, bytes) => self.on_output(host, Stream::Stderr, &bytes),
+            Event::Listening(host) => {
+                let (program, host) = (self.system.program(host), &mut self.hosts[host]);
+                host.is_ready |=
+                    program.ready_log.is_none() && program.ready_run.is_none() && !host.may_exit;
+            }
+            Event::Bypassed(host, address) => {
+                let name = &self.system.program(host).name;
+                let text =
+                    format!("{name} connected to {address}, which is not defined in system.toml");
+                self.warn(Warning::Bypassed(self.system.hosts[host].program), text);
+            }
+            Event::FileChanged(path) => self.on_write_outside(None, &path),
+            Event::WroteOutside(host, path) => self.on_write_outside(Some(host), &path),
+            Event::Denied(host, what) => self.record.denials.entry(host).or_default().push(what),
+            Event::WritesLost(host, count) => self.record.log(host, EntryKind::WritesLost(count)),
+            Event::Warning(host, text) => {
+                if self.warnings.len() < WARNINGS_MAX {
+                    let text = format!("{}: {}", self.system.program(host).name, shown(&text, 200));
+                    self.warn(Warning::Other(text.clone()), text);
+                }
+            }
+        }
+        None
+    }
+
+    fn on_write_outside(&mut self, host: Option<HostId>, path: &Path) {
+        const PATHS_MAX: usize = 3;
+        let program = host.map(|it| self.system.hosts[it].program);
+        let name = program.map_or("a program", |it| &self.system.programs[it].name);
+        let paths = self.shared_files.entry(program).or_default();
+        paths.insert(
+            path.strip_prefix(&self.system.directory).unwrap_or(path).display().to_string(),
+        );
+        let mut names = Vec::from_iter(paths.iter().take(PATHS_MAX).map(|it| shown(it, 60)));
+        names.extend((paths.len() > PATHS_MAX).then(|| "others".into()));
+        let can_isolate = !self.settings.is_real && !self.system.private_files;
+        let alternative =
+            if can_isolate { ", or set private-files = true under [test]" } else { "" };
+        let text = format!(
+            "{name} wrote to {}, which all runs share. Keep state in {{data}}{alternative}",
+            listed(&names)
+        );
+        self.warnings.insert(Warning::WroteOutside(program), text);
+    }
+}
