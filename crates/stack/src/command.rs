@@ -45,11 +45,7 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     system.recovery =
         options.recovery.map_or(Ok(system.recovery), |it| it.as_nanos().try_into())?;
     let fixed = options.fixed_faults(&system)?;
-    let runner = Runner::new(&system, options.is_real, stop);
-    if options.json && runner.as_ref().is_err_and(anyhow::Error::is::<NoSimulation>) {
-        write_out(&format!("{:#}\n", json!({ "simulation": false })))?;
-    }
-    let (mut runner, mut setup_logs) = (runner?, LogFiles::new());
+    let (mut runner, mut setup_logs) = (new_runner(&system, options, stop)?, LogFiles::new());
     let status = StatusLine::new(options, session.progress);
     status.set("  running the setup");
     let verdict = runner.set_up().and_then(|setup| {
@@ -67,12 +63,25 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     status.set("");
     let mut verdict = verdict.or_else(|halt| halted(halt, &system, &session))?;
     verdict.time = begin.elapsed();
-    let run = save_all(&mut verdict, &setup_logs, &session)?;
+    let run = save_all(&mut verdict, &setup_logs, &session);
     let status = print(&verdict, run.as_deref(), &session)?;
     if let Some(path) = &options.junit {
         Junit::of_verdict(&verdict, run.as_deref().and_then(run_number)).save(path)?;
     }
     Ok(status)
+}
+
+/// With `--json`, this also tells the calling program if simulation is unavailable.
+pub(crate) fn new_runner<'a>(
+    system: &'a System,
+    options: &Options,
+    stop: &'a AtomicBool,
+) -> Result<Runner<'a>> {
+    let runner = Runner::new(system, options.is_real, stop);
+    if options.json && runner.as_ref().is_err_and(anyhow::Error::is::<NoSimulation>) {
+        write_out(&format!("{:#}\n", json!({ "simulation": false })))?;
+    }
+    runner
 }
 
 /// The verdict after Ctrl-C. Any other halt is an error, and its logs are saved.
@@ -95,17 +104,17 @@ fn save_all(
     verdict: &mut Verdict<'_>,
     setup_logs: &LogFiles,
     session: &Session,
-) -> Result<Option<PathBuf>> {
+) -> Option<PathBuf> {
     let mut others = verdict.others.take();
-    let mut runs = vec![save(verdict, setup_logs, session)?];
+    let mut runs = vec![save(verdict, setup_logs, session)];
     for other in others.iter_mut().flatten() {
         other.time = verdict.time;
-        runs.push(save(other, setup_logs, session)?);
+        runs.push(save(other, setup_logs, session));
     }
     verdict.others = others;
     let groups = verdict.findings.groups.iter_mut().filter(|it| it.accepted.is_none());
     groups.zip(&runs).for_each(|(group, run)| group.run.clone_from(run));
-    Ok(runs.swap_remove(0))
+    runs.swap_remove(0)
 }
 
 /// Saves the verdict's run, and returns its directory.
@@ -113,21 +122,14 @@ pub(crate) fn save(
     verdict: &Verdict<'_>,
     setup_logs: &LogFiles,
     session: &Session,
-) -> Result<Option<PathBuf>> {
-    let Some(result) = &verdict.result else { return Ok(None) };
+) -> Option<PathBuf> {
+    let result = verdict.result.as_ref()?;
     let name = verdict.system.directory.file_name().unwrap_or_default().to_string_lossy();
-    let saved = runs::new_folder(&session.runs, &name).and_then(|directory| {
-        let setup_logs =
-            setup_logs.iter().map(|(name, text)| (format!("{name}.setup"), text.clone()));
-        report::save(&directory, verdict, result)
-            .and_then(|()| report::save_logs(&directory.join("logs"), &setup_logs.collect()))
-            .inspect_err(|_| runs::discard(&session.runs, &directory))?;
-        Ok(directory)
-    });
-    match saved {
-        Ok(directory) => Ok(Some(directory)),
-        Err(why) => Ok(write_err(&runs::not_kept(&why)).map(|()| None)?),
-    }
+    let setup_logs = setup_logs.iter().map(|(name, text)| (format!("{name}.setup"), text.clone()));
+    report::new_run(&session.runs, &name, |directory| {
+        report::save(directory, verdict, result)?;
+        report::save_logs(&directory.join("logs"), &setup_logs.collect())
+    })
 }
 
 /// The width of the terminal, or `COLUMNS` if that is set.
@@ -160,7 +162,7 @@ pub fn replay(directory: &Path, rows: usize, json: bool, stop: &AtomicBool) -> R
     if !file.exists() {
         return show_saved(directory, rows, "it ran in real time");
     }
-    let recipe = read_recipe(&file)?;
+    let recipe = parse_recipe(&file, &read_text(&file)?)?;
     // A run from somebody else must not bring its own commands.
     let runs = [directory, Path::new(runs::RUNS)].map(fs::canonicalize);
     let is_own = |it: &Path| runs.iter().flatten().all(|directory| !it.starts_with(directory));
@@ -207,10 +209,6 @@ fn replay_recipe(recipe: &Recipe, rows: usize, json: bool, stop: &AtomicBool) ->
     print(&verdict, None, &session)
 }
 
-fn read_recipe(file: &Path) -> Result<Recipe> {
-    parse_recipe(file, &read_text(file)?)
-}
-
 fn parse_recipe(file: &Path, text: &str) -> Result<Recipe> {
     let name = file.display();
     let recipe: Recipe = serde_json::from_str(text).with_context(|| name.to_string())?;
@@ -218,11 +216,14 @@ fn parse_recipe(file: &Path, text: &str) -> Result<Recipe> {
         && (1..=Recipe::VERSION).contains(&recipe.version)
         && recipe.revision <= splitbrain_machine::wire::REVISION;
     ensure!(is_known, "{name} was written by a newer version of splitbrain; upgrade to replay it");
-    ensure!(
-        recipe.faults.iter().all(Fault::is_in_range),
-        "{name}: a fault's duration or delay exceeds 100 hours"
-    );
+    check_fault_times(file, &recipe.faults)?;
     Ok(recipe)
+}
+
+pub(crate) fn check_fault_times(file: &Path, faults: &[Fault]) -> Result<()> {
+    let is_valid = faults.iter().all(Fault::is_in_range);
+    ensure!(is_valid, "{}: a fault's duration or delay exceeds 100 hours", file.display());
+    Ok(())
 }
 
 /// Shows the saved report of a run that cannot be replayed.

@@ -7,20 +7,18 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde::Deserialize;
-use serde_json::json;
-use splitbrain_lab::{Session, write_out};
+use splitbrain_lab::Session;
 use splitbrain_runner::read_text;
 
-use crate::command::{halted, print, save};
+use crate::command::{check_fault_times, halted, new_runner, print, save};
 use crate::config;
 use crate::fault::{Fault, Recipe};
 use crate::logs::LogFiles;
 use crate::options::Options;
 use crate::report::{Summary, telemetry};
 use crate::run::Mode;
-use crate::runner::{NoSimulation, Runner};
 
 #[derive(Deserialize)]
 struct Scenario {
@@ -33,16 +31,9 @@ pub fn run_scenario(options: &Options, file: &Path, stop: &AtomicBool) -> Result
     let (session, name) = (Session::here(options.json), file.display());
     let Scenario { seed, faults } =
         serde_json::from_str(&read_text(file)?).with_context(|| name.to_string())?;
-    ensure!(
-        faults.iter().all(Fault::is_in_range),
-        "{name}: a fault's duration or delay exceeds 100 hours"
-    );
+    check_fault_times(file, &faults)?;
     let system = config::read(&options.file)?;
-    let runner = Runner::new(&system, options.is_real, stop);
-    if options.json && runner.as_ref().is_err_and(anyhow::Error::is::<NoSimulation>) {
-        write_out(&format!("{:#}\n", json!({ "simulation": false })))?;
-    }
-    let mut runner = runner?;
+    let mut runner = new_runner(&system, options, stop)?;
     let recipe =
         Recipe { faults, ends_with_clients: true, ..Recipe::fault_free(system.file.clone(), seed) };
     let result = runner.set_up().and_then(|_| runner.run(&recipe, Mode::default(), &|| false));
@@ -51,7 +42,7 @@ pub fn run_scenario(options: &Options, file: &Path, stop: &AtomicBool) -> Result
         Err(halt) => return Ok(halted(halt, &system, &session)?.validity().exit_status()),
     };
     verdict.is_real = options.is_real;
-    let run = save(&verdict, &LogFiles::new(), &session)?;
+    let run = save(&verdict, &LogFiles::new(), &session);
     if let Some((run, result)) = run.as_ref().zip(verdict.result.as_ref()) {
         let telemetry = telemetry(&system, &result.record).to_string();
         fs::write(run.join("telemetry.json"), telemetry).context("failed to save the telemetry")?;
