@@ -1,7 +1,7 @@
 //! The calls, faults and logs of a record as rows of text.
 //!
-//! RULES       A call is listed when its server receives it. A slow response, or one to a client,
-//!             gets its own row if anything is listed in between.
+//! A call is listed when its server receives it. A slow response, or one to a client, gets its own
+//! row if anything is listed in between.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::config::{Role, System};
 use crate::fault::{FaultTarget, Trigger};
 use crate::ids::{CallId, ConnectionId, FaultId};
 use crate::protocol::Flow;
-use crate::record::{EntryKind, bare};
+use crate::record::{EntryKind, Operation, bare};
 use crate::run::RunResult;
 use crate::time::{MS, SECOND, duration};
 
@@ -89,7 +89,7 @@ impl<'a> Formatter<'a> {
                     row.response = self.response(call);
                 }
                 (Some((call, part)), _) => rows.push(self.of_call(at, call, part)),
-                (None, _) => rows.extend(self.of_moment(at)),
+                (None, _) => rows.extend(self.of_entry(at)),
             }
             last = place.map(|it| it.0);
         }
@@ -161,15 +161,8 @@ impl<'a> Formatter<'a> {
             Part::Both => ('→', request, self.response(at)),
             Part::Request => ('→', request, String::new()),
         };
-        Row {
-            response,
-            ..self.row(
-                entry,
-                RowKind::Call,
-                format!("{indent}{from} {arrow} {to}{connection}"),
-                text,
-            )
-        }
+        let parties = format!("{indent}{from} {arrow} {to}{connection}");
+        Row { response, ..self.row(entry, RowKind::Call, parties, text) }
     }
 
     /// How many faults like this one fired before it, and how many after it.
@@ -198,17 +191,13 @@ impl<'a> Formatter<'a> {
         format!("{count}{text}{length}")
     }
 
-    fn of_moment(&self, at: usize) -> Option<Row> {
+    fn of_entry(&self, at: usize) -> Option<Row> {
         let entry = &self.result.record.entries[at];
         let name = self.system.name(entry.host);
         let text = match &entry.kind {
             EntryKind::Log(text, _) => {
-                return Some(self.row(
-                    at,
-                    RowKind::Log,
-                    format!("  {name} prints"),
-                    text.trim().into(),
-                ));
+                let parties = format!("  {name} prints");
+                return Some(self.row(at, RowKind::Log, parties, text.trim().into()));
             }
             EntryKind::Deploy(_) => {
                 let text = entry.describe(self.system)?;
@@ -216,13 +205,9 @@ impl<'a> Formatter<'a> {
             }
             EntryKind::Completed(operation) => {
                 let operation = &self.result.record.operations[*operation];
-                let value = operation
-                    .completion
-                    .as_ref()
-                    .map(|it| &it.value)
-                    .filter(|it| **it != operation.invocation.value);
+
                 let response = match operation.end() {
-                    End::Ok => value.map_or("acknowledged".into(), bare),
+                    End::Ok => returned_value(operation).unwrap_or("acknowledged".into()),
                     End::Failed => "rejected".into(),
                     End::Unknown => "unknown".into(),
                 };
@@ -253,6 +238,12 @@ impl<'a> Formatter<'a> {
     }
 }
 
+/// The value that an operation completed with, unless it only repeats the argument.
+pub(super) fn returned_value(operation: &Operation) -> Option<String> {
+    let value = &operation.completion.as_ref()?.value;
+    (*value != operation.invocation.value).then(|| bare(value))
+}
+
 /// An `INSERT` without the names of its columns.
 fn shorter(text: &str) -> Option<String> {
     let upper = text.to_ascii_uppercase();
@@ -266,12 +257,8 @@ fn truncated(text: &str, room: usize) -> String {
     const CLAUSES: [&str; 4] = [" for update", " for no key update", " for share", " returning "];
     const HEAD_MIN: usize = 14;
     let lower = text.to_ascii_lowercase();
-    match CLAUSES
-        .iter()
-        .filter_map(|it| lower.rfind(it))
-        .max()
-        .filter(|at| lower[*at..].starts_with(" for") || lower[*at..].contains('('))
-    {
+    let last_clause = CLAUSES.iter().filter_map(|it| lower.rfind(it)).max();
+    match last_clause.filter(|at| lower[*at..].starts_with(" for") || lower[*at..].contains('(')) {
         Some(at) if width(text) > room && room >= 2 * HEAD_MIN => {
             let tail = shown(&text[at + 1..], room - HEAD_MIN);
             format!("{} {tail}", shown(&text[..at], room - 1 - width(&tail)))

@@ -1,10 +1,9 @@
 //! Chooses the few calls that explain a failure.
 //!
-//! IDEA        Start from the requests that the finding names, that a fault hit, or that overlap
-//!             those. Add the calls that they caused, writes before reads. Every item gets a
-//!             score, and the highest-scoring ones that fit are shown.
-//! CAVEATS     Which request caused a call is only a guess (see run/calls.rs). The full listing
-//!             shows all calls.
+//! It starts from the requests that the finding names, that a fault hit, or that overlap those, and
+//! adds the calls that they caused, writes before reads. Every item gets a score, and the
+//! highest-scoring ones that fit are shown. Which request caused a call is only a guess, so the
+//! full listing shows all calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +14,7 @@ use crate::check::Failure;
 use crate::config::Role;
 use crate::ids::CallId;
 use crate::job_trail::JobTrail;
-use crate::protocol::{CallClass, Flow, Outcome};
+use crate::protocol::{CallClass, Flow};
 use crate::record::{Call, EntryKind};
 use crate::time::MS;
 
@@ -37,9 +36,9 @@ struct Scores<'a> {
 pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize) -> Vec<Row> {
     let mut scores =
         Scores { formatter, calls: &formatter.result.record.calls, all: BTreeMap::new() };
-    scores.named(failure);
-    // The last request is irrelevant if the finding is about background work.
     let mentioned = failure.mentioned(formatter.system, &formatter.result.record);
+    scores.named(failure, &mentioned);
+    // The last request is irrelevant if the finding is about background work.
     let is_of_requests = mentioned.is_empty() || mentioned.iter().any(|it| scores.is_request(*it));
     let hit = scores.faults();
     if failure.operations.is_empty()
@@ -76,12 +75,11 @@ impl Scores<'_> {
     }
 
     fn is_request(&self, call: CallId) -> bool {
-        self.formatter.system.role(self.calls[call].from) == Role::Client
-            && self.calls[call].class > CallClass::Housekeeping
+        self.calls[call].is_client_request(self.formatter.system)
     }
 
     /// Scores the calls of the finding's operations, and those that share an ID with its message.
-    fn named(&mut self, failure: &Failure) {
+    fn named(&mut self, failure: &Failure, mentioned: &[CallId]) {
         let record = &self.formatter.result.record;
         for operation in failure.operations.iter().rev().take(4) {
             let mut calls = record.operations[*operation].calls.clone();
@@ -98,7 +96,7 @@ impl Scores<'_> {
         if failure.is_about_deploy() {
             return;
         }
-        for call in failure.mentioned(self.formatter.system, record) {
+        for &call in mentioned {
             self.give(Item::Call(call), NEAR);
             // What a worker does after an error shows whether it noticed.
             let (failed, later) =
@@ -240,17 +238,12 @@ impl Scores<'_> {
         {
             let overlaps =
                 |other: &&CallId| span(**other).0 <= span(one).1 && span(one).0 <= span(**other).1;
-            let others =
-                Vec::from_iter(all.iter().filter(|it| **it != one).filter(overlaps).copied());
+            let others = all.iter().filter(|it| **it != one).filter(overlaps).copied();
             let (same, rest): (Vec<_>, Vec<_>) =
-                others.into_iter().partition(|it| self.calls[*it].kind == self.calls[one].kind);
+                others.partition(|it| self.calls[*it].kind == self.calls[one].kind);
             near.extend(same.into_iter().take(2).zip([NEAR - 1, NEAR - 25]));
-            near.extend(
-                rest.into_iter()
-                    .filter(|it| self.calls[*it].class == CallClass::Write)
-                    .take(1)
-                    .map(|it| (it, NEAR - 30)),
-            );
+            let write = rest.into_iter().find(|it| self.calls[*it].class == CallClass::Write);
+            near.extend(write.map(|it| (it, NEAR - 30)));
         }
         near.into_iter().for_each(|(call, score)| self.give(Item::Call(call), score));
     }
@@ -274,14 +267,13 @@ impl Scores<'_> {
         let mut nearby = self.calls.iter().skip(at.0.saturating_sub(NEARBY)).take(2 * NEARBY);
         match call.class {
             _ if call.parent.is_some() && nearby.any(is_pair) => 11,
-            _ if call.outcome() != Some(Outcome::Success) && call.class > CallClass::Control => 13,
+            _ if !call.has_succeeded() && call.class > CallClass::Control => 13,
             CallClass::Write | CallClass::UncommittedWrite => 14,
             CallClass::Read | CallClass::Opaque => 18,
             CallClass::Control if self.formatter.connections.contains_key(&call.connection) => 14,
             CallClass::Control => 50,
-            CallClass::Housekeeping => FAULT,
+            CallClass::Housekeeping => NEAR,
         }
-        .min(NEAR)
     }
 
     /// Scores the calls and logs caused by the chosen requests, and concurrent machine events.
@@ -324,9 +316,8 @@ impl Scores<'_> {
                 EntryKind::Completed(own) if failure.operations.contains(own) => {
                     // A successful HTTP response already shows the outcome.
                     let last = record.operations[*own].calls.last().map(|it| &self.calls[*it]);
-                    let is_plain = last.is_some_and(|it| {
-                        it.kind.signature.is_http() && it.outcome() == Some(Outcome::Success)
-                    });
+                    let is_plain =
+                        last.is_some_and(|it| it.kind.signature.is_http() && it.has_succeeded());
                     if is_plain { 0 } else { NAMED }
                 }
                 EntryKind::Promoted(_) => FAULT,

@@ -7,10 +7,11 @@ use splitbrain_core::{
     NodeId, OperationId, ProcessId, Time, Trace,
 };
 
+use super::rows::returned_value;
 use crate::config::{Role, System};
 use crate::ids::{CallId, HostId};
 use crate::protocol::CallClass;
-use crate::record::{Entry, EntryKind, Operation, Record, bare};
+use crate::record::{Entry, EntryKind, Operation, Record};
 
 struct Builder<'a> {
     system: &'a System,
@@ -61,16 +62,11 @@ impl Builder<'_> {
         let lane = |host: &HostId| self.lanes.get(host).copied().unwrap_or(0);
         let machines = self.trace.lanes.iter().filter(|it| it.kind == LaneKind::Node).count();
         let call = operation.calls.last().map(|it| &self.record.calls[*it]);
-        let response = operation
-            .completion
-            .as_ref()
-            .map(|it| &it.value)
-            .filter(|it| **it != operation.invocation.value);
         Described {
             process: ProcessId(u32::from(lane(&operation.host)).saturating_sub(number(machines))),
             node: NodeId(call.map_or(0, |it| lane(&it.to))),
             request: operation.text(),
-            answer: response.map(bare).unwrap_or_default(),
+            answer: returned_value(operation).unwrap_or_default(),
             invoked: self
                 .time(operation.invoked.or(operation.completed).unwrap_or(self.record.begin)),
             completed: operation.completed.map(|it| self.time(it)),
