@@ -97,7 +97,7 @@ pub(super) fn hint(error: &str) -> Option<String> {
     Some(format!("Hint: Run 'rustc --explain {code}' for an explanation with examples.\n"))
 }
 
-fn without_colours(text: &str) -> String {
+pub(super) fn without_colours(text: &str) -> String {
     let mut parts = text.split('\x1b');
     let first = parts.next();
     first.into_iter().chain(parts.filter_map(|part| Some(part.split_once('m')?.1))).collect()

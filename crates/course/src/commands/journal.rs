@@ -16,6 +16,7 @@ use splitbrain_core::SharedSort;
 use splitbrain_formats::kept::Kept;
 use splitbrain_lab::grade::{Graded, Medal, Standing};
 
+use super::compiler_hints::without_colours;
 use super::snapshot::{Snapshot, Version};
 use super::{difference, places};
 use crate::folder::Folder;
@@ -243,10 +244,4 @@ fn small(file: &Path) -> Option<Vec<u8>> {
 fn cut(text: &str) -> String {
     let end = text.floor_char_boundary(TEXT_BYTES_MAX);
     if end < text.len() { format!("{}\n...\n", &text[..end]) } else { text.into() }
-}
-
-fn without_colours(text: &str) -> String {
-    let mut pieces = text.split('\x1b');
-    let first = pieces.next();
-    first.into_iter().chain(pieces.filter_map(|it| Some(it.split_once('m')?.1))).collect()
 }
