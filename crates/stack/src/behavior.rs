@@ -7,6 +7,8 @@
 use crate::fault::Recipe;
 use crate::patterns::SEGMENTS;
 
+const VERSION_4_PROTOCOLS: &[&str] = &["amqp", "http2", "mysql"];
+
 #[derive(Clone, Copy)]
 pub(crate) struct Behavior {
     /// Whether calls are named and classified by their first words, as in `protocol/v1.rs`.
@@ -19,6 +21,8 @@ pub(crate) struct Behavior {
     pub(crate) reset_ends_all_calls: bool,
     /// The protocols that are not detected, and so are treated as raw bytes.
     pub(crate) undetected_protocols: &'static [&'static str],
+    /// The protocols in which a setup command or migration may ignore any error.
+    pub(crate) lenient_protocols: &'static [&'static str],
 }
 
 impl Behavior {
@@ -28,12 +32,14 @@ impl Behavior {
             name_segments: if version < 2 { 5 } else { SEGMENTS },
             paces_refused_connections: version >= 2,
             reset_ends_all_calls: version >= 3,
-            undetected_protocols: if version < 4 { &["amqp", "http2", "mysql"] } else { &[] },
+            undetected_protocols: if version < 4 { VERSION_4_PROTOCOLS } else { &[] },
+            lenient_protocols: if version < 5 { VERSION_4_PROTOCOLS } else { &[] },
         }
     }
 
     /// The behavior of the setup that precedes a run. Only its protocols depend on the version.
     pub(crate) const fn during_setup(self) -> Self {
-        Self { undetected_protocols: self.undetected_protocols, ..Self::of(Recipe::VERSION) }
+        let Self { undetected_protocols, lenient_protocols, .. } = self;
+        Self { undetected_protocols, lenient_protocols, ..Self::of(Recipe::VERSION) }
     }
 }

@@ -22,7 +22,7 @@ const SUCCESS_ONE_IN: usize = 10;
 const STREAK: usize = 8;
 /// Fewer failures than this say nothing about how a call usually fares.
 const FAILURES_MIN: usize = 3;
-/// A steady call spans more than one of this many parts of the run, and occurs in the last.
+/// A steady call keeps occurring for over a third of the run, and into its last third.
 const STEADY_PARTS: u64 = 3;
 const WARNINGS_MAX: usize = 3;
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::behavior::Behavior;
 use crate::protocol::CallClass;
 use crate::record::Call;
 
@@ -37,7 +38,7 @@ pub(crate) struct HiddenErrors<'a> {
 }
 
 /// `calls` are those of one command.
-pub(crate) fn find<'a>(calls: &[&'a Call]) -> HiddenErrors<'a> {
+pub(crate) fn find<'a>(calls: &[&'a Call], behavior: Behavior) -> HiddenErrors<'a> {
     let (mut found, mut later_successes) = (HiddenErrors::default(), BTreeSet::new());
     for call in calls.iter().rev().filter(|it| it.outcome().is_some()) {
         if call.has_succeeded() {
@@ -50,7 +51,9 @@ pub(crate) fn find<'a>(calls: &[&'a Call]) -> HiddenErrors<'a> {
         if later_successes.contains(&call.text) || is_routine(call) {
             continue;
         }
-        if may_be_ignored(call) {
+        let is_lenient =
+            call.protocol.is_some_and(|it| behavior.lenient_protocols.contains(&it.name));
+        if is_lenient || may_be_ignored(call) {
             found.doubtful = Some(call);
         } else {
             found.fatal = Some(call);
@@ -89,7 +92,7 @@ mod tests {
     fn severity(calls: &str, message: &str) -> &'static str {
         let mut record = record(&system(""), 0, &format!("app db {calls}"));
         record.calls.raw[0].response.as_mut().unwrap().text = message.into();
-        match find(&Vec::from_iter(&record.calls)) {
+        match find(&Vec::from_iter(&record.calls), Behavior::of(5)) {
             HiddenErrors { fatal: Some(_), .. } => "fatal",
             HiddenErrors { doubtful: Some(_), .. } => "doubtful",
             _ => "fine",
@@ -125,6 +128,18 @@ mod tests {
             ("gRPC Users/Resolve: NOT_FOUND", "doubtful"),
         ] {
             assert_eq!(severity(calls, ""), expected, "{calls}");
+        }
+    }
+
+    #[test]
+    fn only_an_old_recipe_tolerates_a_lost_mysql_write() {
+        for (protocol, version, is_fatal) in
+            [("mysql", 4, false), ("mysql", 5, true), ("postgres", 4, true)]
+        {
+            let mut record = record(&system(""), 0, "app db INSERT t: 1146");
+            record.calls.raw[0].protocol = crate::protocol::Protocol::named(protocol);
+            let found = find(&Vec::from_iter(&record.calls), Behavior::of(version).during_setup());
+            assert_eq!(found.fatal.is_some(), is_fatal, "{protocol} {version}");
         }
     }
 

@@ -94,7 +94,8 @@ impl Deploy {
     pub(crate) fn check_migration(world: &World<'_>, host: HostId) -> Result<(), Halt> {
         let problem = match &world.hosts[host].exit {
             Some(exit) if exit.is_success => {
-                let errors = hidden_errors::find(&Vec::from_iter(world.calls_of(host)));
+                let calls = Vec::from_iter(world.calls_of(host));
+                let errors = hidden_errors::find(&calls, world.settings.behavior);
                 let Some(call) = errors.fatal else { return Ok(()) };
                 let error = cause::describe(world.system, call);
                 format!("exited with status 0, but ignored an error: {error}")

@@ -120,12 +120,17 @@ fn complete(run: &mut Run<'_>, host: HostId, command: &Command) -> Result<(), Ha
 }
 
 fn check_hidden_errors(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
-    let found = hidden_errors::find(&Vec::from_iter(run.world.calls_of(host)));
+    let calls = Vec::from_iter(run.world.calls_of(host));
+    let found = hidden_errors::find(&calls, run.world.settings.behavior);
     let [fatal, doubtful] =
         [found.fatal, found.doubtful].map(|it| Some(cause::describe(run.system, it?)));
     if let Some(error) = fatal {
+        let hint = match found.fatal.and_then(|it| it.protocol).map(|it| it.name) {
+            Some("postgres") => " To make psql stop at errors, add -v ON_ERROR_STOP=1.",
+            _ => "",
+        };
         return Err(Halt::error(format!(
-            "{} exited with status 0, but the server reported an error:\n    {error}\n  Fix or remove that statement. To make psql stop at errors, add -v ON_ERROR_STOP=1.",
+            "{} exited with status 0, but the server reported an error:\n    {error}\n  Fix or remove that statement.{hint}",
             run.system.name(host)
         )));
     }

@@ -1,7 +1,7 @@
 //! Recipes of every released version must keep their digests.
 //!
 //! Each line of `digests.txt` is a system, a recipe version, a seed that generates the faults, and
-//! the digest that the release computed. Add lines for a new version, but never change one.
+//! the digest that the release computed. Add lines for a new release, but never change one.
 
 use std::collections::BTreeMap;
 
@@ -55,7 +55,7 @@ const SYSTEMS: [(&str, &str); 5] = [
 #[test]
 fn recipes_keep_their_digests() {
     let lines = Vec::from_iter(include_str!("digests.txt").lines());
-    assert_eq!(lines.len(), SYSTEMS.len() * Recipe::VERSION as usize * 2);
+    assert!(lines.len() >= SYSTEMS.len() * (Recipe::VERSION as usize - 1) * 2);
     for line in lines {
         let [name, version, seed, expected] = line.split(' ').collect::<Vec<_>>()[..] else {
             panic!("invalid line: {line}");
@@ -64,6 +64,18 @@ fn recipes_keep_their_digests() {
         let digest = result.ok().and_then(|it| it.record.digest).expect(line);
         assert_eq!(format!("{digest:016x}"), expected, "{line}");
     }
+}
+
+/// To change these formats in reports, first give `record/digest.rs` its own copy of them.
+#[test]
+fn the_formats_inside_a_digest_are_frozen() {
+    let times = [0, 1, 99, 100, 9_999, 10_000, 119_999, 120_000, 7_201_000];
+    assert_eq!(
+        times.map(|it| crate::time::duration(it * MS)).join(", "),
+        "0ms, 1ms, 99ms, 0.10 s, 9.99 s, 10.0 s, 119.9 s, 2 min 0 s, 120 min 1 s"
+    );
+    let lists = [1, 2, 3].map(|it| splitbrain_check::show::visible::listed(&["a", "b", "c"][..it]));
+    assert_eq!(lists, ["a", "a and b", "a, b and c"]);
 }
 
 fn system(name: &str) -> System {
