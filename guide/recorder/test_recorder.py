@@ -1,4 +1,4 @@
-"""Each kind of step, against the real servers. `cargo xtask ci docs` runs these tests."""
+"""Each kind of step, against the real servers. `cargo xtask ci guide` runs these tests."""
 
 import tempfile
 import textwrap

@@ -6,7 +6,8 @@ target=aarch64-unknown-linux-gnu
 
 if ! type aarch64-linux-gnu-gcc cpio xz >/dev/null 2>&1; then
     root=()
-    [ "$(id -u)" = 0 ] || root=(sudo)
+    [ "$(id -u)" = 0 ] || root=(sudo -n)
+    "${root[@]}" true || { echo "installing GCC needs root: run 'sudo -v' first" >&2; exit 3; }
     "${root[@]}" apt-get update -q
     "${root[@]}" apt-get install -q -y gcc-aarch64-linux-gnu libc6-dev-arm64-cross cpio xz-utils
 fi

@@ -25,6 +25,7 @@ use runner::{Outcome, Runner};
 
 /// Queued jobs start until this minute, unless `--minutes` is given.
 const DEFAULT_MINUTES: u32 = 45;
+const JOB_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// The variable in which `.ci/run` passes the seconds that it has already used.
 const ELAPSED: &str = "SPLITBRAIN_CI_ELAPSED";
 
@@ -43,7 +44,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         return Ok(plan::follow(&job.name, job.steps(tree)?));
     }
 
-    let mut entries = queue::order(tree, &selected)?;
+    let mut entries = queue::order(tree, &selected, crate::semver::RELEASE)?;
     if options.has("--changed") {
         entries.retain(|entry| entry.job.is_core || entry.may_have_changed());
     }
@@ -60,10 +61,10 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     print!("{}", report::summary(&entries, &outcomes));
     let is_complete = outcomes.iter().all(|outcome| *outcome == Outcome::Passed);
     let Some(catch_up) = catch_up else { return Ok(!outcomes.contains(&Outcome::Failed)) };
-    if !is_complete {
+    if is_complete {
+        catch_up.finish(&selected)?;
+    } else {
         println!("The catch-up is incomplete. Run the same command again to continue.");
-    } else if options.names().is_empty() {
-        catch_up.finish()?;
     }
     Ok(is_complete)
 }
@@ -95,6 +96,7 @@ fn execute(
         tree,
         start: Instant::now() - Duration::from_secs(elapsed),
         limit: options.time_limit()?,
+        timeout: JOB_TIMEOUT * if options.has("--full") { 4 } else { 1 },
         interrupt: splitbrain_interrupt::Interrupt::on_signals()?,
         catch_up,
         command: &command,

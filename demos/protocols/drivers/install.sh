@@ -3,7 +3,8 @@
 set -eu
 
 if ! [ -x /usr/sbin/mariadbd ] || ! [ -x /usr/sbin/rabbitmq-server ] || ! command -v sqlite3; then
-    [ "$(id -u)" = 0 ] && sudo= || sudo=sudo
+    [ "$(id -u)" = 0 ] && sudo= || sudo="sudo -n"
+    $sudo true || { echo "installing the servers needs root: run 'sudo -v' first" >&2; exit 3; }
     $sudo apt-get update -q
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
         mariadb-server rabbitmq-server sqlite3

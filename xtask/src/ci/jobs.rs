@@ -34,7 +34,7 @@ const CORE: [(&str, Steps); 7] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 21] = [
+const QUEUED: [(&str, Steps, &str); 23] = [
     ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
     (
         "searches",
@@ -71,20 +71,32 @@ const QUEUED: [(&str, Steps, &str); 21] = [
     ("package", steps::package, "crates/ Cargo.toml xtask/src/package"),
     ("dist", steps::dist, "action.yml tools/action/ xtask/src/dist"),
     ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
-    ("semver", steps::semver, "crates/core/ crates/splitbrain/ xtask/src/semver"),
+    ("semver", steps::semver, "crates/ xtask/src/semver"),
     ("aarch64", steps::aarch64, "tools/aarch64/ crates/machine/src/supervisor/arch"),
-    ("suggestions", steps::suggestions, "demos/shop/express/ crates/cli/tests/machines/shops"),
+    ("suggestions", steps::suggestions, "demos/shop/express/ crates/stack/src/suggest"),
+    ("timelines", steps::timelines, "crates/lab/ tools/trials/"),
+    ("openraft", steps::openraft, "libraries/ xtask/src/libraries"),
 ];
 
 /// Groups with a job for each file that matches a pattern, followed by the job's paths.
 const GROUPS: [(&str, Steps, &str, &str); 9] = [
-    ("node", steps::node, "nodes/*/node.toml", "nodes/*/ course/*/ crates/algorithms/src/*"),
+    (
+        "node",
+        steps::node,
+        "nodes/*/node.toml",
+        "nodes/*/ course/*/ crates/algorithms/src/* scenarios/ tools/trials/",
+    ),
     ("exercise", steps::exercise, "course/*/exercise.toml", "course/*/"),
     ("store", steps::store, "course/store/steps/store-*.toml", "course/store/"),
     ("shop", steps::shop, "course/shop/*/exercise.toml", "course/shop/*/ course/shop/given/"),
-    ("express", steps::express, "demos/shop/express/bugs/*.patch", "demos/shop/express/"),
-    ("axum", steps::axum, "demos/shop/axum/bugs/*.patch", "demos/shop/axum/"),
-    ("planted", steps::planted, "demos/planted/*/case.toml", "demos/planted/"),
+    ("express", steps::express, "demos/shop/express/bugs/*.patch", SHOP_PATHS),
+    ("axum", steps::axum, "demos/shop/axum/bugs/*.patch", SHOP_PATHS),
+    (
+        "planted",
+        steps::planted,
+        "demos/planted/*/case.toml",
+        "demos/planted/ demos/releases/shared/",
+    ),
     (
         "releases",
         steps::release,
@@ -100,6 +112,9 @@ const GROUPS: [(&str, Steps, &str, &str); 9] = [
 ];
 
 const PARALLEL_GROUPS: [&str; 5] = ["node", "page", "planted", "projects", "releases"];
+const SHOP_PATHS: &str = "demos/shop/ guide/listings/ crates/cli/tests/machines/shops";
+const PROTOCOL_PATHS: &str = "demos/protocols/ crates/stack/src/protocol \
+                              crates/stack/src/config/presets xtask/src/protocols";
 const LAYOUT_PATHS: &str = "crates/builder/ crates/linked/ crates/sources/ xtask/src/layouts";
 
 /// Lists every job, starting with the core.
@@ -130,7 +145,7 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
         matching(tree, "docs/*.md").filter(has_examples).collect(),
         "docs/*.md",
     )?;
-    add("protocols", steps::protocol, protocols::names(), "demos/protocols/ xtask/src/protocols")?;
+    add("protocols", steps::protocol, protocols::names(), PROTOCOL_PATHS)?;
     add("layouts", layouts::steps, layouts::NAMES.into(), LAYOUT_PATHS)?;
     Ok(jobs)
 }

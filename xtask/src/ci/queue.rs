@@ -1,13 +1,15 @@
 //! Records when each job last passed, and orders the jobs accordingly.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 
 use super::jobs::Job;
+use crate::bench::search::harness::lock;
+use crate::semver::RELEASE;
 use crate::tree::Tree;
 
 pub(super) const PASSED: &str = ".ci/passed";
@@ -26,7 +28,7 @@ pub(super) struct Entry<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Status {
     Changed,
-    NeverPassed,
+    NoPass,
     /// This clone does not have the commit, for example because it was rebased.
     Unknown,
     Unchanged,
@@ -41,8 +43,8 @@ pub(super) struct Pass {
 /// A run of all jobs that records its results, and can be resumed.
 pub(super) struct CatchUp<'a> {
     tree: &'a Tree,
-    /// The file that lists the jobs that have passed so far.
-    progress: &'static str,
+    /// The file that lists the jobs that have passed so far. Each release has its own.
+    progress: String,
 }
 
 impl Entry<'_> {
@@ -51,18 +53,24 @@ impl Entry<'_> {
     }
 }
 
-/// Puts the core first, and sorts the other jobs by status and then by age.
-pub(super) fn order<'a>(tree: &Tree, jobs: &[&'a Job]) -> Result<Vec<Entry<'a>>> {
+/// Puts the core first, and sorts the other jobs by status and then by age. A job without a usable
+/// commit counts as changed if its files differ from those in `release`.
+pub(super) fn order<'a>(tree: &Tree, jobs: &[&'a Job], release: &str) -> Result<Vec<Entry<'a>>> {
     let (mut passes, mut diffs, mut entries) = (read_passes(tree)?, BTreeMap::new(), Vec::new());
     for job in jobs {
         let last_pass = passes.remove(&job.name);
-        let status = last_pass.as_ref().map_or(Status::NeverPassed, |Pass { commit, .. }| {
-            match diffs.entry(commit.clone()).or_insert_with(|| changed_since(tree, commit)) {
-                None => Status::Unknown,
-                Some(files) if files.iter().any(|file| job.owns(file)) => Status::Changed,
-                Some(_) => Status::Unchanged,
-            }
-        });
+        let mut differs_from = |commit: &str| {
+            let files =
+                diffs.entry(commit.to_owned()).or_insert_with(|| changed_since(tree, commit));
+            files.as_ref().map(|files| files.iter().any(|file| job.owns(file)))
+        };
+        let status = match last_pass.as_ref().and_then(|pass| differs_from(&pass.commit)) {
+            Some(true) => Status::Changed,
+            Some(false) => Status::Unchanged,
+            None if differs_from(release) == Some(true) => Status::Changed,
+            None if last_pass.is_some() => Status::Unknown,
+            None => Status::NoPass,
+        };
         entries.push(Entry { job, status, last_pass });
     }
     entries.sort_by_cached_key(|Entry { job, status, last_pass }| {
@@ -78,14 +86,15 @@ pub(super) fn clean_commit(tree: &Tree) -> Option<String> {
 }
 
 impl<'a> CatchUp<'a> {
-    pub(super) const fn new(tree: &'a Tree, is_full: bool) -> Self {
-        let progress = if is_full { "target/ci/catch-up-full" } else { "target/ci/catch-up" };
+    pub(super) fn new(tree: &'a Tree, is_full: bool) -> Self {
+        let progress =
+            format!("target/ci/catch-up-{RELEASE}{}", if is_full { "-full" } else { "" });
         Self { tree, progress }
     }
 
     /// Removes the jobs that have already passed, unless their files have changed since.
     pub(super) fn resume(&self, entries: &mut Vec<Entry<'_>>) -> Result<()> {
-        let (done, total) = (read_or_empty(&self.tree.root.join(self.progress))?, entries.len());
+        let (done, total) = (read_or_empty(&self.tree.root.join(&self.progress))?, entries.len());
         entries.retain(|it| it.may_have_changed() || done.lines().all(|name| name != it.job.name));
         if let skipped @ 1.. = total - entries.len() {
             println!("Resuming: {skipped} of {total} jobs have already passed.");
@@ -103,26 +112,38 @@ impl<'a> CatchUp<'a> {
         let date = self.tree.program("date", &["-u", "+%Y-%m-%dT%H:%MZ"]).output();
         let time = String::from_utf8(date.context("failed to start `date`")?.stdout)?.trim().into();
         let pass = Pass { commit: commit.unwrap_or_else(|| UNCOMMITTED.into()), time };
-
-        let root = &self.tree.root;
-        let mut progress =
-            File::options().create(true).append(true).open(root.join(self.progress))?;
-        // Another process may be catching up on other jobs.
-        progress.lock()?;
-        let mut passes = read_passes(self.tree)?;
-        passes.insert(job.name.clone(), pass);
-        let lines =
-            passes.iter().map(|(name, it)| format!("{name:<36} {} {}\n", it.commit, it.time));
-        let temporary = root.join(PASSED).with_extension("new");
-        fs::write(&temporary, HEADER.to_owned() + &String::from_iter(lines))?;
-        fs::rename(temporary, root.join(PASSED))?;
-        Ok(writeln!(progress, "{}", job.name)?)
+        self.update(|passes, done| {
+            passes.insert(job.name.clone(), pass);
+            done.push(job.name.clone());
+        })
     }
 
-    /// Makes the next catch-up start from the beginning.
-    pub(super) fn finish(&self) -> Result<()> {
-        println!("The catch-up is complete. Commit {PASSED} to keep the results.");
-        Ok(fs::write(self.tree.root.join(self.progress), "")?)
+    /// Withdraws the last pass of a job that has failed.
+    pub(super) fn record_failure(&self, job: &Job) -> Result<()> {
+        self.update(|passes, _| _ = passes.remove(&job.name))
+    }
+
+    /// Makes the next catch-up run these jobs again.
+    pub(super) fn finish(&self, jobs: &[&Job]) -> Result<()> {
+        println!("All selected jobs have passed. Commit {PASSED} to keep the results.");
+        self.update(|_, done| done.retain(|name| jobs.iter().all(|job| job.name != *name)))
+    }
+
+    fn update(
+        &self,
+        edit: impl FnOnce(&mut BTreeMap<String, Pass>, &mut Vec<String>),
+    ) -> Result<()> {
+        let [passed, progress] = [PASSED, &self.progress].map(|file| self.tree.root.join(file));
+        // Another process may be catching up on other jobs.
+        let _lock = lock(&self.tree.root.join("target/ci"))?;
+        let mut passes = read_passes(self.tree)?;
+        let mut done = read_or_empty(&progress)?.lines().map(String::from).collect();
+        edit(&mut passes, &mut done);
+        let lines =
+            passes.iter().map(|(name, it)| format!("{name:<36} {} {}\n", it.commit, it.time));
+        fs::write(passed.with_extension("new"), HEADER.to_owned() + &String::from_iter(lines))?;
+        fs::rename(passed.with_extension("new"), passed)?;
+        Ok(fs::write(progress, done.join("\n"))?)
     }
 }
 

@@ -50,12 +50,12 @@ fn heading(entry: &Entry<'_>) -> String {
     if entry.job.is_core {
         return "Core".into();
     }
-    let Some(Pass { commit, time }) = &entry.last_pass else { return "Never passed".into() };
+    let Some(Pass { commit, time }) = &entry.last_pass else { return "No recorded pass".into() };
     let note = match entry.status {
         Status::Changed => ", and changed since",
         Status::Unknown if commit == UNCOMMITTED => ", with uncommitted changes",
         Status::Unknown => ", at a commit that this clone does not have",
-        Status::NeverPassed | Status::Unchanged => "",
+        Status::NoPass | Status::Unchanged => "",
     };
     format!("Last passed on {}{note}", time.split('T').next().unwrap_or(time))
 }

@@ -34,6 +34,8 @@ pub(super) struct Runner<'a> {
     pub(super) start: Instant,
     /// No queued job starts after this time. Running ones get another third of it to finish.
     pub(super) limit: Option<Duration>,
+    /// A group's job fails if it takes this long. Other jobs get four times as long.
+    pub(super) timeout: Duration,
     pub(super) interrupt: Interrupt,
     pub(super) catch_up: Option<&'a CatchUp<'a>>,
     /// Returns the command that runs a job's steps.
@@ -98,23 +100,28 @@ impl Runner<'_> {
     /// Reports and records a job's outcome, if it has one by now.
     fn poll(&self, active: &mut Active<'_>) -> Result<Option<Outcome>> {
         let (job, cpu_before) = (active.job, children());
-        let Some(status) = active.group.ended() else {
-            if job.is_core || self.limit.is_none_or(|limit| self.start.elapsed() < limit * 4 / 3) {
-                return Ok(None);
-            }
-            println!("stopped {}: out of time", job.name);
-            return Ok(Some(Outcome::NotRun));
-        };
+        let status = active.group.ended();
+        let timeout = self.timeout * if job.name == job.group() { 4 } else { 1 };
+        let is_late = self.limit.is_some_and(|limit| self.start.elapsed() >= limit * 4 / 3);
         let [wall, cpu] = [active.start.elapsed(), children() - cpu_before].map(seconds);
-        if !status.success() {
-            let log = active.log.as_ref().map(fs::read).transpose()?.unwrap_or_default();
-            println!("{} FAILED {} after {wall}", String::from_utf8_lossy(&log), job.name);
-            return Ok(Some(Outcome::Failed));
+        let (outcome, label, note) = match status {
+            Some(status) if status.success() => (Outcome::Passed, "passed", cpu + " of CPU time"),
+            Some(status) => (Outcome::Failed, "FAILED", status.to_string()),
+            None if active.start.elapsed() >= timeout => {
+                (Outcome::Failed, "FAILED", "timed out".into())
+            }
+            None if is_late && !job.is_core => (Outcome::NotRun, "stopped", "out of time".into()),
+            None => return Ok(None),
+        };
+        if let Some(log) = active.log.as_ref().filter(|_| outcome != Outcome::Passed) {
+            println!("{}", String::from_utf8_lossy(&fs::read(log)?));
         }
-        println!(" passed {} in {wall} ({cpu} of CPU time)", job.name);
-        if let Some(catch_up) = self.catch_up {
-            catch_up.record(job, active.commit.take())?;
+        println!("{label:>7} {} after {wall} ({note})", job.name);
+        match (self.catch_up, outcome) {
+            (Some(catch_up), Outcome::Passed) => catch_up.record(job, active.commit.take())?,
+            (Some(catch_up), Outcome::Failed) => catch_up.record_failure(job)?,
+            _ => {}
         }
-        Ok(Some(Outcome::Passed))
+        Ok(Some(outcome))
     }
 }

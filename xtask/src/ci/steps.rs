@@ -228,6 +228,15 @@ pub(super) fn suggestions<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", SUGGESTIONS, &[])
 }
 
+/// The quality of failure timelines is measured over all nodes together.
+pub(super) fn timelines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![chore(tree, "trials", nodes::run, &["--recipes"], TRIALS)]
+}
+
+pub(super) fn openraft<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    vec![chore(tree, "bugs", libraries::run, &["--known-bugs"], "See xtask/src/libraries.rs.")]
+}
+
 pub(super) fn node<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
     let only = format!("--only={name}");
     let options: &[&str] = if is_full() { &[&only, "--shrink", "--unnoticed"] } else { &[&only] };

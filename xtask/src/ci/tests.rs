@@ -16,12 +16,17 @@ use crate::tree::Tree;
 struct Repository {
     tree: Tree,
     jobs: Vec<Job>,
+    timeout: Duration,
 }
 
 impl Repository {
     fn new(name: &str, scripts: &[(&str, &str)]) -> Self {
         let root = env::temp_dir().join(format!("splitbrain-ci-{}-{name}", process::id()));
-        let mut repo = Self { tree: Tree { root, files: Vec::new() }, jobs: Vec::new() };
+        let mut repo = Self {
+            tree: Tree { root, files: Vec::new() },
+            jobs: Vec::new(),
+            timeout: super::JOB_TIMEOUT,
+        };
         for (name, script) in scripts {
             repo.write(&format!("{name}/test"), script);
             let mut job = Job::new(name, |_, _| Vec::new(), &format!("{name}/"));
@@ -48,7 +53,7 @@ impl Repository {
     }
 
     fn entries(&self) -> Vec<queue::Entry<'_>> {
-        queue::order(&self.tree, &Vec::from_iter(&self.jobs)).unwrap()
+        queue::order(&self.tree, &Vec::from_iter(&self.jobs), "release").unwrap()
     }
 
     /// The jobs that a catch-up would run now.
@@ -63,6 +68,7 @@ impl Repository {
             tree: &self.tree,
             start: Instant::now(),
             limit,
+            timeout: self.timeout,
             interrupt: Interrupt::default(),
             catch_up: Some(&CatchUp::new(&self.tree, false)),
             command: &|job| self.tree.program("sh", &[&format!("{}/test", job.name)]),
@@ -104,7 +110,7 @@ Core:
   core
 Last passed on 2026-04-01, and changed since:
   deleted  untracked  edited
-Never passed:
+No recorded pass:
   new
 Last passed on 2026-03-01, at a commit that this clone does not have:
   rebased
@@ -115,7 +121,7 @@ Last passed on 2026-02-01:
 ";
     assert_eq!(report::by_status(&repo.entries()), expected);
     repo.write(PASSED, "<<<<<<< HEAD");
-    assert!(queue::order(&repo.tree, &[]).is_err());
+    assert!(queue::order(&repo.tree, &[], "release").is_err());
 }
 
 #[test]
@@ -127,8 +133,27 @@ fn a_catch_up_resumes_after_a_fix() {
     repo.write("b/test", "true");
     repo.commit();
     assert_eq!(repo.remaining(), ["core", "b", "a"]);
-    CatchUp::new(&repo.tree, false).finish().unwrap();
-    assert_eq!(repo.remaining().len(), 4);
+    assert_eq!(repo.run(None), [Passed; 4]);
+    CatchUp::new(&repo.tree, false).finish(&[&repo.jobs[3]]).unwrap();
+    assert_eq!(repo.remaining(), ["c"]);
+}
+
+#[test]
+fn a_job_without_a_pass_is_compared_with_the_release() {
+    let repo = Repository::new("release", &[("a", ""), ("b", "")]);
+    git(&repo.tree, &["branch", "release"]).unwrap();
+    repo.write("b/test", "true");
+    assert_eq!(repo.remaining(), ["b", "a"]);
+}
+
+#[test]
+fn a_job_that_hangs_fails_and_loses_its_pass() {
+    let mut repo = Repository::new("hang", &[("a", "")]);
+    assert_eq!(repo.run(None), [Passed]);
+    repo.write("a/test", "sleep 600");
+    repo.timeout = Duration::ZERO;
+    assert_eq!(repo.run(None), [Failed]);
+    assert!(repo.entries()[0].last_pass.is_none());
 }
 
 #[test]
@@ -144,7 +169,9 @@ fn the_time_limit_does_not_apply_to_the_core() {
     let repo = Repository::new("core", &[("core", "sleep 0.2"), ("queued", "")]);
     let outcomes = repo.run(Some(Duration::ZERO));
     let summary = report::summary(&repo.entries(), &outcomes);
-    assert!(summary.ends_with("Never passed:\n  queued\n\nci: 1 passed, 0 failed, 1 not run\n"));
+    assert!(
+        summary.ends_with("No recorded pass:\n  queued\n\nci: 1 passed, 0 failed, 1 not run\n")
+    );
 }
 
 #[test]
@@ -188,6 +215,6 @@ fn every_job_has_steps_files_and_documentation() {
         assert!(all.iter().any(|job| names.contains(&job.name)), "{sample}");
     }
     assert!(Job::new("empty", |_, _| Vec::new(), "").steps(&tree).is_err());
-    let plan = report::by_status(&queue::order(&tree, &Vec::from_iter(&all)).unwrap());
+    let plan = report::by_status(&queue::order(&tree, &Vec::from_iter(&all), "HEAD").unwrap());
     assert!(plan.lines().all(|line| line.len() <= 80));
 }

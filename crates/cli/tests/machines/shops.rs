@@ -49,6 +49,8 @@ fn is_selected(case: &str) -> bool {
 
 /// Runs the correct shop and the selected bugs, and checks that all other patches still apply.
 fn test_shop(shop: &Path, build: &str) {
+    let is_known = is_selected("correct") || BUGS.iter().any(|(bug, _)| is_selected(bug));
+    assert!(is_known, "SPLITBRAIN_SAMPLE names an unknown bug: add it to `BUGS`");
     let runs = match (is_full(), is_selected("correct")) {
         (true, true) => 36,
         (false, true) => 7,
