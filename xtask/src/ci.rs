@@ -39,14 +39,16 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         println!("{}", serde_json::json!(groups));
         return Ok(true);
     }
-    if options.has("--steps") {
+    if options.has("--steps") && !options.has("--plan") {
         let [job] = selected[..] else { bail!("--steps needs exactly one job") };
         return Ok(plan::follow(&job.name, job.steps(tree)?));
     }
 
     let mut entries = queue::order(tree, &selected, crate::semver::RELEASE)?;
     if options.has("--changed") {
+        ensure!(!options.has("--full"), "--changed cannot tell which jobs passed with --full");
         entries.retain(|entry| entry.job.is_core || entry.may_have_changed());
+        println!("Skipping {} unchanged jobs.", selected.len() - entries.len());
     }
     let catch_up = options.has("--catch-up").then(|| CatchUp::new(tree, options.has("--full")));
     if let Some(catch_up) = &catch_up {
@@ -57,12 +59,20 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         return Ok(true);
     }
 
+    catch_up.iter().try_for_each(CatchUp::ensure_clean)?;
     let outcomes = execute(tree, &options, &entries, catch_up.as_ref())?;
     print!("{}", report::summary(&entries, &outcomes));
     let is_complete = outcomes.iter().all(|outcome| *outcome == Outcome::Passed);
-    let Some(catch_up) = catch_up else { return Ok(!outcomes.contains(&Outcome::Failed)) };
+    let Some(catch_up) = catch_up else {
+        let failed = entries.iter().zip(&outcomes).filter(|it| *it.1 == Outcome::Failed);
+        let failed = Vec::from_iter(failed.map(|(entry, _)| entry.job));
+        CatchUp::new(tree, options.has("--full")).reopen(&failed)?;
+        // Only the queue may run out of time. A job that was requested by name has to pass.
+        return Ok(is_complete || failed.is_empty() && options.names().is_empty());
+    };
     if is_complete {
-        catch_up.finish(&selected)?;
+        println!("The catch-up is complete. Commit {} to keep the results.", queue::PASSED);
+        catch_up.reopen(&selected)?;
     } else {
         println!("The catch-up is incomplete. Run the same command again to continue.");
     }
@@ -114,7 +124,11 @@ impl Options<'_> {
         for name in names.iter().chain(&excepted) {
             ensure!(
                 all.iter().any(|job| job.matches(name)),
-                "there is no job `{name}`; `cargo xtask ci --plan` lists all jobs"
+                "there is no job `{name}`; did you mean `{}`? --plan lists all jobs",
+                crate::nearest(
+                    name,
+                    &Vec::from_iter(all.iter().flat_map(|it| [it.group(), &it.name]))
+                )
             );
         }
         let is_in = |names: &[&str], job: &Job| names.iter().any(|name| job.matches(name));

@@ -276,7 +276,7 @@ fn main() -> ExitCode {
         print!("{}", help());
         return ExitCode::SUCCESS;
     };
-    if matches!(name.as_str(), "help" | "--help" | "-h") {
+    if name == "help" || arguments.iter().any(|it| it == "--help" || it == "-h") {
         print!("{}", help());
         return ExitCode::SUCCESS;
     }

@@ -97,11 +97,18 @@ impl<'a> CatchUp<'a> {
         let (done, total) = (read_or_empty(&self.tree.root.join(&self.progress))?, entries.len());
         entries.retain(|it| it.may_have_changed() || done.lines().all(|name| name != it.job.name));
         if let skipped @ 1.. = total - entries.len() {
-            println!("Resuming: {skipped} of {total} jobs have already passed.");
+            println!("Resuming: {skipped} of {total} jobs passed at this or an earlier commit.");
             println!("To start over, delete {}.", self.progress);
         }
-        if clean_commit(self.tree).is_none() {
-            println!("warning: jobs that pass with uncommitted changes will have to run again");
+        Ok(())
+    }
+
+    /// A pass can only be credited to a commit.
+    pub(super) fn ensure_clean(&self) -> Result<()> {
+        match changed_since(self.tree, "HEAD").as_deref() {
+            Some([]) => {}
+            Some([file, ..]) => bail!("commit or remove the changes to {file} first"),
+            None => println!("warning: without a Git repository, a catch-up cannot be resumed"),
         }
         Ok(())
     }
@@ -124,8 +131,10 @@ impl<'a> CatchUp<'a> {
     }
 
     /// Makes the next catch-up run these jobs again.
-    pub(super) fn finish(&self, jobs: &[&Job]) -> Result<()> {
-        println!("All selected jobs have passed. Commit {PASSED} to keep the results.");
+    pub(super) fn reopen(&self, jobs: &[&Job]) -> Result<()> {
+        if jobs.is_empty() {
+            return Ok(());
+        }
         self.update(|_, done| done.retain(|name| jobs.iter().all(|job| job.name != *name)))
     }
 
@@ -148,14 +157,19 @@ impl<'a> CatchUp<'a> {
 }
 
 fn read_passes(tree: &Tree) -> Result<BTreeMap<String, Pass>> {
+    let is_commit = |it: &str| it == UNCOMMITTED || it.bytes().all(|it| it.is_ascii_hexdigit());
+    let is_time = |it: &str| it.replace(char::is_numeric, "0") == "0000-00-00T00:00Z";
     let mut passes = BTreeMap::new();
     for (number, line) in (1..).zip(read_or_empty(&tree.root.join(PASSED))?.lines()) {
-        match Vec::from_iter(line.split_whitespace())[..] {
+        match Vec::from_iter(line.trim_start_matches('\u{feff}').split_whitespace())[..] {
             [] | ["#", ..] => {}
-            [name, commit, time] => {
-                passes.insert(name.into(), Pass { commit: commit.into(), time: time.into() });
+            [name, commit, time] if is_commit(commit) && is_time(time) => {
+                // After a merge, a job may be listed twice.
+                if passes.get(name).is_none_or(|it: &Pass| *it.time < *time) {
+                    passes.insert(name.into(), Pass { commit: commit.into(), time: time.into() });
+                }
             }
-            _ => bail!("{PASSED}:{number}: expected a job, a commit and a time"),
+            _ => bail!("{PASSED}:{number}: expected a job, a commit and a time; delete this line"),
         }
     }
     Ok(passes)

@@ -120,8 +120,17 @@ Last passed on 2026-02-01:
   recent
 ";
     assert_eq!(report::by_status(&repo.entries()), expected);
-    repo.write(PASSED, "<<<<<<< HEAD");
-    assert!(queue::order(&repo.tree, &[], "release").is_err());
+}
+
+#[test]
+fn a_merged_record_keeps_the_latest_pass_and_a_damaged_one_is_rejected() {
+    let repo = Repository::new("damaged", &[("a", "")]);
+    repo.write(PASSED, "\u{feff}a 02 2026-02-01T00:00Z\r\na 01 2026-01-01T00:00Z\r\n");
+    assert_eq!(repo.entries()[0].last_pass.as_ref().unwrap().commit, "02");
+    for line in ["<<<<<<< HEAD", "a 01 yesterday", "a HEAD 2026-01-01T00:00Z"] {
+        repo.write(PASSED, line);
+        assert!(queue::order(&repo.tree, &[], "release").is_err(), "{line}");
+    }
 }
 
 #[test]
@@ -134,7 +143,7 @@ fn a_catch_up_resumes_after_a_fix() {
     repo.commit();
     assert_eq!(repo.remaining(), ["core", "b", "a"]);
     assert_eq!(repo.run(None), [Passed; 4]);
-    CatchUp::new(&repo.tree, false).finish(&[&repo.jobs[3]]).unwrap();
+    CatchUp::new(&repo.tree, false).reopen(&[&repo.jobs[3]]).unwrap();
     assert_eq!(repo.remaining(), ["c"]);
 }
 
