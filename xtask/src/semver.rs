@@ -65,6 +65,8 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 fn install(tree: &Tree) -> Result<String> {
     const ROOT: &str = "target/semver/tool";
     let mut cargo = tree.cargo(&["install", "--locked", "--debug", "--root", ROOT, TOOL]);
+    // Its manifest optimizes all dependencies, even in a debug build.
+    cargo.arg("--config=profile.dev.package.'*'.opt-level=0");
     ensure!(cargo.status()?.success(), "failed to install {TOOL}");
     Ok(format!("{}/{ROOT}/bin/cargo-semver-checks", tree.root.display()))
 }
