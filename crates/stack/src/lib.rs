@@ -1,15 +1,15 @@
 //! Tests a stack of unmodified programs, as described by a `system.toml`.
 //!
-//! PROBLEM     The bugs in a web service hide between two calls: after the commit and before the
-//!             response. A fault at a random time almost never lands there.
-//! IDEA        All traffic between the programs passes through this crate and is decoded into
-//!             calls: HTTP requests, SQL statements and Redis commands. A fault-free run shows
-//!             which calls exist, and later runs target them with faults.
-//!             A backend only starts programs and moves bytes, in simulated or real time.
-//! RULES       With the simulated backend, the same recipe gives the same record.
-//! CAVEATS     Nothing here is a public API.
-//! READ NEXT   config.rs → fault.rs → backend.rs → protocol.rs → record.rs → run.rs → check.rs →
-//!             search.rs → findings.rs → report.rs → pipeline.rs → command.rs → campaign.rs
+//! The bugs in a web service hide between two calls, such as after the commit and before the
+//! response. A fault at a random time almost never lands there. So all traffic between the programs
+//! passes through this crate and is decoded into calls, such as HTTP requests and SQL statements. A
+//! fault-free run shows which calls exist, and later runs target them with faults.
+//!
+//! A backend only starts programs and moves bytes, in simulated or real time. With the simulated
+//! one, the same recipe always gives the same record.
+//!
+//! To follow a test from start to finish, read `config`, `fault`, `backend`, `protocol`, `record`,
+//! `run`, `check`, `search`, `report` and `pipeline`. Nothing here is a public API.
 
 #![doc(hidden)]
 #![expect(
