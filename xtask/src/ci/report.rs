@@ -50,6 +50,9 @@ fn heading(entry: &Entry<'_>) -> String {
     if entry.job.is_core {
         return "Core".into();
     }
+    if entry.last_pass.is_none() && entry.status == Status::Changed {
+        return "No recorded pass, and changed since the last release".into();
+    }
     let Some(Pass { commit, time }) = &entry.last_pass else { return "No recorded pass".into() };
     let note = match entry.status {
         Status::Changed => ", and changed since",
