@@ -34,7 +34,8 @@ const CORE: [(&str, Steps); 7] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 23] = [
+const QUEUED: [(&str, Steps, &str); 24] = [
+    ("stack", steps::stack, "crates/machine/ crates/stack/ crates/cli/tests/machines"),
     ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
     (
         "searches",

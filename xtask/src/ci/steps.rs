@@ -34,6 +34,8 @@ const SHOP_EXERCISE: &str = "test(/^track::(skeletons_fail|wrong_|incidents_acce
 const ANALYSIS: &str = "test(/^analysis::/)";
 const RUNTIMES: &str =
     "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|^deploy::a_rename/)";
+const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check|\
+                     ^failover::the_demo|^campaign::two_workers|^deploy::a_migration_behind/)";
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";
@@ -81,7 +83,7 @@ pub(super) fn course<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 }
 
 pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    let others = [SHOP, ANALYSIS, RUNTIMES, DEMO_TYPES, EXPRESS, AXUM, SUGGESTIONS];
+    let others = [SHOP, ANALYSIS, RUNTIMES, STACK, DEMO_TYPES, EXPRESS, AXUM, SUGGESTIONS];
     tests(tree, "machines", &format!("not ({})", others.join(" or ")), &[])
 }
 
@@ -124,6 +126,10 @@ pub(super) fn commands<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 
 pub(super) fn runtimes<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", RUNTIMES, &[])
+}
+
+pub(super) fn stack<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", STACK, &[])
 }
 
 pub(super) fn shop_lab<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
