@@ -26,5 +26,5 @@ jobs:
       - uses: ./.github/actions/rust
         with:
           version: ${{ matrix.rust }}
-      # The aarch64 job needs Debian. gate.yml runs it in a container.
+      # The aarch64 jobs need Debian. gate.yml runs them in a container.
       - run: .ci/run --except=aarch64

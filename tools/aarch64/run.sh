@@ -1,7 +1,11 @@
 #!/usr/bin/env bash
-# Cross-compiles splitbrain for aarch64 Linux and tests it under QEMU. Needs Debian 12.
+# Usage: run.sh TEST
+#
+# Cross-compiles splitbrain for aarch64 Linux, and runs a test from tests.sh under QEMU.
+# Needs Debian 12.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+test=${1:?name a test from tools/aarch64/tests.sh}
 target=aarch64-unknown-linux-gnu
 
 if ! type aarch64-linux-gnu-gcc cpio xz >/dev/null 2>&1; then
@@ -30,5 +34,5 @@ cargo build --locked --target $target --target-dir target/aarch64 \
     --message-format json-render-diagnostics >target/aarch64/build.json
 
 tools/aarch64/image.sh target/aarch64/image
-tools/aarch64/boot.sh new machines runtimes wallet
-tools/aarch64/boot.sh old without_timer
+[ "$test" = timer ] && kernel=old || kernel=new
+tools/aarch64/boot.sh $kernel "$test"

@@ -42,7 +42,7 @@ wallet() {
 }
 
 # Simulation also works on a kernel that cannot trap the CPU's timer, with a warning.
-without_timer() {
+timer() {
     SPLITBRAIN_EXAMPLES=/opt machine-tests --nocapture portable from_the_seed 2>output
     grep -m 1 'Linux 6.12' output
 }

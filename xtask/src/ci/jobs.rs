@@ -34,7 +34,7 @@ const CORE: [(&str, Steps); 7] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 24] = [
+const QUEUED: [(&str, Steps, &str); 23] = [
     ("stack", steps::stack, "crates/machine/ crates/stack/ crates/cli/tests/machines"),
     ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
     (
@@ -73,7 +73,6 @@ const QUEUED: [(&str, Steps, &str); 24] = [
     ("dist", steps::dist, "action.yml tools/action/ xtask/src/dist"),
     ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
     ("semver", steps::semver, "crates/ xtask/src/semver"),
-    ("aarch64", steps::aarch64, "tools/aarch64/ crates/machine/src/supervisor/arch"),
     ("suggestions", steps::suggestions, "demos/shop/express/ crates/stack/src/suggest"),
     ("timelines", steps::timelines, "crates/lab/ tools/trials/"),
     ("openraft", steps::openraft, "libraries/ xtask/src/libraries"),
@@ -117,6 +116,9 @@ const SHOP_PATHS: &str = "demos/shop/ guide/listings/ crates/cli/tests/machines/
 const PROTOCOL_PATHS: &str = "demos/protocols/ crates/stack/src/protocol \
                               crates/stack/src/config/presets xtask/src/protocols";
 const LAYOUT_PATHS: &str = "crates/builder/ crates/linked/ crates/sources/ xtask/src/layouts";
+const AARCH64_PATHS: &str = "tools/aarch64/ crates/machine/src/supervisor/arch";
+/// Functions in tools/aarch64/tests.sh. The shortest is first, because it also waits for the build.
+const AARCH64_TESTS: [&str; 4] = ["timer", "runtimes", "machines", "wallet"];
 
 /// Lists every job, starting with the core.
 pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
@@ -148,6 +150,7 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
     )?;
     add("protocols", steps::protocol, protocols::names(), PROTOCOL_PATHS)?;
     add("layouts", layouts::steps, layouts::NAMES.into(), LAYOUT_PATHS)?;
+    add("aarch64", steps::aarch64, AARCH64_TESTS.into(), AARCH64_PATHS)?;
     Ok(jobs)
 }
 

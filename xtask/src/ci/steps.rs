@@ -225,9 +225,9 @@ pub(super) fn semver<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     )]
 }
 
-pub(super) fn aarch64<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+pub(super) fn aarch64<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
     let remedy = "The virtual machine's logs are in target/aarch64.";
-    vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh"]), remedy)]
+    vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh", test]), remedy)]
 }
 
 pub(super) fn suggestions<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
