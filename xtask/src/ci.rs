@@ -50,7 +50,8 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         entries.retain(|entry| entry.job.is_core || entry.may_have_changed());
         println!("Skipping {} unchanged jobs.", selected.len() - entries.len());
     }
-    let catch_up = options.has("--catch-up").then(|| CatchUp::new(tree, options.has("--full")));
+    let selection = (options.has("--full"), options.names());
+    let catch_up = options.has("--catch-up").then(|| CatchUp::new(tree, selection));
     if let Some(catch_up) = &catch_up {
         catch_up.resume(&mut entries)?;
     }
@@ -64,15 +65,14 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     print!("{}", report::summary(&entries, &outcomes));
     let is_complete = outcomes.iter().all(|outcome| *outcome == Outcome::Passed);
     let Some(catch_up) = catch_up else {
-        let failed = entries.iter().zip(&outcomes).filter(|it| *it.1 == Outcome::Failed);
-        let failed = Vec::from_iter(failed.map(|(entry, _)| entry.job));
-        CatchUp::new(tree, options.has("--full")).reopen(&failed)?;
         // Only the queue may run out of time. A job that was requested by name has to pass.
-        return Ok(is_complete || failed.is_empty() && options.names().is_empty());
+        return Ok(
+            is_complete || !outcomes.contains(&Outcome::Failed) && options.names().is_empty()
+        );
     };
     if is_complete {
         println!("The catch-up is complete. Commit {} to keep the results.", queue::PASSED);
-        catch_up.reopen(&selected)?;
+        catch_up.finish()?;
     } else {
         println!("The catch-up is incomplete. Run the same command again to continue.");
     }

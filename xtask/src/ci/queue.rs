@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -28,6 +29,8 @@ pub(super) struct Entry<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Status {
     Changed,
+    /// It has no usable pass, and its files differ from the last release.
+    Unreleased,
     NoPass,
     /// This clone does not have the commit, for example because it was rebased.
     Unknown,
@@ -43,7 +46,8 @@ pub(super) struct Pass {
 /// A run of all jobs that records its results, and can be resumed.
 pub(super) struct CatchUp<'a> {
     tree: &'a Tree,
-    /// The file that lists the jobs that have passed so far. Each release has its own.
+    /// The file that lists the jobs that have passed so far. Each release and each selection of
+    /// jobs has its own.
     progress: String,
 }
 
@@ -54,7 +58,7 @@ impl Entry<'_> {
 }
 
 /// Puts the core first, and sorts the other jobs by status and then by age. A job without a usable
-/// commit counts as changed if its files differ from those in `release`.
+/// commit is compared with `release`.
 pub(super) fn order<'a>(tree: &Tree, jobs: &[&'a Job], release: &str) -> Result<Vec<Entry<'a>>> {
     let (mut passes, mut diffs, mut entries) = (read_passes(tree)?, BTreeMap::new(), Vec::new());
     for job in jobs {
@@ -67,7 +71,7 @@ pub(super) fn order<'a>(tree: &Tree, jobs: &[&'a Job], release: &str) -> Result<
         let status = match last_pass.as_ref().and_then(|pass| differs_from(&pass.commit)) {
             Some(true) => Status::Changed,
             Some(false) => Status::Unchanged,
-            None if differs_from(release) == Some(true) => Status::Changed,
+            None if differs_from(release) == Some(true) => Status::Unreleased,
             None if last_pass.is_some() => Status::Unknown,
             None => Status::NoPass,
         };
@@ -86,10 +90,10 @@ pub(super) fn clean_commit(tree: &Tree) -> Option<String> {
 }
 
 impl<'a> CatchUp<'a> {
-    pub(super) fn new(tree: &'a Tree, is_full: bool) -> Self {
-        let progress =
-            format!("target/ci/catch-up-{RELEASE}{}", if is_full { "-full" } else { "" });
-        Self { tree, progress }
+    pub(super) fn new(tree: &'a Tree, selection: impl Hash) -> Self {
+        let mut hasher = DefaultHasher::new();
+        (RELEASE, selection).hash(&mut hasher);
+        Self { tree, progress: format!("target/ci/{:x}.progress", hasher.finish()) }
     }
 
     /// Removes the jobs that have already passed, unless their files have changed since.
@@ -130,12 +134,9 @@ impl<'a> CatchUp<'a> {
         self.update(|passes, _| _ = passes.remove(&job.name))
     }
 
-    /// Makes the next catch-up run these jobs again.
-    pub(super) fn reopen(&self, jobs: &[&Job]) -> Result<()> {
-        if jobs.is_empty() {
-            return Ok(());
-        }
-        self.update(|_, done| done.retain(|name| jobs.iter().all(|job| job.name != *name)))
+    /// Makes the next catch-up start over.
+    pub(super) fn finish(&self) -> Result<()> {
+        self.update(|_, done| done.clear())
     }
 
     fn update(
@@ -154,6 +155,18 @@ impl<'a> CatchUp<'a> {
         fs::rename(passed.with_extension("new"), passed)?;
         Ok(fs::write(progress, done.join("\n"))?)
     }
+}
+
+/// Makes every unfinished catch-up run a failed job again.
+pub(super) fn reopen(tree: &Tree, job: &Job) -> Result<()> {
+    let directory = tree.root.join("target/ci");
+    let _lock = lock(&directory)?;
+    let files = fs::read_dir(directory)?.flatten().map(|it| it.path());
+    for file in files.filter(|it| it.extension() == Some("progress".as_ref())) {
+        let done = fs::read_to_string(&file)?;
+        fs::write(file, Vec::from_iter(done.lines().filter(|it| *it != job.name)).join("\n"))?;
+    }
+    Ok(())
 }
 
 fn read_passes(tree: &Tree) -> Result<BTreeMap<String, Pass>> {

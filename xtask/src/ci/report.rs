@@ -50,12 +50,13 @@ fn heading(entry: &Entry<'_>) -> String {
     if entry.job.is_core {
         return "Core".into();
     }
-    if entry.last_pass.is_none() && entry.status == Status::Changed {
+    if entry.last_pass.is_none() && entry.status == Status::Unreleased {
         return "No recorded pass, and changed since the last release".into();
     }
     let Some(Pass { commit, time }) = &entry.last_pass else { return "No recorded pass".into() };
     let note = match entry.status {
         Status::Changed => ", and changed since",
+        Status::Unreleased => ", and changed since the last release",
         Status::Unknown if commit == UNCOMMITTED => ", with uncommitted changes",
         Status::Unknown => ", at a commit that this clone does not have",
         Status::NoPass | Status::Unchanged => "",

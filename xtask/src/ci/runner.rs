@@ -13,7 +13,7 @@ use splitbrain_interrupt::Interrupt;
 use splitbrain_process::Group;
 
 use super::jobs::Job;
-use super::queue::{CatchUp, clean_commit};
+use super::queue::{CatchUp, clean_commit, reopen};
 use crate::cost::{children, seconds};
 use crate::tree::Tree;
 
@@ -117,6 +117,9 @@ impl Runner<'_> {
             println!("{}", String::from_utf8_lossy(&fs::read(log)?));
         }
         println!("{label:>7} {} after {wall} ({note})", job.name);
+        if outcome == Outcome::Failed {
+            reopen(self.tree, job)?;
+        }
         match (self.catch_up, outcome) {
             (Some(catch_up), Outcome::Passed) => catch_up.record(job, active.commit.take())?,
             (Some(catch_up), Outcome::Failed) => catch_up.record_failure(job)?,

@@ -143,16 +143,21 @@ fn a_catch_up_resumes_after_a_fix() {
     repo.commit();
     assert_eq!(repo.remaining(), ["core", "b", "a"]);
     assert_eq!(repo.run(None), [Passed; 4]);
-    CatchUp::new(&repo.tree, false).reopen(&[&repo.jobs[3]]).unwrap();
+    queue::reopen(&repo.tree, &repo.jobs[3]).unwrap();
     assert_eq!(repo.remaining(), ["c"]);
+    let mut entries = repo.entries();
+    CatchUp::new(&repo.tree, "another selection").resume(&mut entries).unwrap();
+    assert_eq!(entries.len(), 4);
 }
 
 #[test]
 fn a_job_without_a_pass_is_compared_with_the_release() {
-    let repo = Repository::new("release", &[("a", ""), ("b", "")]);
+    let repo = Repository::new("release", &[("a", ""), ("b", ""), ("c", "")]);
+    repo.write(PASSED, &format!("c {} 2026-01-01T00:00Z", clean_commit(&repo.tree).unwrap()));
+    repo.write("c/test", "true");
     git(&repo.tree, &["branch", "release"]).unwrap();
     repo.write("b/test", "true");
-    assert_eq!(repo.remaining(), ["b", "a"]);
+    assert_eq!(repo.remaining(), ["c", "b", "a"]);
 }
 
 #[test]
