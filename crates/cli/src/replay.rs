@@ -37,7 +37,9 @@ pub(crate) fn replay(words: &[String], library: &dyn NodeLibrary) -> Result<u8> 
             return nodes::run(&node, Job::Steps, words, library);
         }
         Saved::Recipe(file, _) if is_recording(&file) => return recording(&file, &options),
-        Saved::Recipe(file, _) if file.extension().is_some_and(|it| it == "md") => {
+        Saved::Recipe(file, _)
+            if file.extension().is_some_and(|it| it == "md") || is_system_recipe(&file) =>
+        {
             return of_a_system(&file, &options);
         }
         Saved::Recipe(file, folder) => (file, folder),
@@ -86,7 +88,13 @@ fn is_of_a_system(folder: &Path) -> bool {
     program.is_some_and(|it| is_system_file(&it))
 }
 
-/// Replays a `system.toml` run from its directory or bug report.
+fn is_system_recipe(file: &Path) -> bool {
+    let json =
+        splitbrain_runner::read_text(file).ok().and_then(|it| serde_json::from_str(&it).ok());
+    json.is_some_and(|it: serde_json::Value| it["format"] == "splitbrain-system-recipe")
+}
+
+/// Replays a `system.toml` run from its directory, recipe or bug report.
 fn of_a_system(run: &Path, options: &Replay) -> Result<u8> {
     if options.shrink || options.found || options.out.is_some() {
         bail!(

@@ -65,8 +65,10 @@ fn options(asked: &Stack) -> Result<Options> {
             let is_default = seeds.is_none() && time.is_none();
             let seeds = seeds.unwrap_or(if time.is_some() { 0..u64::MAX } else { SEEDS });
             let usual = usual(common, Budget { seeds, time: *time, is_default })?;
+            // Seed 0 is the fault-free run, so it cannot be expected to inject anything.
+            let is_calm = *calm || *seed == Some(0) && usual.kinds.is_none();
             Options {
-                kinds: calm.then(Vec::new).or(usual.kinds),
+                kinds: is_calm.then(Vec::new).or(usual.kinds),
                 threads: threads.map_or_else(splitbrain_runner::cores, usize::from),
                 shrink: *shrink,
                 suggests: !common.short_runs,

@@ -23,6 +23,26 @@ pub(crate) struct Behavior {
     pub(crate) undetected_protocols: &'static [&'static str],
     /// The protocols in which a setup command or migration may ignore any error.
     pub(crate) lenient_protocols: &'static [&'static str],
+    /// Whether the secrets in env files are redacted during a run, instead of only afterwards.
+    pub(crate) redacts_variables_at_once: bool,
+    /// Whether experiments decide why a client failed, instead of the words in its output.
+    pub(crate) tests_client_failures: bool,
+    /// Whether a deploy step waits for every kind of call, and is compared with the fault-free run.
+    pub(crate) deploy_awaits_calls: bool,
+}
+
+impl Recipe {
+    pub(crate) const fn behavior(&self) -> Behavior {
+        Behavior::of(self.version)
+    }
+
+    /// The same recipe in the latest version, unless that would give its calls different names.
+    pub(crate) fn upgraded(&self) -> Self {
+        Self {
+            version: if self.version < 4 { self.version } else { Self::VERSION },
+            ..self.clone()
+        }
+    }
 }
 
 impl Behavior {
@@ -34,6 +54,9 @@ impl Behavior {
             reset_ends_all_calls: version >= 3,
             undetected_protocols: if version < 4 { VERSION_4_PROTOCOLS } else { &[] },
             lenient_protocols: if version < 5 { VERSION_4_PROTOCOLS } else { &[] },
+            redacts_variables_at_once: version >= 5,
+            tests_client_failures: version >= 5,
+            deploy_awaits_calls: version >= 5,
         }
     }
 

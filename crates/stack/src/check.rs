@@ -4,12 +4,14 @@
 //! calls by kind for the built-in ones: `baseline` validates the fault-free run, and `recovery`
 //! requires everything to work again after faults. `deploy` and `blocking` check a deploy step, and
 //! `hidden_errors` and `vacuous` find tests that prove nothing. `cause` and `lost_connections` only
-//! add notes to a finding.
+//! add notes to a finding. `client_failure`, `deploy_coverage` and `requests` gather evidence.
 
 pub(crate) mod baseline;
 mod blocking;
 pub(crate) mod cause;
+pub(crate) mod client_failure;
 pub(crate) mod deploy;
+pub(crate) mod deploy_coverage;
 mod failure;
 #[cfg(test)]
 pub(crate) mod fixture;
@@ -18,6 +20,7 @@ pub(crate) mod lost_connections;
 mod model;
 mod once;
 pub(crate) mod recovery;
+pub(crate) mod requests;
 pub(crate) mod series;
 #[cfg(test)]
 mod tests;
@@ -29,7 +32,7 @@ use splitbrain_check::show::visible::plural;
 pub(crate) use failure::Unrecovered;
 pub(crate) use failure::{CHECK, CheckResult, DEPLOY_FAILED, EXIT, Failure, LOST, NO_PROGRESS};
 pub(crate) use model::{history, model};
-pub(crate) use once::once;
+pub(crate) use once::{checks_of, once, unattributed};
 
 /// The rows that `psql -x` has printed, in words; `None` if there are none.
 pub(crate) fn rows(printed: &str) -> Option<String> {

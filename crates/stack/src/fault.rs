@@ -174,6 +174,9 @@ pub struct Fault {
     pub(crate) jump_ms: i32,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) old_primary: OldPrimary,
+    /// In an experiment, the HTTP status to send instead of 503.
+    #[serde(skip)]
+    pub(crate) status: Option<u16>,
     /// The fault point that is covered once it fires.
     #[serde(skip)]
     pub(crate) point: Option<PointId>,
@@ -233,6 +236,7 @@ impl Fault {
             forever: false,
             jump_ms: 0,
             old_primary: OldPrimary::Down,
+            status: None,
             point: None,
         }
     }
@@ -337,6 +341,15 @@ pub(crate) struct Recipe {
     /// Whether a short run stops waiting for its faults once the clients have exited.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) ends_with_clients: bool,
+    /// Whether the clients stop as soon as a fault has fired and their writes have succeeded.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) stops_clients: bool,
+    /// Whether the clients keep their full pace throughout.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) never_suspends: bool,
+    /// The clients that fail when they are started a second time, even without faults.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) unrepeatable: BTreeSet<String>,
     /// The findings that are already known, and must not hide others.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) muted: BTreeSet<FindingKind>,
@@ -382,6 +395,24 @@ pub(crate) struct Expected {
     pub(crate) is_steady: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) calls_preset: bool,
+    /// Whether it is a client request or background work. This and the remaining fields are set
+    /// only if there is a deploy.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) must_survive_deploy: bool,
+    /// The error codes and redirect statuses that it got.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) codes: BTreeSet<String>,
+    /// Whether it is sure to come again.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) recurs: bool,
+    /// Whether it also occurred after the programs had warmed up.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) is_late: bool,
+    /// Whether it is a request for which a service wrote something.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) causes_writes: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) is_write: bool,
 }
 
 impl Recipe {
@@ -429,6 +460,22 @@ impl Recipe {
 
     pub(crate) fn faults(&self) -> impl Iterator<Item = (FaultId, &Fault)> {
         (0..).map(FaultId).zip(&self.faults)
+    }
+
+    /// The same clients and seed, with nothing that disturbs or limits them.
+    pub(crate) fn without_faults(&self) -> Self {
+        let (faults, fired, request_limits, probe) = Default::default();
+        let (control_ms, control_requests) = (None, None);
+        Self {
+            faults,
+            fired,
+            request_limits,
+            probe,
+            control_ms,
+            control_requests,
+            stops_clients: false,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn fault_free(file: PathBuf, seed: u64) -> Self {

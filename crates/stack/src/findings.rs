@@ -1,14 +1,16 @@
 //! Groups findings by cause, and keeps known ones from hiding new ones.
 //!
-//! A run stops at its first failure. To look past it, the run is repeated without the faults that
+//! To look past a failure for others of the same kind, its run is repeated without the faults that
 //! shrinking identified as the cause. If the same finding keeps coming back with other causes, its
 //! checker is told to ignore it. A finding that is accepted only at certain calls is never ignored
 //! elsewhere.
 
 use std::collections::BTreeSet;
 
+use crate::check::Failure;
 use crate::config::{Accepted, System};
 use crate::fault::{Fault, FindingKind, Recipe};
+use crate::run::RunResult;
 
 /// After this many failures with the same finding and check, further ones are ignored.
 const FAILURES_MAX: usize = 3;
@@ -55,6 +57,18 @@ pub(crate) fn accepted<'a>(
             && (entry.kind.check.is_none() || entry.kind.check == kind.check)
             && (entry.at.is_empty() || entry.at.iter().any(|it| Some(&**it) == location))
     })
+}
+
+/// The further findings of a run's checks that no entry accepts, with their secrets redacted.
+pub(crate) fn other_findings(system: &System, result: &RunResult) -> Vec<Failure> {
+    let is_accepted = |it: &Failure| {
+        let mut causes = result.recipe.faults.chunks(1).chain([&[][..]]);
+        causes.any(|cause| accepted(system, &it.kind(system), cause).is_some())
+    };
+    let others = result.other_failures.iter().filter(|it| it.check.is_some() && !is_accepted(it));
+    let mut others = Vec::from_iter(others.cloned());
+    others.iter_mut().for_each(|it| result.redact(&mut it.finding.sentence));
+    others
 }
 
 /// Such as `ONCE-LOST in orders`.

@@ -9,7 +9,8 @@
 //! one, the same recipe always gives the same record.
 //!
 //! To follow a test from start to finish, read `config`, `fault`, `backend`, `protocol`, `record`,
-//! `run`, `check`, `search`, `report` and `pipeline`. Nothing here is a public API.
+//! `run`, `check`, `search`, `experiments`, `obligations`, `report` and `pipeline`. Nothing here
+//! is a public API.
 
 #![doc(hidden)]
 #![expect(
@@ -25,6 +26,7 @@ mod check;
 mod command;
 mod config;
 mod dotenv;
+mod experiments;
 mod fault;
 mod findings;
 mod http;
@@ -32,12 +34,15 @@ mod ids;
 mod init;
 mod job_trail;
 mod logs;
+mod obligations;
 mod options;
 mod patterns;
 mod pipeline;
 mod progress;
 mod protocol;
 mod record;
+mod replay;
+mod replay_command;
 mod report;
 mod run;
 mod runner;
@@ -50,10 +55,11 @@ mod suggest;
 mod testing;
 mod time;
 
-pub use command::{replay, replay_report, test};
+pub use command::test;
 pub use config::config_error;
 pub use fault::{Fault, FaultKind};
 pub use init::{draft_from, init};
 pub use options::{Budget, Options};
 pub use protocol::decode_any;
+pub use replay_command::{replay, replay_report};
 pub use scenario::run_scenario;

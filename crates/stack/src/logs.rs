@@ -13,7 +13,7 @@ const LINE_END_BYTES: usize = 16 << 10;
 /// The contents of log files, by the name of their program.
 pub(crate) type LogFiles = BTreeMap<String, String>;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Log {
     head: String,
     omitted: u64,

@@ -1,27 +1,24 @@
 //! A whole test, from the fault-free run to the verdict. Nothing here performs I/O.
 //!
-//! No faults are injected into a system that doesn't work without them. A fault is blamed for a
-//! failure to recover only if an equally long fault-free run does not have the same problem. The
-//! shrinker doesn't wait for late work, so its result is confirmed by a run that does.
+//! No faults are injected into a system that doesn't work without them. The shrinker doesn't
+//! wait for late work, so its result is confirmed by a run that does.
 
-#[cfg(test)]
-mod control_tests;
 #[cfg(test)]
 mod tests;
 
 use splitbrain_core::Validity;
 
-use crate::check::{Failure, baseline, deploy, series};
-use crate::config::{Role, System};
+use crate::check::{CHECK, baseline};
+use crate::config::System;
+use crate::experiments::{EarlyStops, Lab, explain_failures};
 use crate::fault::{Fault, Probe, Recipe};
-use crate::findings::{Findings, Group, accepted};
+use crate::findings::{Findings, Group, accepted, other_findings};
 use crate::options::Options;
 use crate::patterns::Patterns;
 use crate::report::{Example, Size, Summary, Verdict};
-use crate::run::{Halt, Mode, RunResult, Warning};
+use crate::run::{Halt, Mode, RunResult, SetupResult, Warning};
 use crate::search::{Coverage, Search, Sweep, culprits, fails_alike, shrink};
 use crate::suggest::Samples;
-use crate::time::MS;
 
 type Execute<'a> = dyn Fn(&Recipe, Mode, &dyn Fn() -> bool) -> Result<RunResult, Halt> + Sync + 'a;
 
@@ -63,27 +60,29 @@ struct Results<'s> {
     /// The smallest run for each group that fails the test.
     examples: Vec<Example>,
     samples: Samples,
+    early_stops: EarlyStops,
+    /// The first run that made the test inconclusive.
+    doubtful: Option<RunResult>,
 }
 
 impl<'s> Pipeline<'_, 's> {
-    /// `fixed` are the faults that the user asked for, and `warnings` those from the setup.
-    pub(crate) fn test(
-        &self,
-        fixed: Vec<Fault>,
-        warnings: Vec<String>,
-    ) -> Result<Verdict<'s>, Halt> {
-        let summary = Summary::new(self.system, self.options.is_real, warnings);
+    /// `fixed` are the faults that the user asked for.
+    pub(crate) fn test(&self, fixed: Vec<Fault>, setup: &SetupResult) -> Result<Verdict<'s>, Halt> {
+        let summary = Summary::new(self.system, self.options.is_real, setup);
         let mut results = Results {
             summary,
             findings: Findings::default(),
             examples: Vec::new(),
             samples: Samples::default(),
+            early_stops: EarlyStops::default(),
+            doubtful: None,
         };
         let last = self.search(fixed, &mut results);
-        let Results { summary, findings, examples, samples } = results;
+        let Results { summary, findings, examples, samples, doubtful, .. } = results;
         let mut verdict = summary.verdict(self.options, !examples.is_empty());
         let seeds = &self.options.budget.seeds;
-        match last {
+        verdict.is_complete = last.is_ok() && (examples.is_empty() || self.options.keep_going);
+        match last.map(|it| doubtful.or(it)) {
             Err(Halt::Cancelled) if examples.is_empty() => return Ok(summary.interrupted()),
             Err(halt) if examples.is_empty() => return Err(halt),
             Err(Halt::Error(why, _)) => {
@@ -91,7 +90,7 @@ impl<'s> Pipeline<'_, 's> {
             }
             Ok(Some(last))
                 if examples.is_empty()
-                    && (!verdict.undecided.is_empty() || seeds.end - seeds.start == 1) =>
+                    && (verdict.validity() != Validity::Valid || seeds.end - seeds.start == 1) =>
             {
                 verdict.attach(last);
             }
@@ -124,18 +123,24 @@ impl<'s> Pipeline<'_, 's> {
         }
         let mut sweep = Sweep::new(system, options, &mut first, fixed);
         loop {
-            let Results { summary, findings, examples, samples } = results;
+            let Results { summary, findings, examples, samples, early_stops, doubtful } = results;
             let execute = &|recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
-                with_control(system, &findings.avoid(recipe), &|it| {
-                    execute(it, Mode::default(), is_obsolete)
-                })
+                let execute = &|it: &Recipe, experiment| {
+                    execute(it, Mode { experiment, ..Mode::default() }, is_obsolete)
+                };
+                Lab { system, is_real: options.is_real, execute }.run(&findings.avoid(recipe))
             };
             let search = Search { execute, threads: options.threads, is_out_of_time };
             let last = search.run(&mut sweep, &mut |sweep, result| {
                 summary.coverage = sweep.coverage();
+                summary.possible_faults = sweep.possible_faults();
                 samples.add(system, result);
+                early_stops.add(system, result);
+                if summary.add(result) && result.failure.is_none() {
+                    *doubtful = Some(result.clone());
+                }
                 progress(Progress::Runs {
-                    runs: summary.add(result),
+                    runs: summary.runs(),
                     coverage: summary.coverage,
                     findings: examples.len(),
                     faults_left: sweep.faults_left(),
@@ -144,16 +149,65 @@ impl<'s> Pipeline<'_, 's> {
             })?;
             let failed = match last {
                 Some(last) if last.failure.is_some() => last,
-                last => return Ok(last.or(Some(first))),
+                last => return self.stop_early(results).map(|()| last.or(Some(first))),
             };
             let recipe = failed.recipe.clone();
-            if !self.add_failure(failed, results) || is_out_of_time() {
+            if !self.add_failures(failed, results)? || is_out_of_time() {
                 return Ok(None);
             }
             if results.findings.avoid(&recipe) != recipe {
                 sweep.retry(recipe);
             }
         }
+    }
+
+    /// Repeats some faults in runs whose clients stop right afterwards.
+    fn stop_early(&self, results: &mut Results<'s>) -> Result<(), Halt> {
+        for recipe in std::mem::take(&mut results.early_stops).recipes((self.is_out_of_time)()) {
+            let recipe = results.findings.avoid(&recipe);
+            if recipe.faults.is_empty() {
+                continue;
+            }
+            let result = self.run(&recipe)?;
+            results.summary.add_evidence(&result);
+            if !self.add_failures(result, results)? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn run(&self, recipe: &Recipe) -> Result<RunResult, Halt> {
+        self.in_lab(Mode::default(), |lab| lab.run(recipe))
+    }
+
+    fn in_lab<T>(&self, mode: Mode, work: impl FnOnce(Lab<'_>) -> T) -> T {
+        let execute =
+            &|it: &Recipe, experiment| (self.execute)(it, Mode { experiment, ..mode }, &|| false);
+        work(Lab { system: self.system, is_real: self.options.is_real, execute })
+    }
+
+    /// Files each of a run's findings. Returns whether to continue.
+    fn add_failures(&self, mut found: RunResult, results: &mut Results<'s>) -> Result<bool, Halt> {
+        while let Some(failure) = &found.failure {
+            let mut rest = found.clone();
+            let is_new = rest.recipe.muted.insert(failure.kind(self.system));
+            if !self.add_failure(found, results) {
+                return Ok(false);
+            }
+            // A failure to recover has yet to be compared with a control run.
+            let needs_control =
+                rest.other_failures.first().is_some_and(|it| it.unrecovered.is_some());
+            if is_new && (!rest.is_complete || needs_control) {
+                rest = self.run(&rest.recipe)?;
+                results.summary.add_evidence(&rest);
+            } else {
+                rest.failure =
+                    (!rest.other_failures.is_empty()).then(|| rest.other_failures.remove(0));
+            }
+            found = rest;
+        }
+        Ok(true)
     }
 
     /// Returns the fault-free run, unless its failure ends the test.
@@ -188,6 +242,8 @@ impl<'s> Pipeline<'_, 's> {
             (self.system, found.recipe.seed, Size::of(self.system, &found));
         let is_accepted = accepted(system, &original.kind(system), &[]).is_some();
         let message = found.redacted_message();
+        let mut others = other_findings(system, &found);
+        others.retain(|_| !self.options.keep_going);
         let (mut result, differs) = if self.options.is_real || is_accepted {
             (found, false)
         } else {
@@ -212,7 +268,7 @@ impl<'s> Pipeline<'_, 's> {
         let (accepted, message) = (accepted(system, &kind, &cause), result.redacted_message());
         let group = Group { kind, causes: vec![cause], accepted, seed, message, run: None };
         if results.findings.add(group) {
-            results.examples.push(Example { result, original_size, differs });
+            results.examples.push(Example { result, original_size, differs, others });
         }
         self.options.keep_going || accepted.is_some()
     }
@@ -221,7 +277,12 @@ impl<'s> Pipeline<'_, 's> {
     fn shrink(&self, found: RunResult) -> (RunResult, bool) {
         let Some(failure) = found.failure.clone() else { return (found, false) };
         let run = |recipe: &Recipe, is_quick| {
-            (self.execute)(recipe, Mode { check: failure.check, is_quick }, &|| false)
+            let mode = Mode { check: failure.check, is_quick, ..Mode::default() };
+            if failure.check.is_none() && failure.id() == CHECK {
+                self.in_lab(mode, |lab| explain_failures(lab, recipe))
+            } else {
+                (self.execute)(recipe, mode, &|| false)
+            }
         };
         let mut runs = 0;
         let mut attempt = |recipe: &Recipe, is_quick| {
@@ -241,55 +302,5 @@ impl<'s> Pipeline<'_, 's> {
             return (confirmed, differs);
         }
         (shrink(self.system, &found, &mut |it| attempt(it, false)).unwrap_or(found), differs)
-    }
-}
-
-/// Runs a recipe, and checks a failure to recover against a fault-free control run.
-fn with_control(
-    system: &System,
-    recipe: &Recipe,
-    run: &dyn Fn(&Recipe) -> Result<RunResult, Halt>,
-) -> Result<RunResult, Halt> {
-    let result = run(recipe)?;
-    let control = |length_ms: u64| {
-        let end = result.record.begin + length_ms * MS;
-        let requests = series::requests(system, &result.record).filter(|it| it.sent <= end);
-        let control_requests = recipe.is_long().then(|| requests.map(|_| 1).sum());
-        run(&Recipe {
-            faults: Vec::new(),
-            control_ms: Some(length_ms),
-            control_requests,
-            ..recipe.clone()
-        })
-    };
-    // In a long run, stock runs out and tokens expire, which few clients expect.
-    let client_quit = |run: &RunResult| {
-        let host = run.failure.as_ref().and_then(|it| it.host);
-        host.is_some_and(|it| system.role(it) == Role::Client && run.record.was_rejected_last(it))
-    };
-    if recipe.is_long()
-        && client_quit(&result)
-        && client_quit(&control((result.record.now - result.record.begin) / MS)?)
-    {
-        return run(&Recipe { clients_expire: true, ..recipe.clone() });
-    }
-    let Some(unrecovered) = result.failure.as_ref().and_then(|it| it.unrecovered.as_ref()) else {
-        return Ok(result);
-    };
-    let control = control(unrecovered.healed_ms)?;
-    if result.failure.as_ref().is_some_and(Failure::is_about_deploy) {
-        let mut recipe = recipe.clone();
-        recipe.short_lived.extend(deploy::rejected_requests(system, &control.record));
-        let is_benign = unrecovered.names.iter().all(|it| recipe.short_lived.contains(it));
-        return if is_benign { run(&recipe) } else { Ok(result) };
-    }
-    match control.failure.as_ref().map(|it| it.unrecovered.as_ref().filter(|it| !it.is_error)) {
-        Some(None) if !(recipe.is_long() && client_quit(&control)) => Ok(control),
-        Some(Some(benign)) if benign.names.iter().any(|it| unrecovered.names.contains(it)) => {
-            let mut recipe = recipe.clone();
-            recipe.short_lived.extend(benign.names.iter().cloned());
-            run(&recipe)
-        }
-        _ => Ok(result),
     }
 }

@@ -4,7 +4,8 @@ mod digest;
 mod entry;
 mod wording;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 pub(crate) use entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
@@ -15,6 +16,7 @@ use splitbrain_core::End;
 use typed_index_collections::TiVec;
 
 use crate::config::{Role, System};
+use crate::http::Message;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId};
 use crate::logs::{Log, LogFiles};
 use crate::patterns::{Patterns, SEGMENTS, Sample};
@@ -24,7 +26,7 @@ use crate::secrets::Secrets;
 /// What a caller got if it gave up waiting.
 pub(crate) const NO_RESPONSE: &str = "no response";
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Record {
     /// When the clients started. Entries are logged only from then on.
     pub(crate) begin: u64,
@@ -38,6 +40,8 @@ pub(crate) struct Record {
     /// What the simulator denied each host, in order.
     pub(crate) denials: BTreeMap<HostId, Vec<String>>,
     pub(crate) secrets: Secrets,
+    /// When each client was suspended, in order.
+    pub(crate) suspensions: BTreeMap<HostId, Vec<Range<u64>>>,
     /// The deploy steps that have ended.
     pub(crate) deploy: Vec<StepReport>,
     /// Runs that are identical up to their checks have the same digest.
@@ -54,6 +58,8 @@ pub(crate) struct StepReport {
     pub(crate) interrupted: u64,
     pub(crate) blocked_queries: u64,
     pub(crate) blocked_ms: u64,
+    /// The kinds of call that did not succeed after its last change.
+    pub(crate) not_tested: BTreeSet<String>,
 }
 
 impl StepReport {
@@ -86,6 +92,7 @@ impl CallKind {
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct Call {
     pub(crate) from: HostId,
     pub(crate) to: HostId,
@@ -140,6 +147,10 @@ impl Call {
         values(&self.text).chain(self.response.iter().flat_map(|it| values(&it.text)))
     }
 
+    pub(crate) fn is_redirect(&self) -> bool {
+        self.has_succeeded() && matches!(self.code(), "301" | "302" | "303" | "307" | "308")
+    }
+
     pub(crate) fn is_http1(&self) -> bool {
         self.kind.signature.is_http() && self.protocol.is_none_or(|it| it.name == "http")
     }
@@ -158,6 +169,7 @@ impl Call {
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct Operation {
     pub(crate) host: HostId,
     pub(crate) invocation: Line,
@@ -291,6 +303,45 @@ impl Record {
     pub(crate) fn was_rejected_last(&self, host: HostId) -> bool {
         self.calls.iter().rfind(|it| it.from == host).and_then(Call::outcome)
             == Some(Outcome::Rejected)
+    }
+
+    /// How long a client was suspended during a period.
+    pub(crate) fn suspended(&self, host: HostId, period: Range<u64>) -> u64 {
+        let all = self.suspensions.get(&host).map_or(&[][..], |it| it);
+        let later = all[all.partition_point(|it| it.end <= period.start)..].iter();
+        let overlap =
+            |it: &Range<u64>| it.end.min(period.end).saturating_sub(it.start.max(period.start));
+        later.take_while(|it| it.start < period.end).map(overlap).sum()
+    }
+
+    /// Whether a fault cut off a call's response.
+    pub(crate) fn was_truncated(&self, call: &Call) -> bool {
+        let later = self.entries[self.entries.partition_point(|it| it.at < call.sent)..].iter();
+        later.take_while(|it| Some(it.at) <= call.ended).any(|entry| match &entry.kind {
+            EntryKind::Fault { effect, call: Some(hit), .. } => {
+                matches!(**effect, Effect::BodyTruncated | Effect::Truncated { .. })
+                    && self.calls[*hit].connection == call.connection
+            }
+            _ => false,
+        })
+    }
+
+    /// The stubs that got a request for one of their routes, other than from a check. A stub does
+    /// not count if it has both an unused route and an unknown one, which suggests a typo.
+    pub(crate) fn called_stubs(&self, system: &System) -> Vec<ProgramId> {
+        let called = system.stubs().filter(|(host, stub)| {
+            let calls = self.calls.iter().filter(|it| {
+                it.to == *host && it.is_http1() && system.role(it.from) != Role::Check
+            });
+            let routes = BTreeSet::from_iter(calls.map(|call| {
+                let (method, target) =
+                    (call.kind.signature.verb.clone(), call.resource.name().into());
+                let request = Message { method, target, ..Message::default() };
+                stub.responses.iter().position(|it| it.route.matches(&request))
+            }));
+            routes.len() > if routes.contains(&None) { stub.responses.len() } else { 0 }
+        });
+        called.map(|it| system.hosts[it.0].program).collect()
     }
 
     /// The first call of the chain that has led to this one.

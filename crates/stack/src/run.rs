@@ -17,7 +17,7 @@ mod startup_errors;
 mod tests;
 mod world;
 
-pub(crate) use coordinator::{Environment, Mode};
+pub(crate) use coordinator::{Environment, Experiment, Mode};
 pub(crate) use phases::run;
 pub(crate) use phases::setup::{SetupResult, set_up};
 pub(crate) use result::{Halt, RunResult, Warning};

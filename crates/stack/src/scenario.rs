@@ -14,6 +14,7 @@ use splitbrain_runner::read_text;
 
 use crate::command::{check_fault_times, halted, new_runner, print, save};
 use crate::config;
+use crate::experiments::{Lab, explain_failures};
 use crate::fault::{Fault, Recipe};
 use crate::logs::LogFiles;
 use crate::options::Options;
@@ -36,7 +37,12 @@ pub fn run_scenario(options: &Options, file: &Path, stop: &AtomicBool) -> Result
     let mut runner = new_runner(&system, options, stop)?;
     let recipe =
         Recipe { faults, ends_with_clients: true, ..Recipe::fault_free(system.file.clone(), seed) };
-    let result = runner.set_up().and_then(|_| runner.run(&recipe, Mode::default(), &|| false));
+    let result = runner.set_up().and_then(|_| {
+        let execute = &|it: &Recipe, experiment| {
+            runner.run(it, Mode { experiment, ..Mode::default() }, &|| false)
+        };
+        explain_failures(Lab { system: &system, is_real: options.is_real, execute }, &recipe)
+    });
     let mut verdict = match result {
         Ok(result) => Summary::of_replay(&system, result),
         Err(halt) => return Ok(halted(halt, &system, &session)?.validity().exit_status()),

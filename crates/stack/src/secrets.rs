@@ -8,6 +8,7 @@ mod names;
 mod scan;
 #[cfg(test)]
 mod tests;
+mod variables;
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Included, Unbounded};
@@ -15,6 +16,7 @@ use std::ops::Range;
 
 pub(crate) use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
+pub(crate) use variables::is_secret_name;
 
 /// Shorter values would match too much other text.
 const LENGTH_MIN: usize = 4;
@@ -56,6 +58,15 @@ impl Secrets {
             self.insert(spelling.replace('\\', "\\\\").replace('"', "\\\""));
             self.insert(spelling);
         }
+    }
+
+    /// Remembers an environment variable's value, if it is secret.
+    pub(crate) fn add_variable(&mut self, name: &str, value: &str) {
+        variables::secret_parts(name, value).into_iter().for_each(|it| self.add(it));
+    }
+
+    pub(crate) fn extend(&mut self, other: &Self) {
+        other.known.iter().for_each(|it| self.insert(it.clone()));
     }
 
     fn insert(&mut self, value: String) {

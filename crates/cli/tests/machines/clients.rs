@@ -41,7 +41,10 @@ fn a_request_list_logs_in_and_finds_a_double_charge_in_both_engines() {
     check(&here, "chaos system.toml --faults lost-answer", 1, &["ONCE-DUPLICATE"]);
     check(&here, SIM, 1, &["ONCE-DUPLICATE"]);
     assert!(!check(&here, "replay", 1, &["POST /login"]).contains("t0ken-value"));
+    write(&here, "kept.json", &read(here.join(".splitbrain/runs/latest/system-recipe.json")));
     edit(&here, "system.toml", "py login", "py login dedup");
+    check(&here, "replay kept.json", 0, &["as saved, without faults"]);
+    check(&here, "sim system.toml --seed 0", 0, &["POST /login: 1 × 200"]);
     check(&here, SIM, 0, &[]);
     edit(&here, "system.toml", "auth.token", "jwt");
     check(&here, SIM, 3, &["cannot capture {token}", "its fields are auth"]);

@@ -77,15 +77,16 @@ impl<'a> StubServer<'a> {
         }
     }
 
-    /// Lists a field of each matching request that took effect, one per line.
+    /// Lists a field of each matching request that took effect, one per line. The line is empty
+    /// if the request lacks the field.
     pub(super) fn query(&self, Received { route, field, .. }: &Received) -> Result<String, String> {
         let accepted =
             self.log.iter().filter(|it| it.response.status < 400 && !it.response.is_replayed);
         let requests =
             Vec::from_iter(accepted.map(|it| &it.request).filter(|it| route.matches(it)));
-        let values = requests.iter().filter_map(|it| route.field(it, field));
+        let values = requests.iter().map(|it| route.field(it, field).unwrap_or_default());
         let lines = String::from_iter(values.map(|it| bare(&it) + "\n"));
-        match requests.first().filter(|_| lines.is_empty()) {
+        match requests.first().filter(|_| lines.trim().is_empty()) {
             Some(request) => Err(format!("{route} {}\n", request.describe_missing(field))),
             None => Ok(lines),
         }

@@ -21,7 +21,7 @@ use crate::config::System;
 use crate::fault::Recipe;
 use crate::pipeline::{Pipeline, Progress};
 use crate::report::{Screen, Verdict, display_label, saved_recipe};
-use crate::run::Halt;
+use crate::run::{Halt, SetupResult};
 use crate::runner::Runner;
 use crate::search::CYCLE_LENGTH;
 
@@ -34,8 +34,8 @@ pub(super) struct SystemJob<'a> {
     system: &'a System,
     stop: &'a AtomicBool,
     begin: Instant,
-    /// The runner and the setup's warnings. A worker that gets no work never runs the setup.
-    setup: OnceLock<(Runner<'a>, Vec<String>)>,
+    /// The runner and the setup's result. A worker that gets no work never runs the setup.
+    setup: OnceLock<(Runner<'a>, SetupResult)>,
 }
 
 impl<'a> SystemJob<'a> {
@@ -60,20 +60,20 @@ impl<'a> SystemJob<'a> {
         self.setup.get().is_some()
     }
 
-    fn set_up(&self) -> Result<&(Runner<'a>, Vec<String>), Halt> {
+    fn set_up(&self) -> Result<&(Runner<'a>, SetupResult), Halt> {
         if let Some(setup) = self.setup.get() {
             return Ok(setup);
         }
         let mut runner = Runner::new(self.system, false, self.stop)
             .map_err(|why| Halt::error(format!("{why:#}")))?;
-        let warnings = runner.set_up()?.warnings;
-        Ok(self.setup.get_or_init(|| (runner, warnings)))
+        let setup = runner.set_up()?;
+        Ok(self.setup.get_or_init(|| (runner, setup)))
     }
 
     /// Returns `None` if the cycle was interrupted.
     fn test(&self, seeds: &Range<u64>, on_runs: &dyn Fn(u64)) -> Result<Option<CycleResult>> {
         let latest_points = RefCell::new(Vec::new());
-        let verdict = self.set_up().and_then(|(runner, warnings)| {
+        let verdict = self.set_up().and_then(|(runner, setup)| {
             let pipeline = Pipeline {
                 system: self.system,
                 options: &self.request.options(seeds.clone()),
@@ -86,7 +86,7 @@ impl<'a> SystemJob<'a> {
                     }
                 },
             };
-            pipeline.test(Vec::new(), warnings.clone())
+            pipeline.test(Vec::new(), setup)
         });
         if self.stop.load(Relaxed) {
             return Ok(None);
@@ -114,7 +114,7 @@ impl<'a> SystemJob<'a> {
             findings: findings(&mut verdict).expect("each unaccepted finding has a failing run"),
             fault_points,
             warnings: warnings.collect(),
-            undecided: verdict.undecided,
+            undecided: verdict.obligations.reasons(),
             not_tested: verdict.not_tested,
         }))
     }

@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_check::show::visible::plural;
 
-use super::cause;
 use super::series::{self, Attempt, LONG_WAIT, Series, Source};
+use super::{cause, deploy_coverage};
 use crate::config::{Role, System};
-use crate::fault::Expected;
+use crate::fault::{Expected, Recipe};
 use crate::protocol::{CallClass, Outcome};
-use crate::record::{Call, Record};
+use crate::record::{Call, Position, Record};
 use crate::time::duration;
 
 /// If fewer than one in this many requests succeed, nothing was tested.
@@ -75,8 +75,12 @@ fn hang(record: &Record, series: &Series<'_>) -> Option<Problem> {
     let longest = hung.iter().map(|it| it.waited(record.now)).max()?;
     // An occasional timeout may happen to come last.
     let earlier = &series.attempts[..series.attempts.len() - tail.len()];
-    let is_occasional =
-        earlier.iter().any(|it| it.outcome.is_none()) && hung.iter().all(|it| it.end.is_some());
+    let is_overcome = |it: &Attempt| {
+        hung.len() == 1
+            || it.end.is_some_and(|end| earlier.last().is_some_and(|last| end <= last.start))
+    };
+    let is_occasional = earlier.iter().any(|it| it.outcome.is_none() && is_overcome(it))
+        && hung.iter().all(|it| it.end.is_some());
     let text = format!(
         "{} hangs: after {}, {} got no response in {}. If this call is meant to block, add it to \
          long-polls under [test]",
@@ -113,8 +117,11 @@ const fn is_usual(failures: usize, attempts: usize) -> bool {
 /// A write that worked at first, until a token expired or a quota ran out.
 fn locked_out(record: &Record, series: &Series<'_>) -> Option<Problem> {
     series.example.filter(|it| it.class == CallClass::Write).and(series.successes().next())?;
-    let is_denied =
-        |it: &&Attempt| it.call_in(record).is_some_and(|it| matches!(it.code(), "401" | "403"));
+    let is_denied = |it: &&Attempt| {
+        it.call_in(record).is_some_and(|it| {
+            matches!(it.code(), "401" | "403" | "UNAUTHENTICATED" | "PERMISSION_DENIED")
+        })
+    };
     let denied = Vec::from_iter(series.attempts.iter().rev().take_while(is_denied));
     let (first, count, all) = (**denied.last()?, denied.len(), series.attempts.len());
     let (label, got) = (series.label(), got(record, &first));
@@ -209,6 +216,33 @@ fn idle_clients(system: &System, record: &Record) -> Validation {
     found
 }
 
+/// Stores in a recipe what the fault-free run leads us to expect of the other runs.
+pub(crate) fn expect(system: &System, record: &Record, recipe: &mut Recipe) {
+    let all = series::all(system, record);
+    recipe.expected = expectations(system, &all);
+    let writers = deploy_coverage::writers(system, record, Position::default());
+    let warm = series::requests(system, record).next().map_or(0, |it| it.sent) + system.time / 4;
+    for series in all.iter().filter(|_| !system.deploy.is_empty()) {
+        let Some((expected, call)) = recipe.expected.get_mut(&series.name).zip(series.example)
+        else {
+            continue;
+        };
+        let roots =
+            series.attempts.iter().filter_map(|it| Some(&record.calls[record.root(it.call?)]));
+        let unprompted = roots.filter(|it| system.role(it.from) == Role::Machine).count();
+        expected.causes_writes = writers.contains(&series.name);
+        expected.codes = series.unusual_codes(record);
+        expected.is_late = series.successes().any(|it| it.start > warm);
+        expected.recurs =
+            expected.is_steady || expected.is_late && system.program(call.from).repeats;
+        expected.must_survive_deploy =
+            series.source == Source::ClientRequest || unprompted * 2 > series.attempts.len();
+        expected.is_write = call.class > CallClass::Read;
+    }
+    let long_polls = all.into_iter().filter(|it| it.is_long_poll(system, record));
+    recipe.long_polls = long_polls.map(|it| it.name).collect();
+}
+
 /// How each kind that worked in the fault-free run behaved.
 pub(crate) fn expectations(system: &System, all: &[Series<'_>]) -> BTreeMap<String, Expected> {
     let requests =
@@ -226,6 +260,7 @@ pub(crate) fn expectations(system: &System, all: &[Series<'_>]) -> BTreeMap<Stri
             always_succeeded: ended.all(Attempt::has_succeeded),
             is_steady: latest.saturating_sub(earliest) * STEADY_PARTS > last - first
                 && latest + (last - first) / STEADY_PARTS >= last,
+            ..Expected::default()
         };
         Some((series.name.clone(), expected))
     });
@@ -252,6 +287,7 @@ mod tests {
             ("200*5 @1501 open", ""),
             ("200*5 +600 lost", "POST /pay hangs"),
             ("+600 lost 200*5 lost", "only a warning"),
+            ("+600 lost 200 lost*2", "POST /pay hangs"),
             ("200*2 500*3", "failed 3 of 5 times"),
             ("200*3 500*3", "only a warning"),
             ("200 500*2", "only a warning"),

@@ -1,6 +1,6 @@
 //! The exactly-once checker, which compares each request's outcome with its number of effects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_check::show::visible::{plural, shown};
 use splitbrain_core::{End, Finding};
@@ -71,8 +71,22 @@ pub(crate) fn once(
     }
 }
 
+/// Describes an effect that has no ID, and so may be a duplicate of any operation. A table can
+/// hold all sorts of rows, but at a stub's route, an ID that no client used counts too.
+pub(crate) fn unattributed(record: &Record, printed: &str, is_stub: bool) -> Option<String> {
+    let known = BTreeSet::from_iter(record.operations.iter().map(|it| bare(&it.invocation.value)));
+    let knows_all = is_stub && record.operations.iter().all(|it| it.invoked.is_some());
+    printed.lines().filter(|_| !printed.trim().is_empty()).find_map(|line| match line.trim() {
+        "" | "NULL" | "null" | "None" | "undefined" => Some("an effect without an ID".into()),
+        id if knows_all && !known.contains(id) => {
+            Some(format!("an effect with the unknown ID {}", shown(id, 60)))
+        }
+        _ => None,
+    })
+}
+
 /// The number of checks that count a function's effects.
-pub(super) fn checks_of(system: &System, name: &str) -> usize {
+pub(crate) fn checks_of(system: &System, name: &str) -> usize {
     let counts_it = |rule: &Rule| matches!(rule, Rule::Once { function, .. } if function == name);
     system.checks.iter().filter(|it| counts_it(&it.rule)).count()
 }

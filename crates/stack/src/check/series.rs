@@ -141,6 +141,16 @@ impl<'r> Series<'r> {
         self.attempts.iter().filter(|it| it.has_succeeded())
     }
 
+    /// The error codes and redirect statuses that its calls got.
+    pub(super) fn unusual_codes(&self, record: &Record) -> BTreeSet<String> {
+        let calls = self
+            .attempts
+            .iter()
+            .filter(|_| self.example.is_some())
+            .filter_map(|it| it.call_in(record));
+        calls.filter(|it| it.is_error() || it.is_redirect()).map(|it| it.code().into()).collect()
+    }
+
     /// The attempts since the last one that was served.
     pub(crate) fn unserved_tail(&self) -> &[Attempt] {
         &self.attempts[self.attempts.iter().rposition(Attempt::is_served).map_or(0, |it| it + 1)..]

@@ -7,8 +7,16 @@ use super::programs::add_command;
 use crate::ids::ProgramId;
 use crate::time::{MS, SECOND};
 
-const KEYS: [&str; 7] =
-    ["migrate", "concurrent", "rollout", "rollback", "soak", "max-failed", "max-blocked"];
+const KEYS: [&str; 8] = [
+    "migrate",
+    "concurrent",
+    "rollout",
+    "rollback",
+    "soak",
+    "max-failed",
+    "max-blocked",
+    "removes",
+];
 /// Leaves room for the prefix in host names such as `concurrent-NAME`.
 const NAME_MAX: usize = 29;
 
@@ -34,7 +42,9 @@ pub(super) fn read(system: &mut System, entry: Entry<'_>) -> Parsed<DeployStep> 
         add_command(system, entry, Role::Deploy, "a deploy command").map(Some)
     };
     let rollback = fields.get("rollback").filter(|it| it.value.as_bool() != Some(false));
+    let removes = fields.read("removes", Entry::texts)?.unwrap_or_default();
     let step = DeployStep {
+        removes: removes.iter().map(|it| it.replacen(" -> ", " → ", 1)).collect(),
         name: name.into(),
         migration: command(fields.get("migrate"))?,
         concurrent: command(fields.get("concurrent"))?,

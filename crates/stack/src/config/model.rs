@@ -17,6 +17,7 @@ use crate::fault::{FaultKind, FindingKind};
 use crate::http::Route;
 use crate::ids::{CheckId, HostId, ProgramId};
 use crate::protocol::Protocol;
+use crate::secrets::Secrets;
 
 /// All times are in nanoseconds.
 #[derive(Default, Debug)]
@@ -61,6 +62,8 @@ pub(crate) struct System {
     /// The top-level `directory`, `path` and `env-file`, which programs inherit.
     pub(crate) context: Context,
     pub(crate) env: Vec<(String, Template)>,
+    /// The secrets in the file and its env files.
+    pub(crate) secrets: Secrets,
 }
 
 #[derive(Default, Debug)]
@@ -142,6 +145,8 @@ pub(crate) struct DeployStep {
     pub(crate) soak: u64,
     pub(crate) max_failed: u64,
     pub(crate) max_blocked: u64,
+    /// The names of the calls that stop on purpose.
+    pub(crate) removes: Vec<String>,
 }
 
 /// How a version of a service differs from the previous one.
@@ -266,6 +271,28 @@ impl System {
         self.env.iter().filter(|_| program.preset.is_none()).chain(&program.env)
     }
 
+    /// If a version changes nothing because `env` overrides its env file, one such variable.
+    pub(crate) fn overridden_change<'a>(
+        &self,
+        program: &'a Program,
+        version: usize,
+    ) -> Option<&'a str> {
+        let (new, earlier) = program.versions[..version].split_last()?;
+        let old = earlier.last().map_or(&program.context, |it| &it.context);
+        let is_same = new.command.is_none()
+            && new.env.is_empty()
+            && (&new.context.directory, &new.context.path) == (&old.directory, &old.path);
+        let is_overridden = |name: &String| {
+            self.env_of(program)
+                .chain(earlier.iter().flat_map(|it| &it.env))
+                .any(|it| it.0 == *name)
+        };
+        let mut changed =
+            new.context.variables.iter().filter(|it| old.variables.get(it.0) != Some(it.1));
+        let first = changed.clone().next()?.0;
+        (is_same && changed.all(|it| is_overridden(it.0))).then_some(first)
+    }
+
     /// All of a program's templates, including those from `[env]`.
     pub(crate) fn templates<'a>(&'a self, program: &'a Program) -> Vec<&'a Template> {
         let shared = self.env.iter().filter(|_| program.preset.is_none()).map(|it| &it.1);
@@ -305,6 +332,15 @@ impl Program {
     pub(crate) fn version_label(&self, version: usize) -> String {
         let last = self.versions[..version].last();
         last.map_or("the original version".into(), |it| format!("version {}", it.name))
+    }
+
+    /// The name and ID template of each named request in its request list.
+    pub(crate) fn named_requests(&self) -> impl Iterator<Item = &(String, String)> {
+        let requests = match &self.builtin {
+            Some(Builtin::Client(list)) => &list.requests[..],
+            _ => &[],
+        };
+        requests.iter().filter_map(|it| it.operation.as_ref())
     }
 
     /// Whether it is one of the user's own servers or workers.

@@ -14,7 +14,7 @@ use super::model::{Command, Program, Role, System};
 use super::presets::{PRESETS, Preset};
 use super::programs::{add, add_command, plain};
 use super::template::{OWN, Own, Placeholder};
-use super::{accepted, checks, clients, deploy, operator, regions, replication, stubs};
+use super::{accepted, checks, clients, deploy, operator, regions, replication, secrets, stubs};
 use crate::fault::FaultKind;
 use crate::ids::ProgramId;
 use crate::protocol::{PROTOCOLS, Protocol};
@@ -61,6 +61,7 @@ pub(crate) fn read(file: &Path) -> Result<System> {
         *files = system.directory.join(&*files);
         ensure!(files.is_dir(), "{name}: {} is not a directory", files.display());
     }
+    secrets::collect(&mut system, &text);
     Ok(system)
 }
 

@@ -47,7 +47,7 @@ fn adapt(name: &str, value: &Value) -> Value {
     match value {
         Value::Object(fields) => from_example(fields).into(),
         Value::Array(items) => items.iter().map(|it| adapt(name, it)).collect(),
-        _ if sensitive::is_secret_name(name) => PASSWORD.into(),
+        _ if crate::secrets::is_secret_name(name) => PASSWORD.into(),
         Value::String(_) if regex!("(?i)name|title|email|text|description").is_match(name) => {
             sample(name, "")
         }

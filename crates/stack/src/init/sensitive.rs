@@ -3,20 +3,10 @@
 //! This is stricter than the redaction of reports, because a false positive only costs one edit.
 
 use super::project::regex;
-use crate::secrets::{HIDDEN, Secrecy, Secrets, secrecy};
+use crate::secrets::{HIDDEN, Secrets, is_secret_name};
 
 /// Stands in for a secret. It has 32 characters, the minimum for many signing keys.
 pub(super) const DUMMY: &str = "dummy-value-for-splitbrain-tests";
-
-pub(super) fn is_secret_name(name: &str) -> bool {
-    let name = name.to_ascii_uppercase();
-    let is_key = name.split(['_', '.', '-']).any(|it| {
-        ["KEY", "KEYS", "SALT", "PEPPER", "DSN", "WEBHOOK", "PIN", "PW", "PASS"].contains(&it)
-    });
-    let is_setting = regex!("EXPIR|_TTL|MAX_?AGE|LIFETIME|DURATION|ALGORITHM|ROUNDS|LENGTH|PREFIX");
-    (is_key || secrecy(&name) != Secrecy::None || name.ends_with("_AUTH"))
-        && !is_setting.is_match(&name)
-}
 
 /// Whether a value is safe to copy even from a private file.
 pub(super) fn is_harmless(name: &str, value: &str) -> bool {

@@ -1,7 +1,9 @@
 //! Verdicts on scripted systems: broken ones that must not pass, and odd ones that must.
 
 mod deploys;
+mod experiments;
 mod long_runs;
+mod sabotage;
 
 use super::*;
 use crate::backend::scripted::{Input, Io, Script};
@@ -38,7 +40,6 @@ struct State {
     requests: u64,
     /// When a call from `app` to `db` first failed.
     broke_at: Option<u64>,
-    client_errors: u64,
 }
 
 const CORRECT: Shop = Shop {
@@ -72,7 +73,6 @@ impl Shop {
                 io.request("app", &format!("POST {}", (self.path)(state, seed)));
             }
             ("client", Input::Response(status)) => {
-                state.client_errors += u64::from(status.is_none());
                 let outcome = match status {
                     Some(200) => "ok",
                     Some(400..500) => "fail",
@@ -119,7 +119,7 @@ impl Shop {
             is_out_of_time: &|| false,
             progress: &|_| {},
         };
-        let verdict = pipeline.test(Vec::new(), Vec::new()).ok().unwrap();
+        let verdict = pipeline.test(Vec::new(), &SetupResult::default()).ok().unwrap();
         let text = Screen { columns: 200, ..Screen::plain(&verdict) }.text();
         assert_eq!(verdict.validity().exit_status(), status, "{text}");
         assert!(expected.iter().all(|it| text.contains(it)) && !verdict.differs, "{text}");
@@ -232,11 +232,8 @@ fn a_fault_is_not_blamed_for_what_happens_anyway() {
         };
         recipe.expected.insert("client → app: POST /charge".into(), expected);
         let shop = Shop { status, ..CORRECT };
-        with_control(&system, &recipe, &|it| {
-            execute_in(Mode::default(), &system, shop.script(), it)
-        })
-        .ok()
-        .unwrap()
+        let execute = &|it: &Recipe, _| execute_in(Mode::default(), &system, shop.script(), it);
+        Lab { system: &system, is_real: false, execute }.run(&recipe).ok().unwrap()
     };
     let sold_out = run(|it| Some(if it.requests < 60 { 200 } else { 409 }));
     assert!(sold_out.failure.is_none() && sold_out.recipe.short_lived.len() == 1);
@@ -271,23 +268,6 @@ fn faults_reach_calls_whose_ids_look_like_words() {
     }
     Shop { path: |it, seed| letters(seed ^ it.requests), ..CORRECT }.check("", 0, &["8 reset"]);
     Shop { path: |_, seed| letters(seed), ..CORRECT }.check("", 0, &["6 reset"]);
-}
-
-#[test]
-fn a_test_suite_may_fail_because_of_a_fault_but_an_assertion_is_a_finding() {
-    fn is_done(state: &State) -> bool {
-        state.requests == 35 && state.client_errors > 0
-    }
-    Shop {
-        exit: |it| is_done(it).then_some("ConnectionResetError\n1 failed, 34 passed"),
-        ..CORRECT
-    }
-    .check("", 0, &["gave up"]);
-    Shop { exit: |it| is_done(it).then_some("AssertionError: charged twice"), ..CORRECT }.check(
-        "",
-        1,
-        &["charged twice"],
-    );
 }
 
 #[test]

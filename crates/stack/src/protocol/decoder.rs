@@ -125,11 +125,13 @@ pub(crate) struct Response {
     pub(crate) code: Option<String>,
     /// The number of rows that a SQL statement returned or changed.
     pub(crate) rows: Option<u64>,
+    /// The target of an HTTP redirect, without its query, which often holds a credential.
+    pub(crate) redirect: Option<Box<str>>,
 }
 
 impl Response {
     pub(crate) fn new(text: String, outcome: Outcome) -> Self {
-        Self { stream: StreamId::default(), text, outcome, code: None, rows: None }
+        Self { stream: StreamId::default(), text, outcome, code: None, rows: None, redirect: None }
     }
 
     /// An error from a database or broker. Unless the server has failed, it is a rejection.

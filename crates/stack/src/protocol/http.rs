@@ -61,14 +61,20 @@ pub(super) fn request(
 }
 
 /// A response without its body, unless the status is only informational.
-pub(super) fn response(status: u16) -> Option<Response> {
+pub(super) fn response(status: u16, headers: &[Header<'_>]) -> Option<Response> {
     let outcome = match status {
         101 | 200..400 => Outcome::Success,
         ..=100 | 102..200 => return None,
         400..500 => Outcome::Rejected,
         _ => Outcome::Failed,
     };
-    Some(Response { code: Some(status.to_string()), ..Response::new(status.to_string(), outcome) })
+    let location = header(headers, "location").filter(|_| (300..400).contains(&status));
+    let redirect = location.and_then(|it| it.split(['?', '#', ';']).next().map(Into::into));
+    Some(Response {
+        code: Some(status.to_string()),
+        redirect,
+        ..Response::new(status.to_string(), outcome)
+    })
 }
 
 pub(super) fn header(headers: &[Header<'_>], name: &str) -> Option<String> {
@@ -130,7 +136,7 @@ impl Http {
             return Ok(0);
         };
         let code = head.code.ok_or(DecodeError)?;
-        let Some(response) = response(code) else {
+        let Some(response) = response(code, head.headers) else {
             self.awaits_continue &= code != 100;
             return Ok(length);
         };

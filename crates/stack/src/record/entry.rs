@@ -3,6 +3,7 @@
 
 use crate::ids::{CallId, FaultId, HostId, OperationId};
 
+#[derive(Clone)]
 pub(crate) struct Entry {
     pub(crate) at: u64,
     pub(crate) host: HostId,

@@ -11,7 +11,6 @@ mod versions;
 use std::fmt::Write as _;
 use std::path::Path;
 
-use regex_lite::Regex;
 use serde_json::Value;
 use splitbrain_check::show::visible::wrapped;
 use splitbrain_runner::read_text;
@@ -24,7 +23,6 @@ use crate::config::{Check, Rule, System};
 use crate::fault::Recipe;
 use crate::ids::CallId;
 use crate::run::RunResult;
-use crate::secrets::Secrets;
 use markdown::{block, details, span};
 use versions::Versions;
 
@@ -43,7 +41,6 @@ struct Report<'a> {
     rows: Vec<Row>,
     /// The text of `system.toml`.
     config: String,
-    secrets: Secrets,
 }
 
 /// Returns `None` unless the run failed. A run in real time has no `recipe`. `listing` holds
@@ -56,8 +53,7 @@ pub(super) fn render(
     let (system, (result, failure)) = (verdict.system, verdict.failure()?);
     let rows = key_events(&Formatter::new(system, result), failure);
     let config = read_text(&system.file).unwrap_or_default();
-    let secrets = with_config_secrets(result.record.secrets.clone(), &config);
-    let mut report = Report { system, result, failure, rows: Vec::new(), config, secrets };
+    let mut report = Report { system, result, failure, rows: Vec::new(), config };
     for mut row in rows {
         (row.text, row.response) = (report.redact(&row.text), report.redact(&row.response));
         report.rows.push(row);
@@ -81,15 +77,6 @@ pub(super) fn render(
     }
     text.pop();
     Some(text)
-}
-
-/// A report quotes the whole configuration and is meant to be published, so it also hides values
-/// that are only likely to be secret: `STRIPE_KEY`, `SENTRY_DSN` and `curl -u user:password`.
-fn with_config_secrets(mut secrets: Secrets, config: &str) -> Secrets {
-    const LIKELY: &str = r#"(?:_(?:KEY|DSN)"?\s*=\s*\\?["']?|\s(?:-u|--user)[ =]\\?["']?[\w.@-]+:)([^\s"'\\/{$][^\s"'\\]*)"#;
-    let likely = Regex::new(LIKELY).expect("the pattern is valid");
-    likely.captures_iter(config).for_each(|it| secrets.add(&it[1]));
-    secrets
 }
 
 /// The usual timeline, plus the first request that failed. In a library, the cause is often the
@@ -227,7 +214,7 @@ impl Report<'_> {
     /// Removes secrets, and paths that would reveal the user's name.
     fn redact(&self, text: &str) -> String {
         let mut text = text.to_owned();
-        self.secrets.hide(&mut text);
+        self.result.record.secrets.hide(&mut text);
         let home = std::env::home_dir().unwrap_or_default();
         for (path, short) in [(&self.system.directory, "./"), (&home, "~/")] {
             // A short path such as /app could just as well be part of a URL.
@@ -239,7 +226,7 @@ impl Report<'_> {
     }
 
     fn redact_strings(&self, json: &mut Value) {
-        let secrets = &self.secrets;
+        let secrets = &self.result.record.secrets;
         match json {
             Value::String(text) if text != Recipe::FORMAT => secrets.hide(text),
             Value::Array(items) => items.iter_mut().for_each(|it| self.redact_strings(it)),
@@ -279,8 +266,8 @@ mod tests {
         let failure = result.failure.as_ref().unwrap();
         let rows = key_events(&Formatter::new(system, result), failure);
         let migration = rows.iter().find(|it| it.kind == RowKind::Deploy).unwrap().text.clone();
-        let (config, secrets) = Default::default();
-        let steps = Report { system, result, failure, rows, config, secrets }.steps();
+        let config = String::new();
+        let steps = Report { system, result, failure, rows, config }.steps();
         assert!(steps.contains(&format!("1. `{migration}`")), "{steps}");
     }
 }

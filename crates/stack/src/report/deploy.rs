@@ -16,6 +16,7 @@ impl DeployTotals {
             total.requests += step.requests;
             total.failed += step.failed;
             total.interrupted += step.interrupted;
+            total.not_tested.retain(|it| step.not_tested.contains(it));
             if step.blocked_ms > total.blocked_ms {
                 (total.blocked_ms, total.blocked_queries) = (step.blocked_ms, step.blocked_queries);
             }
@@ -38,15 +39,6 @@ impl DeployTotals {
         })
     }
 
-    /// Why the deploys prove nothing.
-    pub(super) fn problem(&self) -> Option<String> {
-        let idle = self.0.iter().find(|it| it.requests == it.interrupted)?;
-        Some(format!(
-            "no request completed during the deploy step {}; make the clients run in a loop",
-            idle.step
-        ))
-    }
-
     pub(super) fn gaps(&self, system: &System, is_real: bool) -> Vec<String> {
         if self.0.is_empty() {
             let gap = "the deploy: to test it, use --faults deploy";
@@ -57,6 +49,10 @@ impl DeployTotals {
         let mut gaps = Vec::from_iter(
             single.map(|it| format!("two versions of {} side by side: set copies = 2", it.name)),
         );
+        for step in self.0.last().iter().filter(|it| !it.not_tested.is_empty()) {
+            let calls = listed(&Vec::from_iter(step.not_tested.iter().take(3)));
+            gaps.push(format!("calls that were not made after the deploy, such as {calls}"));
+        }
         let one_way = system.deploy.iter().filter(|it| !it.rolls_back && !it.services.is_empty());
         let one_way = Vec::from_iter(one_way.map(|it| &it.name));
         if !one_way.is_empty() {

@@ -11,6 +11,7 @@ use splitbrain_check::show::visible::shown;
 
 use super::screen::Screen;
 use super::verdict::Verdict;
+use crate::obligations::Subject;
 
 /// The test case for everything that is not one of the user's checks.
 const BUILT_IN: &str = "programs run and recover";
@@ -45,14 +46,17 @@ impl Junit {
         let checks = verdict.system.checks.iter_enumerated().map(|(id, it)| (Some(id), &*it.name));
         let cases = [(None, BUILT_IN)].into_iter().chain(checks).map(|(check, name)| {
             let own = verdict.failures().find(|it| it.check == check);
-            let is_complete = verdict.failure().is_none() || verdict.others.is_some();
-            let problem = match (own, verdict.undecided.first()) {
+            let is_met = verdict.obligations.is_met(&check.map_or(Subject::Test, Subject::Check));
+            let problem = match (own, verdict.obligations.reasons().first()) {
                 (Some(failure), _) => Some(Problem {
                     finding: Some(failure.id().into()),
                     ..Problem::new("failure", &failure.finding.sentence)
                 }),
                 (None, Some(reason)) if check.is_none() => Some(Problem::new("error", reason)),
-                (None, None) if is_complete => None,
+                (None, None) if verdict.is_complete && is_met => None,
+                (None, None) if verdict.is_complete => {
+                    Some(Problem::new("skipped", "the check did not run"))
+                }
                 _ => Some(Problem::new("skipped", "the test stopped early")),
             };
             (printable(name), problem)

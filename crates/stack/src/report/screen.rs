@@ -10,7 +10,7 @@ use super::rows::{Formatter, RowKind, lines};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
 use crate::check::Failure;
-use crate::findings::describe;
+use crate::findings::{describe, title};
 use crate::run::RunResult;
 use crate::suggest::Suggestion;
 
@@ -133,7 +133,8 @@ impl<'a> Screen<'a> {
     }
 
     fn summary(&self) -> Vec<String> {
-        let Verdict { undecided, rows, not_tested, .. } = self.verdict;
+        let Verdict { obligations, rows, not_tested, .. } = self.verdict;
+        let undecided = obligations.reasons();
         let mut all = Vec::from_iter(undecided.iter().flat_map(|it| self.paragraph(it)));
         all.extend(rows.iter().flat_map(|(label, text)| self.labelled(label, text)));
         all.extend(self.warnings());
@@ -150,6 +151,9 @@ impl<'a> Screen<'a> {
         let mut all = self.paragraph(&failure.finding.sentence);
         let mut footer =
             Vec::from_iter(failure.notes.iter().flat_map(|it| self.labelled("note", it)));
+        let others = self.verdict.also_failed.iter().map(|it| title(&it.kind(self.verdict.system)));
+        let others = Some(Vec::from_iter(others)).filter(|it| !it.is_empty());
+        footer.extend(others.iter().flat_map(|it| self.labelled("also found", &it.join(", "))));
         footer.extend(self.warnings());
         footer.push(self.paint(DIM, &format!("  {}", shown(&self.size(result), self.columns - 2))));
         if let Some(run) = self.run {

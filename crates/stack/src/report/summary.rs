@@ -1,22 +1,24 @@
 //! Adds up the runs of a test: what they did, and what they left untested.
 
+mod conclusions;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::env::consts::ARCH;
 
 use splitbrain_check::show::visible::{count, listed, plural};
 
 use super::costs::costs;
 use super::deploy::DeployTotals;
 use super::verdict::Verdict;
-use crate::check::baseline::{Validation, validate};
+use crate::check::DEPLOY_FAILED;
+use crate::check::baseline::Validation;
+use crate::check::requests::Request;
 use crate::check::series::{self, Series, Source};
 use crate::check::vacuous::Usage;
 use crate::config::System;
-use crate::fault::{FaultKind, Recipe};
-use crate::options::Options;
-use crate::protocol::{CallClass, Outcome};
+use crate::fault::FaultKind;
+use crate::obligations::Evidence;
 use crate::record::{Call, EntryKind};
-use crate::run::{RunResult, Warning};
+use crate::run::{RunResult, SetupResult, Warning};
 use crate::search::Coverage;
 use crate::time::{MS, duration};
 
@@ -29,7 +31,9 @@ pub(crate) struct Summary<'a> {
     system: &'a System,
     is_real: bool,
     pub(crate) coverage: Coverage,
+    pub(crate) possible_faults: BTreeSet<FaultKind>,
     baseline: Validation,
+    evidence: Evidence,
     totals: Totals,
 }
 
@@ -37,6 +41,10 @@ pub(crate) struct Summary<'a> {
 struct Totals {
     /// Whether the clients exited by themselves in the fault-free run.
     clients_exited: bool,
+    /// Whether a deploy step failed, so that the later ones could not run.
+    is_deploy_broken: bool,
+    /// The requests of the fault-free run, once it has passed.
+    first_requests: Option<Vec<Request>>,
     runs: u64,
     costs: serde_json::Value,
     planned: BTreeSet<FaultKind>,
@@ -61,6 +69,7 @@ enum Fate {
     Unfinished,
 }
 
+#[derive(Clone)]
 struct Occurrences {
     runs: u64,
     /// The seed and the message of the first.
@@ -69,9 +78,12 @@ struct Occurrences {
 }
 
 impl<'a> Summary<'a> {
-    pub(crate) fn new(system: &'a System, is_real: bool, warnings: Vec<String>) -> Self {
-        let baseline = Validation { problems: Vec::new(), warnings };
-        Self { system, is_real, coverage: Coverage::default(), baseline, totals: Totals::default() }
+    pub(crate) fn new(system: &'a System, is_real: bool, setup: &SetupResult) -> Self {
+        let baseline = Validation { problems: Vec::new(), warnings: setup.warnings.clone() };
+        let (coverage, possible_faults, totals) = Default::default();
+        let mut evidence = Evidence::default();
+        evidence.add_stubs(setup.called_stubs.iter().copied());
+        Self { system, is_real, coverage, possible_faults, baseline, evidence, totals }
     }
 
     pub(crate) fn add_baseline(&mut self, result: &RunResult, validation: Validation) {
@@ -80,12 +92,34 @@ impl<'a> Summary<'a> {
         self.baseline.problems = validation.problems;
         self.baseline.warnings.extend(validation.warnings);
         self.add(result);
+        let requests = self.evidence.requests.iter().map(|it| it.1.clone());
+        self.totals.first_requests = result.failure.is_none().then(|| requests.collect());
     }
 
-    /// Returns the number of runs so far.
-    pub(crate) fn add(&mut self, result: &RunResult) -> u64 {
+    pub(crate) const fn runs(&self) -> u64 {
+        self.totals.runs
+    }
+
+    /// Takes the evidence from a repetition of a run that has already been counted.
+    pub(crate) fn add_evidence(&mut self, result: &RunResult) {
+        self.evidence.add(self.system, result, &series::all(self.system, &result.record));
+    }
+
+    /// Adds a shrunk run, which has too few requests for most checks and for evidence of recovery.
+    pub(crate) fn add_replayed(&mut self, result: &RunResult) {
+        let warnings = self.totals.warnings.clone();
+        self.add(result);
+        if !result.recipe.request_limits.is_empty() {
+            self.totals.warnings = warnings;
+        }
+    }
+
+    /// Returns whether this run is the first to make the test inconclusive.
+    pub(crate) fn add(&mut self, result: &RunResult) -> bool {
         let (totals, RunResult { recipe, record, .. }) = (&mut self.totals, result);
         totals.runs += 1;
+        totals.is_deploy_broken |=
+            result.failure.as_ref().is_some_and(|it| it.id() == DEPLOY_FAILED);
         totals.planned.extend(recipe.faults.iter().map(|it| it.kind));
         for fault in &result.fired {
             *totals.fired.entry(recipe.fault(*fault).kind).or_default() += 1;
@@ -101,111 +135,7 @@ impl<'a> Summary<'a> {
         totals.opaque_links.extend(opaque.map(|it| it.kind.link(self.system)));
         totals.add_requests(result, &all);
         totals.add_outage(result, &all);
-        totals.runs
-    }
-
-    /// Whether the fault-free run shows that further runs would prove nothing. A server may be used
-    /// only after a fault, but in real time a program might be writing to the user's own instead.
-    pub(crate) fn should_stop(&self) -> bool {
-        !self.problems().is_empty() || self.is_real && !self.unused_servers().0.is_empty()
-    }
-
-    /// The verdict on a single replayed run.
-    pub(crate) fn of_replay(system: &'a System, result: RunResult) -> Verdict<'a> {
-        let (mut summary, RunResult { recipe, record, .. }) =
-            (Self::new(system, false, Vec::new()), &result);
-        summary.add(&result);
-        let mut verdict = summary.facts();
-        // A shrunk run has too few requests for most checks, and for evidence of recovery.
-        verdict.not_tested.retain(|_| recipe.request_limits.is_empty());
-        verdict
-            .not_tested
-            .push(format!("all other runs: splitbrain sim {}", recipe.file.display()));
-        if recipe.faults.is_empty() && recipe.request_limits.is_empty() {
-            verdict.undecided = validate(system, record).problems;
-        } else if !record.calls.iter().any(|it| {
-            // A shrunk run may consist of a single request that is bound to fail.
-            let is_its_write =
-                it.class == CallClass::Write && it.parent.is_some() && recipe.is_long();
-            (it.is_client_request(system) || is_its_write)
-                && it.response.as_ref().is_some_and(|it| it.outcome == Outcome::Success)
-        }) {
-            verdict.undecided.push("no request succeeded".into());
-        }
-        verdict.undecided.extend(summary.totals.deploy.problem());
-        if !result.fired.is_superset(&recipe.fired) {
-            verdict.undecided.push(
-                "a fault was not injected, because the programs now make different calls".into(),
-            );
-        }
-        let arch = recipe.arch.as_deref().unwrap_or(Recipe::DEFAULT_ARCH);
-        if arch != ARCH {
-            let text = format!(
-                "this run was recorded on {arch}. Timing differs on {ARCH}, so the same faults may have a different result"
-            );
-            verdict.warnings.push(("remark", text));
-        }
-        verdict.attach(result);
-        verdict
-    }
-
-    pub(crate) fn interrupted(self) -> Verdict<'a> {
-        Verdict { undecided: vec!["the test was interrupted".into()], ..self.facts() }
-    }
-
-    pub(crate) fn verdict(&self, options: &Options, has_failed: bool) -> Verdict<'a> {
-        let mut verdict =
-            Verdict { undecided: self.problems(), not_tested: self.not_tested(), ..self.facts() };
-        if verdict.undecided.is_empty() {
-            let (problems, mut warnings) = self.unused_servers();
-            if has_failed { &mut warnings } else { &mut verdict.undecided }.extend(problems);
-            let warnings = warnings.into_iter().chain(self.totals.usage.warnings(self.system));
-            verdict.warnings.extend(warnings.map(|it| ("remark", it)));
-        }
-        verdict.warnings.retain(|it| !has_failed || it.0 != NO_TIMEOUT);
-        let why_short = [
-            (self.is_real, "only 'splitbrain sim' tests them"),
-            (options.short_runs, "--short-runs leaves them out"),
-            (
-                self.totals.clients_exited,
-                "they need clients that run in a loop or have repeat = true",
-            ),
-        ];
-        let why_short = why_short.iter().find(|it| it.0 && self.coverage.total > 0);
-        verdict.not_tested.extend(why_short.map(|it| format!("long outages and leaks: {}", it.1)));
-        if !has_failed && verdict.undecided.is_empty() {
-            self.add_missing_faults(options, &mut verdict);
-        }
-        verdict
-    }
-
-    /// A fault that never fired makes the test inconclusive if it was requested, or if none fired.
-    fn add_missing_faults(&self, options: &Options, verdict: &mut Verdict<'_>) {
-        let (Totals { planned, fired, runs, .. }, extra) =
-            (&self.totals, &self.system.extra_faults);
-        let is_fixed = !options.injected.is_empty() || options.restarts > 0;
-        let is_usual = |it: &FaultKind| it.is_basic() || planned.contains(it) || extra.contains(it);
-        let mut missing = match &options.kinds {
-            _ if is_fixed => planned.iter().copied().collect(),
-            Some(kinds) => kinds.clone(),
-            None => FaultKind::ALL.into_iter().filter(is_usual).collect(),
-        };
-        let needs_simulation = self.is_real && missing.iter().any(|it| it.needs_simulation());
-        missing.retain(|it| !fired.contains_key(it));
-        if missing.is_empty() {
-            return;
-        }
-        let mut text = Vec::from_iter(missing.iter().map(|it| it.name())).join(", ");
-        if needs_simulation {
-            text += "; only 'splitbrain sim' simulates power cuts, full disks and clock jumps";
-        }
-        if options.kinds.is_some() || is_fixed || fired.is_empty() {
-            let hint =
-                if self.coverage.gap().is_some() || *runs == 1 { "; try more runs" } else { "" };
-            verdict.undecided.push(format!("these faults were never injected: {text}{hint}"));
-        } else {
-            verdict.not_tested.insert(0, text);
-        }
+        self.evidence.add(self.system, result, &all)
     }
 
     /// A verdict with the statistics and warnings, which draws no conclusions.
@@ -229,6 +159,10 @@ impl<'a> Summary<'a> {
                 Warning::Undecided(_)
                 | Warning::BadOperation
                 | Warning::Checked(_)
+                | Warning::KeptFailing(_)
+                | Warning::Hung(_)
+                | Warning::Unattributed(_)
+                | Warning::Unproven(_)
                 | Warning::RecoveryUntested(_) => continue,
                 _ => ("remark", text.clone()),
             });
@@ -237,6 +171,7 @@ impl<'a> Summary<'a> {
             runs: self.totals.runs,
             costs: self.totals.costs.clone(),
             rows: self.rows(),
+            requests: self.totals.first_requests.clone().unwrap_or_default(),
             deploy: self.totals.deploy.clone(),
             coverage: self.coverage,
             warnings,
@@ -247,45 +182,6 @@ impl<'a> Summary<'a> {
 
     const fn is_most(&self, runs: u64) -> bool {
         runs * 2 >= self.totals.runs
-    }
-
-    /// Why the runs so far prove nothing.
-    fn problems(&self) -> Vec<String> {
-        let mut problems = self.baseline.problems.clone();
-        problems.extend(self.totals.deploy.problem());
-        for (warning, Occurrences { text, .. }) in
-            self.totals.warnings.iter().filter(|it| self.is_most(it.1.runs))
-        {
-            match warning {
-                Warning::Undecided(check) => {
-                    problems.push(format!("{}: {text}", self.system.checks[*check].name));
-                }
-                Warning::BadOperation => problems.push(text.clone()),
-                _ => {}
-            }
-        }
-        problems
-    }
-
-    /// The problems and the warnings about servers that no program used.
-    fn unused_servers(&self) -> (Vec<String>, Vec<String>) {
-        let is_bypassed = self.totals.warnings.keys().any(|it| matches!(it, Warning::Bypassed(_)));
-        let (mut problems, mut warnings) = (Vec::new(), Vec::new());
-        for (server, check) in self.totals.usage.unused(self.system) {
-            let effect =
-                check.map(|it| format!(", so the check {it} proves nothing")).unwrap_or_default();
-            let risk = if self.is_real {
-                ", and not from a .env file that points to your own server"
-            } else {
-                ""
-            };
-            let text = format!(
-                "no program used {server}{effect}. Make sure that your service reads that \
-                 server's address from {{{server}}}{risk}"
-            );
-            if check.is_some() || is_bypassed { &mut problems } else { &mut warnings }.push(text);
-        }
-        (problems, warnings)
     }
 
     fn rows(&self) -> Vec<(&'static str, String)> {
@@ -330,14 +226,6 @@ impl<'a> Summary<'a> {
             Some(format!("{kind}, which never succeeded; it got {}", got.as_ref()?))
         });
         gaps.extend(unsuccessful.take(3));
-        for (id, check) in self.system.checks.iter_enumerated() {
-            if check.during && !self.totals.warnings.contains_key(&Warning::Checked(id)) {
-                gaps.push(format!(
-                    "{} during the faults: all of the check's calls failed",
-                    check.name
-                ));
-            }
-        }
         if !self.totals.opaque_links.is_empty() {
             let links = listed(&Vec::from_iter(&self.totals.opaque_links));
             gaps.push(format!("individual calls on {links}: the protocol is unknown or encrypted"));
@@ -405,45 +293,5 @@ impl Totals {
         let (length, label, seed) = (duration(outage.length), outage.label, recipe.seed);
         self.outage =
             Some((outage.length, format!("longest: {length} for {label}, {cause} (seed {seed})")));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::check::fixture::assert_says;
-    use crate::config::parse;
-    use crate::testing::WALLET;
-
-    #[test]
-    fn a_check_must_be_decided_in_most_runs() {
-        let system = parse(WALLET).unwrap();
-        for (undecided, runs, should_stop) in [(1, 1, true), (5, 10, true), (5, 11, false)] {
-            let mut summary = Summary::new(&system, false, Vec::new());
-            let occurrences = Occurrences { runs: undecided, seed: 0, text: String::new() };
-            summary.totals.runs = runs;
-            summary.totals.warnings.insert(Warning::Undecided(0.into()), occurrences);
-            assert_eq!(summary.should_stop(), should_stop, "{undecided} of {runs}");
-        }
-    }
-
-    #[test]
-    fn some_fault_must_fire_and_so_must_each_requested_one() {
-        use FaultKind::{Crash, Reset};
-        let system = parse(WALLET).unwrap();
-        for (kinds, fired, expected) in [
-            (None, None, "never injected: lost-answer"),
-            (None, Some(Crash), ""),
-            (Some(vec![Crash, Reset]), Some(Crash), "never injected: reset"),
-            (Some(vec![Crash]), Some(Crash), ""),
-            (Some(Vec::new()), None, ""),
-        ] {
-            let mut summary = Summary::new(&system, false, Vec::new());
-            summary.totals.runs = 10;
-            summary.totals.fired.extend(fired.map(|it| (it, 1)));
-            let case = format!("{kinds:?}, {fired:?}");
-            let verdict = summary.verdict(&Options { kinds, ..Options::default() }, false);
-            assert_says(&case, &verdict.undecided.concat(), expected);
-        }
     }
 }

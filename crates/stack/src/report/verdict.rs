@@ -6,9 +6,11 @@ use serde_json::{Value, json};
 use splitbrain_core::Validity;
 
 use super::deploy::DeployTotals;
+use crate::check::requests::Request;
 use crate::check::{Failure, cause, lost_connections, series};
 use crate::config::{Accepted, System};
 use crate::findings::{Findings, title};
+use crate::obligations::Obligations;
 use crate::run::RunResult;
 use crate::search::Coverage;
 use crate::suggest::Suggestion;
@@ -24,7 +26,13 @@ pub(crate) struct Verdict<'a> {
     pub(crate) original_size: Option<Size>,
     /// Whether that run has differed when it was repeated.
     pub(crate) differs: bool,
-    pub(crate) undecided: Vec<String>,
+    pub(crate) obligations: Obligations,
+    /// Whether the search ran to its end.
+    pub(crate) is_complete: bool,
+    /// The further findings of the failing run, before it was shrunk.
+    pub(crate) also_failed: Vec<Failure>,
+    /// The clients' requests in the fault-free run.
+    pub(crate) requests: Vec<Request>,
     pub(crate) rows: Vec<(&'static str, String)>,
     /// Like `rows`, but also shown after a failure. The labels are part of the JSON.
     pub(crate) warnings: Vec<(&'static str, String)>,
@@ -44,6 +52,7 @@ pub(crate) struct Example {
     pub(crate) result: RunResult,
     pub(crate) original_size: Size,
     pub(crate) differs: bool,
+    pub(crate) others: Vec<Failure>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -78,7 +87,10 @@ impl<'a> Verdict<'a> {
             result: None,
             original_size: None,
             differs: false,
-            undecided: Vec::new(),
+            obligations: Obligations::default(),
+            is_complete: false,
+            also_failed: Vec::new(),
+            requests: Vec::new(),
             rows: Vec::new(),
             warnings: Vec::new(),
             costs: Value::Null,
@@ -100,6 +112,7 @@ impl<'a> Verdict<'a> {
         let show = |verdict: &mut Self, example: Example| {
             (verdict.original_size, verdict.differs) =
                 (Some(example.original_size), example.differs);
+            verdict.also_failed = example.others;
             verdict.attach(example.result);
         };
         let mut examples = examples.into_iter();
@@ -135,6 +148,7 @@ impl<'a> Verdict<'a> {
             .into_iter()
             .chain(self.others.iter().flatten())
             .filter_map(|it| Some(it.failure()?.1))
+            .chain(&self.also_failed)
     }
 
     /// Sets the run to show, explains its failure, and redacts its secrets.
@@ -149,8 +163,7 @@ impl<'a> Verdict<'a> {
             for text in failure.notes.iter_mut().chain([&mut failure.finding.sentence]) {
                 result.record.secrets.hide(text);
             }
-
-            self.undecided.clear();
+            self.obligations.violate(failure.check);
         }
         self.result = Some(result);
     }
@@ -161,11 +174,7 @@ impl<'a> Verdict<'a> {
     }
 
     pub(crate) fn validity(&self) -> Validity {
-        match (self.failure(), self.undecided.is_empty()) {
-            (Some(_), _) => Validity::Invalid,
-            (None, false) => Validity::Unknown,
-            (None, true) => Validity::Valid,
-        }
+        self.obligations.validity()
     }
 
     pub(crate) fn json(&self) -> Value {
@@ -194,7 +203,8 @@ impl<'a> Verdict<'a> {
             "findings": Vec::from_iter(self.failures().map(|it| &it.finding)),
             "check": check,
             "seed": failure.map(|it| it.0.recipe.seed),
-            "undecided": self.undecided,
+            "undecided": self.obligations.reasons(),
+            "requests": self.requests,
             "remarks": ([&self.rows[..], &self.warnings].concat()),
             "notes": failure.map_or(&[][..], |it| &it.1.notes),
             "runs": self.runs,

@@ -33,13 +33,28 @@ pub(crate) struct Environment<'a> {
     pub(crate) on_fault: &'a dyn Fn(),
 }
 
-/// Shortcuts for the shrinker, which runs a known failure many times.
+/// How a run differs from an ordinary one. The shrinker uses the shortcuts.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Mode {
     /// If set, only this check runs after the faults.
     pub(crate) check: Option<CheckId>,
     /// Whether to wait seconds rather than minutes for things that may just be late.
     pub(crate) is_quick: bool,
+    pub(crate) experiment: Experiment,
+}
+
+/// A run that only answers a question about one client, and has no checks.
+#[derive(Clone, Copy, Default)]
+pub(crate) enum Experiment {
+    #[default]
+    None,
+    /// The faults count all of this client's requests, whatever their names. The run fails if the
+    /// client does within about this many attempts and this time.
+    Mirror { host: HostId, attempts: u32, duration: u64 },
+    /// The client's first request after this time waits until the system has caught up.
+    Wait { host: HostId, after: u64 },
+    /// The client is started a second time. The run fails if it then does.
+    Restart(HostId),
 }
 
 pub(super) struct Run<'a> {
@@ -75,6 +90,13 @@ impl<'a> Run<'a> {
         let (seed, patterns) = (recipe.seed, &recipe.patterns);
         let routes = system.checks.iter().filter_map(|it| it.observes.as_ref()).collect();
         let settings = Settings { installed, is_real, seed, behavior, patterns, routes };
+        let (mut clients, mut pacer) =
+            (Clients::new(system, recipe), Pacer::new(recipe.never_suspends));
+        match environment.mode.experiment {
+            Experiment::Mirror { host, .. } => clients.observe_only(host),
+            Experiment::Wait { host, after } => pacer.hold(host, after),
+            Experiment::Restart(_) | Experiment::None => {}
+        }
         Self {
             environment,
             system,
@@ -84,8 +106,8 @@ impl<'a> Run<'a> {
             faults: FaultInjector::new(recipe, system.at_once, on_fault),
             failovers: Failovers::default(),
             deploy: Deploy::new(recipe),
-            clients: Clients::new(system, recipe),
-            pacer: Pacer::default(),
+            clients,
+            pacer,
             checks: Checks::new(system, recipe),
         }
     }
@@ -99,7 +121,8 @@ impl<'a> Run<'a> {
         let deadline = self.world.after(timeout);
         loop {
             self.world.take_halt()?;
-            if (self.environment.is_cancelled)() {
+            // A held client cancels the ordinary phases, and the experiment takes over.
+            if (self.environment.is_cancelled)() || self.pacer.take_new_hold() {
                 return Err(Halt::Cancelled);
             }
             if holds(self) || self.world.now() >= deadline {
@@ -240,7 +263,7 @@ impl<'a> Run<'a> {
         if self.phase == Phase::Faults {
             self.deploy.on_sending(&self.world, &mut outgoing);
         }
-        if self.clients.admit(&mut self.world, &outgoing) {
+        if self.clients.admit(&mut self.world, &outgoing, self.faults.status()) {
             let from = outgoing.from;
             let mut calls = self.world.transmit(outgoing).into_iter();
             // A packet with several calls triggers at most one fault.
@@ -253,7 +276,16 @@ impl<'a> Run<'a> {
         if self.phase != Phase::Faults {
             return false;
         }
-        let due = self.faults.due(&self.world, from.1, call);
+        let request = &self.world.record.calls[call];
+        let name = match self.environment.mode.experiment {
+            Experiment::Mirror { host, .. }
+                if request.from == host && request.is_client_request(self.system) =>
+            {
+                String::new()
+            }
+            _ => request.kind.name(self.system),
+        };
+        let due = self.faults.due(&self.world, &name, from.1, call);
         due.is_some_and(|fault| self.start_fault(fault, Some((from, call))))
     }
 

@@ -3,20 +3,33 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::check::Failure;
+use crate::check::client_failure::Suspicion;
 use crate::check::recovery::Untested;
 use crate::config::System;
 use crate::fault::Recipe;
-use crate::ids::{CallId, CheckId, FaultId, ProgramId};
+use crate::ids::{CallId, CheckId, FaultId, HostId, ProgramId};
 use crate::logs::LogFiles;
 use crate::record::{CallKind, Record};
 use crate::snapshot::Snapshot;
 
+#[derive(Clone)]
 pub(crate) struct RunResult {
     pub(crate) recipe: Recipe,
     pub(crate) record: Record,
     /// The snapshots that the recipe's probe asked for.
     pub(crate) snapshots: Vec<Snapshot>,
     pub(crate) failure: Option<Failure>,
+    /// The run's further findings.
+    pub(crate) other_failures: Vec<Failure>,
+    /// Whether it skipped nothing that could have led to a further finding.
+    pub(crate) is_complete: bool,
+    /// The checks that passed or failed, and the clients that exited with 0 after a request.
+    pub(crate) decided_checks: BTreeSet<CheckId>,
+    pub(crate) passed_clients: BTreeSet<ProgramId>,
+    /// The client failures that were put down to a fault for the time being.
+    pub(crate) suspicions: Vec<Suspicion>,
+    /// The clients that may have tripped over their own data, and when a fault first hit them.
+    pub(crate) kept_failing: Vec<(HostId, u32)>,
     pub(crate) fired: BTreeSet<FaultId>,
     /// The calls that were sent while faults could start.
     pub(crate) targetable: Vec<CallId>,
@@ -34,18 +47,30 @@ impl RunResult {
         calls.filter(|it| it.sent > first + system.time / 4).map(|it| &it.kind).collect()
     }
 
+    /// Whether it blames the deploy for something that may also happen without it.
+    pub(crate) fn questions_deploy(&self) -> bool {
+        let is_unproven = self.warnings.keys().any(|it| matches!(it, Warning::Unproven(_)));
+        self.failure
+            .as_ref()
+            .map_or(is_unproven, |it| it.is_about_deploy() && it.unrecovered.is_some())
+    }
+
     /// The finding's message, without the secrets that appear anywhere in the run.
     pub(crate) fn redacted_message(&self) -> String {
         let mut message =
             self.failure.as_ref().map(|it| it.finding.sentence.clone()).unwrap_or_default();
+        self.redact(&mut message);
+        message
+    }
+
+    pub(crate) fn redact(&self, text: &mut String) {
         let (record, mut secrets) = (&self.record, self.record.secrets.clone());
         for call in &record.calls {
             secrets.learn(&call.text);
             call.response.iter().for_each(|it| secrets.learn(&it.text));
         }
         record.operations.iter().for_each(|it| secrets.learn(&it.invocation.value.to_string()));
-        secrets.hide(&mut message);
-        message
+        secrets.hide(text);
     }
 }
 
@@ -78,6 +103,14 @@ pub(crate) enum Warning {
     GaveUp(ProgramId),
     /// The same, but the client was started again.
     Interrupted(ProgramId),
+    /// The client still failed when it was started again after recovery.
+    KeptFailing(ProgramId),
+    /// The repeated client neither finished nor sent requests.
+    Hung(ProgramId),
+    /// The check found an effect that belongs to no operation.
+    Unattributed(CheckId),
+    /// Nothing shows that the new version works after this deploy step.
+    Unproven(usize),
     /// A repeated client takes too long for faults to reach all of its requests.
     SlowRepetition,
     /// One instance of the worker stopped making calls while another continued.

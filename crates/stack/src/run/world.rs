@@ -94,6 +94,10 @@ impl<'a> World<'a> {
     ) -> Self {
         let mut network = Network::new(settings.seed);
         network.regions = system.regions.clone();
+        let mut record = Record::default();
+        if settings.behavior.redacts_variables_at_once {
+            record.secrets.extend(&system.secrets);
+        }
         Self {
             system,
             backend,
@@ -102,7 +106,7 @@ impl<'a> World<'a> {
             calls: CallTracker::new(system, settings.patterns, settings.behavior),
             observed: ObservedOperations::new(settings.routes.clone()),
             output: system.hosts.iter().map(|_| Output::default()).collect(),
-            record: Record::default(),
+            record,
             warnings: BTreeMap::new(),
             halt: None,
             timers: BTreeSet::new(),

@@ -11,7 +11,7 @@ use super::fault_points::Catalog;
 use super::plan::{CYCLE, Plan, RunType, fits_short_run, run_type};
 use super::point::{Class, FaultPoint};
 use super::recovery_paths::RecoveryPaths;
-use crate::check::{baseline, series};
+use crate::check::baseline;
 use crate::config::System;
 use crate::fault::{Fault, FaultKind, FaultTarget, Recipe, Trigger};
 use crate::ids::PointId;
@@ -120,6 +120,11 @@ impl<'a> Sweep<'a> {
         Coverage { covered: self.covered.len(), total: self.points.len(), kills_left }
     }
 
+    /// The kinds of fault that have something to hit.
+    pub(crate) fn possible_faults(&self) -> BTreeSet<FaultKind> {
+        self.points.iter().map(|it| it.fault.kind).collect()
+    }
+
     /// The key of each point, and whether the point is covered.
     pub(crate) fn point_keys(&self) -> Vec<(String, bool)> {
         self.points
@@ -162,10 +167,7 @@ impl<'a> Sweep<'a> {
     fn plan(&mut self) {
         let (system, record, template) =
             (self.catalog.system, &self.baseline.record, &mut self.template);
-        let all = series::all(system, record);
-        template.expected = baseline::expectations(system, &all);
-        let long_polls = all.into_iter().filter(|it| it.is_long_poll(system, record));
-        template.long_polls = long_polls.map(|it| it.name).collect();
+        baseline::expect(system, record, template);
         if template.faults.is_empty() {
             self.points = self.catalog.points(self.baseline).into();
             let blackholes = self.catalog.options.requests(system, FaultKind::Blackhole, &[]);
@@ -239,9 +241,14 @@ impl<'a> Sweep<'a> {
 
     /// The next recipes, which may run in parallel. An empty batch ends the search.
     pub(super) fn next_batch(&mut self) -> Vec<Recipe> {
+        let is_tried = |kind: &FaultKind| {
+            self.covered.iter().any(|it| self.points[*it].fault.kind == *kind)
+                || !self.possible_faults().contains(kind)
+        };
         let has_enough = self.may_end_early()
             && self.seeds.start >= self.default_end()
-            && self.fired >= FAULTS_MIN;
+            && self.fired >= FAULTS_MIN
+            && self.catalog.system.extra_faults.iter().all(is_tried);
         if !self.queue.is_empty() || has_enough {
             return self.queue.clone().into();
         }
@@ -270,6 +277,7 @@ impl<'a> Sweep<'a> {
             self.samples.extend(result.record.samples(self.catalog.system, recipe.seed));
         }
         self.template.short_lived.extend(recipe.short_lived.iter().cloned());
+        self.template.unrepeatable.extend(recipe.unrepeatable.iter().cloned());
         self.template.clients_expire |= recipe.clients_expire;
         self.covered.extend(result.fired.iter().filter_map(|it| recipe.fault(*it).point));
         self.fired += result.fired.len();

@@ -191,7 +191,8 @@ impl Experiments<'_> {
         fs::write(directory.join(BUG_REPORT), report)?;
         let replay = self.splitbrain(directory, &["replay", BUG_REPORT])?;
         self.require(!replay.json.is_null(), &replay, "The control experiment could not run.")?;
-        Ok(replay.finding().is_some())
+        // A wider run may find an unrelated bug, so only the saved run counts.
+        Ok(replay.finding().is_some() && replay.json["remarks"][0][0] != "replayed")
     }
 
     /// Makes a fresh copy of the analysis for a control experiment.

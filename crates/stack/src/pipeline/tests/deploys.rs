@@ -56,7 +56,7 @@ fn check(extra: &[&str], status: fn(&World) -> u16, expected: &str) {
         is_out_of_time: &|| false,
         progress: &|_| {},
     };
-    let verdict = pipeline.test(Vec::new(), Vec::new()).ok().unwrap();
+    let verdict = pipeline.test(Vec::new(), &SetupResult::default()).ok().unwrap();
     let text = Screen { columns: 300, ..Screen::plain(&verdict) }.text();
     assert!(
         text.contains(expected) && !text.contains("fault points") && !verdict.differs,

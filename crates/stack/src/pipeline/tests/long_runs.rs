@@ -91,7 +91,7 @@ impl Bugs {
             is_out_of_time: &|| false,
             progress: &|_| {},
         };
-        let verdict = pipeline.test(Vec::new(), Vec::new()).ok().unwrap();
+        let verdict = pipeline.test(Vec::new(), &SetupResult::default()).ok().unwrap();
         let text = Screen { columns: 200, ..Screen::plain(&verdict) }.text();
         assert_eq!(verdict.validity().exit_status(), status, "{text}");
         assert!(expected.iter().all(|it| text.contains(it)) && !verdict.differs, "{text}");

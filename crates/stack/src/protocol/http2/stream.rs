@@ -50,7 +50,7 @@ impl Stream {
             if self.status.is_none() || response.outcome != Outcome::Success {
                 self.respond(response, events);
             }
-        } else if let Some(response) = code.and_then(http::response)
+        } else if let Some(response) = code.and_then(|it| http::response(it, headers))
             && (self.grpc.is_none() || code != Some(200))
         {
             // A proxy may respond to a gRPC call with a plain HTTP error.

@@ -40,7 +40,7 @@ fn http_statuses_have_outcomes() {
         (499, Some(Rejected)),
         (500, Some(Failed)),
     ] {
-        assert_eq!(http::response(status).map(|it| it.outcome), expected, "{status}");
+        assert_eq!(http::response(status, &[]).map(|it| it.outcome), expected, "{status}");
     }
 }
 

@@ -24,17 +24,36 @@ pub(crate) struct Checks<'a> {
     /// When each check last started during the faults.
     started: BTreeMap<CheckId, u64>,
     unevaluated: BTreeSet<CheckId>,
+    /// The checks that have passed or failed at the end of the run.
+    pub(crate) decided: BTreeSet<CheckId>,
+    /// The run's findings so far, apart from the muted ones.
+    pub(crate) failures: Vec<Failure>,
 }
 
 impl<'a> Checks<'a> {
     pub(crate) const fn new(system: &'a System, recipe: &'a Recipe) -> Self {
-        Self { system, recipe, started: BTreeMap::new(), unevaluated: BTreeSet::new() }
+        Self {
+            system,
+            recipe,
+            started: BTreeMap::new(),
+            unevaluated: BTreeSet::new(),
+            decided: BTreeSet::new(),
+            failures: Vec::new(),
+        }
     }
 
     /// Whether a finding is already known, and so must not end the run.
     pub(crate) fn is_muted(&self, check: Option<CheckId>, id: &str) -> bool {
-        let check = check.map(|it| &self.system.checks[it].name);
-        self.recipe.muted.iter().any(|it| it.id == id && it.check.as_ref() == check)
+        let name = check.map(|it| &self.system.checks[it].name);
+        self.recipe.muted.iter().any(|it| it.id == id && it.check.as_ref() == name)
+            || self.failures.iter().any(|it| it.id() == id && it.check == check)
+    }
+
+    /// Adds a finding, and returns whether it is new.
+    pub(crate) fn report(&mut self, failure: Failure) -> bool {
+        let is_new = !self.is_muted(failure.check, failure.id());
+        self.failures.extend(is_new.then_some(failure));
+        is_new
     }
 
     /// Evaluates a check if it has finished, and starts it again once the gap has passed.

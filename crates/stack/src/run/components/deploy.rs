@@ -1,13 +1,16 @@
 //! Tracks the progress of a deploy, and assesses each migration, new instance and step.
 
+use std::collections::BTreeMap;
+
 use crate::backend::Packet;
 use crate::check::deploy::{Replacement, StepRun};
+use crate::check::deploy_coverage::Missing;
 use crate::check::{DEPLOY_FAILED, Failure, cause, hidden_errors};
 use crate::config::{Check, DeployStep};
 use crate::fault::Recipe;
-use crate::ids::HostId;
+use crate::ids::{CallId, HostId};
 use crate::record::{DeployEvent, EntryKind};
-use crate::run::result::Halt;
+use crate::run::result::{Halt, Warning};
 use crate::run::startup_errors::{not_ready, startup_error};
 use crate::run::world::{Outgoing, World};
 use crate::time::{SECOND, duration};
@@ -21,6 +24,10 @@ pub(crate) struct Deploy {
     /// When the current step started, and the instances that it has replaced.
     step_start: u64,
     replacements: Vec<Replacement>,
+    /// The kinds of call that did not succeed after the last change, and whether each has to.
+    missing: BTreeMap<String, bool>,
+    /// The step's requests that never got a response.
+    pub(crate) hung: Vec<CallId>,
 }
 
 impl Deploy {
@@ -49,9 +56,38 @@ impl Deploy {
         }
     }
 
-    pub(crate) const fn start_step(&mut self, now: u64) {
+    pub(crate) fn start_step(&mut self, now: u64) {
         self.steps_started += 1;
         self.step_start = now;
+        self.replacements.clear();
+        self.hung.clear();
+    }
+
+    pub(crate) fn step<'a>(
+        &'a self,
+        world: &'a World<'_>,
+        recipe: &'a Recipe,
+        step: &'a DeployStep,
+    ) -> StepRun<'a> {
+        let (system, record, start) = (world.system, &world.record, self.step_start);
+        StepRun {
+            system,
+            recipe,
+            record,
+            step,
+            start,
+            replacements: &self.replacements,
+            hung: &self.hung,
+        }
+    }
+
+    /// Whether waiting for an optional call was already in vain after the previous change.
+    pub(crate) fn has_missed(&self, call: &Missing<'_>) -> bool {
+        !call.is_required && self.missing.contains_key(call.name)
+    }
+
+    pub(crate) fn on_soaked(&mut self, missing: &[Missing<'_>]) {
+        self.missing = missing.iter().map(|it| (it.name.into(), it.is_required)).collect();
     }
 
     /// Records how the step affected the traffic, and returns its failures.
@@ -61,12 +97,23 @@ impl Deploy {
         recipe: &Recipe,
         step: &DeployStep,
     ) -> Vec<Failure> {
-        let (system, record, start) = (world.system, &world.record, self.step_start);
-        let replacements = std::mem::take(&mut self.replacements);
-        let (report, failures) =
-            StepRun { system, recipe, record, step, start, replacements }.assess();
+        let (mut report, failures) = self.step(world, recipe, step).assess();
+        report.not_tested = self.missing.keys().cloned().collect();
+        let has_waited = failures.is_empty() && recipe.request_limits.is_empty();
+        if let Some((call, _)) = self.missing.iter().find(|it| *it.1 && has_waited) {
+            let hint = if world.has_clients() {
+                ". If that is intended, list it under `removes`"
+            } else {
+                "; make the clients run in a loop"
+            };
+            let text = format!(
+                "after the deploy step {}, {call:?} never succeeded again{hint}",
+                step.name
+            );
+            world.warn(Warning::Unproven(self.steps_started - 1), text);
+        }
         world.record.deploy.push(report);
-        self.steps_finished += 1;
+        self.steps_finished = self.steps_started;
         failures
     }
 
@@ -85,6 +132,15 @@ impl Deploy {
             let label = world.system.program(host).version_label(version);
             let message = format!("{label} failed to start: {name} {problem}{reason}");
             return Err(Failure::new(DEPLOY_FAILED, message).at(host).into());
+        }
+        if let Some(variable) = world.system.overridden_change(world.system.program(host), version)
+        {
+            let text = format!(
+                "the rollout of {} changes nothing, because `env` overrides {variable} from its \
+                 env-file. Set that variable in the rollout's `env` instead",
+                world.system.program(host).name
+            );
+            world.warn(Warning::Unproven(self.steps_started - 1), text);
         }
         let event = DeployEvent::Replaced { version, is_rollback: version < previous };
         world.record.log(host, EntryKind::Deploy(event));

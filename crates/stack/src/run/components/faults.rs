@@ -104,11 +104,17 @@ impl<'a> FaultInjector<'a> {
     }
 
     /// Counts a request or response, and returns the fault that it triggers.
-    pub(crate) fn due(&mut self, world: &World<'_>, from: Side, id: CallId) -> Option<FaultId> {
+    pub(crate) fn due(
+        &mut self,
+        world: &World<'_>,
+        name: &str,
+        from: Side,
+        id: CallId,
+    ) -> Option<FaultId> {
         let call = &world.record.calls[id];
         // A delivery is a request, although the server sends it.
         let from = if call.flow == Flow::Delivery { Side::Caller } else { from };
-        let fault = self.schedule.due(&call.kind.name(world.system), from, id);
+        let fault = self.schedule.due(name, from, id);
         fault.filter(|_| !self.redeliveries.contains(world.system, &world.record, id))
     }
 

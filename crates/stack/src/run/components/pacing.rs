@@ -30,9 +30,47 @@ pub(crate) struct Pacer {
     /// What the suspended clients were about to do, and when they wake.
     held: Vec<(HostId, Event)>,
     timer: Option<u64>,
+    is_off: bool,
+    hold: Hold,
+}
+
+/// In an experiment, one request is held until further notice.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Hold {
+    #[default]
+    None,
+    Planned(HostId, u64),
+    Started,
+    Noticed,
 }
 
 impl Pacer {
+    pub(crate) fn new(is_off: bool) -> Self {
+        Self { is_off, ..Self::default() }
+    }
+
+    /// Suspends a client at its first request after this time.
+    pub(crate) const fn hold(&mut self, client: HostId, after: u64) {
+        self.hold = Hold::Planned(client, after);
+    }
+
+    /// Returns `true` once, when that has happened.
+    pub(crate) fn take_new_hold(&mut self) -> bool {
+        let is_new = self.hold == Hold::Started;
+        if is_new {
+            self.hold = Hold::Noticed;
+        }
+        is_new
+    }
+
+    pub(crate) fn is_holding(&self) -> bool {
+        self.hold == Hold::Noticed
+    }
+
+    pub(crate) const fn stop_holding(&mut self) {
+        self.hold = Hold::None;
+    }
+
     pub(crate) const fn restart(&mut self, now: u64, full_pace: u64, gap_max: u64) {
         (self.since, self.open_until, self.gap_max) = (now, now + full_pace, gap_max);
     }
@@ -63,6 +101,13 @@ impl Pacer {
         fault_ends: impl Iterator<Item = (u64, &'a Fault)>,
     ) -> Option<Event> {
         let Some(client) = self.client_of(world, &event) else { return Some(event) };
+        if matches!(self.hold, Hold::Planned(host, after) if host == client && world.now() >= after)
+            && starts_request(&event)
+            && world.hosts[client].paused_until.is_none()
+        {
+            (self.hold, self.timer, self.is_off) = (Hold::Started, None, true);
+            world.suspend(client);
+        }
         if world.hosts[client].paused_until.is_none() {
             let wake = self.next_round(world.now(), fault_ends);
             if wake.is_none() || !self.can_suspend(world, client, &event) {
@@ -96,7 +141,7 @@ impl Pacer {
 
     fn can_suspend(&self, world: &mut World<'_>, client: HostId, event: &Event) -> bool {
         let now = world.now();
-        matches!(event, Event::Connect { .. } | Event::Packet { kind: Packet::Data(_), .. })
+        starts_request(event)
             && !world.hosts[client].uses_preset
             && (now > self.since + CONCURRENT_GRACE
                 || world.calls.in_flight(&world.record, client).is_empty())
@@ -108,7 +153,7 @@ impl Pacer {
         now: u64,
         ends: impl Iterator<Item = (u64, &'a Fault)>,
     ) -> Option<u64> {
-        if self.gap_max == 0 || now < self.open_until {
+        if self.is_off || self.gap_max == 0 || now < self.open_until {
             return None;
         }
         let final_stretches = ends.map(|(end, fault)| {
@@ -118,4 +163,8 @@ impl Pacer {
         let tick = final_stretches.fold(now + self.gap(now), u64::min) / TICK * TICK;
         (tick > now + TICK).then(|| tick - HEAD_START)
     }
+}
+
+const fn starts_request(event: &Event) -> bool {
+    matches!(event, Event::Connect { .. } | Event::Packet { kind: Packet::Data(_), .. })
 }

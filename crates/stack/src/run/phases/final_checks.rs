@@ -5,6 +5,7 @@ use splitbrain_core::DiskLoss;
 use crate::check::{self, CHECK, CheckResult, Failure, LOST};
 use crate::config::Rule;
 use crate::ids::{CheckId, HostId};
+use crate::record::Call;
 use crate::run::coordinator::Run;
 use crate::run::result::{Halt, Warning};
 use crate::time::{MS, SECOND, duration};
@@ -19,33 +20,64 @@ const WITHIN_REAL: u64 = 90 * SECOND;
 /// The same while shrinking, and in real time without faults. Anything slower counts as late.
 pub(super) const WITHIN_QUICK: u64 = 10 * SECOND;
 
-pub(super) fn check_all(run: &mut Run<'_>) -> Result<(), Halt> {
+/// If the system `is_down` for a known reason, a check that cannot reach it is skipped.
+pub(super) fn check_all(run: &mut Run<'_>, is_down: bool) -> Result<(), Halt> {
     let mut checks = Vec::from_iter(run.system.checks.iter_enumerated());
     checks.retain(|(at, _)| run.environment.mode.check.is_none_or(|only| only == *at));
     checks.retain(|(_, check)| run.deploy.allows(check));
     checks.sort_by_key(|(_, check)| check.host.is_some());
+    let start = run.world.now();
     for (at, check) in checks {
-        let outcome = match (&check.rule, check.host) {
+        // Late work has had its time while an earlier check was retried.
+        let head_start = if run.checks.failures.is_empty() { 0 } else { run.world.now() - start };
+        let mut outcome = match (&check.rule, check.host) {
             (Rule::Model(model), _) => check::model(run.system, &run.world.record, model),
-            (_, Some(host)) => repeat(run, at, host)?,
-            (_, None) => CheckResult::Passed,
+            (_, Some(host)) => repeat(run, at, host, head_start)?,
+            (_, None) => continue,
         };
-        match outcome {
-            CheckResult::Failed(failure) if run.checks.is_muted(Some(at), failure.id()) => {}
-            CheckResult::Failed(failure) => {
-                return Err(Failure { check: Some(at), ..failure }.into());
-            }
-            CheckResult::Undecided(why) => {
-                _ = run.world.warnings.insert(Warning::Undecided(at), why);
-            }
-            CheckResult::Passed => {}
+        if let CheckResult::Undecided(why) = outcome {
+            run.world.warnings.insert(Warning::Undecided(at), why);
+            continue;
         }
+        if is_down && check.host.is_some_and(|it| !run.world.calls_of(it).all(Call::is_served)) {
+            continue;
+        }
+        run.checks.decided.insert(at);
+        let counter = check.host.filter(|_| matches!(check.rule, Rule::Once { .. }));
+        // One check can find both duplicates and losses.
+        while let CheckResult::Failed(failure) = outcome
+            && run.checks.report(Failure { check: Some(at), ..failure })
+            && let Some(host) = counter.filter(|_| run.environment.mode.check.is_none())
+        {
+            outcome = match run.checks.evaluate(&run.world, at, host, run.faults.status())? {
+                CheckResult::Failed(it) if it.id() == LOST => repeat(run, at, host, 0)?,
+                other => other,
+            };
+        }
+        counter.into_iter().for_each(|host| find_unattributed(run, at, host));
     }
     Ok(())
 }
 
+fn find_unattributed(run: &mut Run<'_>, at: CheckId, host: HostId) {
+    let (check, printed) =
+        (&run.system.checks[at], String::from_utf8_lossy(&run.world.output[host].stdout));
+    let is_stub = run.system.program(host).builtin.is_some();
+    if matches!(check.rule, Rule::Once { may_repeat: false, .. })
+        && let Some(effect) = check::unattributed(&run.world.record, &printed, is_stub)
+    {
+        let text = format!("{}: a fault led to {effect}, which may be a duplicate", check.name);
+        run.world.warn(Warning::Unattributed(at), text);
+    }
+}
+
 /// Runs a check until it passes, or its time is over.
-fn repeat(run: &mut Run<'_>, at: CheckId, host: HostId) -> Result<CheckResult, Halt> {
+fn repeat(
+    run: &mut Run<'_>,
+    at: CheckId,
+    host: HostId,
+    head_start: u64,
+) -> Result<CheckResult, Halt> {
     let (check, is_real) = (&run.system.checks[at], run.environment.is_real);
     let is_quick = run.environment.mode.is_quick || is_real && !run.faults.status().any_fired;
     let default = if is_real { WITHIN_REAL } else { WITHIN_SIMULATED };
@@ -57,7 +89,7 @@ fn repeat(run: &mut Run<'_>, at: CheckId, host: HostId) -> Result<CheckResult, H
         }
         run.world.start(host);
         run.wait_for_exit(host, run.system.recovery)?;
-        let waited = run.world.now() - start;
+        let waited = run.world.now() - start + head_start;
         match run.checks.evaluate(&run.world, at, host, run.faults.status())? {
             CheckResult::Failed(mut failure) if [CHECK, LOST].contains(&failure.id()) => {
                 if waited >= within || run.checks.is_muted(Some(at), failure.id()) {

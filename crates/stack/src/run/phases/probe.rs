@@ -2,25 +2,17 @@
 
 use splitbrain_core::DiskLoss;
 
-use super::final_checks::{WITHIN_QUICK, WITHIN_SIMULATED, check_all};
+use super::final_checks::{WITHIN_QUICK, WITHIN_SIMULATED};
 use crate::check::{self, CHECK, Failure};
 use crate::config::{Layout, query_program};
-use crate::fault::Probe;
 use crate::ids::ProgramId;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 use crate::snapshot::{Snapshot, columns_query};
 use crate::time::SECOND;
 
-/// Runs the user's checks, or whatever the recipe asks for instead.
-pub(super) fn check_or_probe(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Halt> {
-    match &run.recipe.probe {
-        Probe::Nothing => return check_all(run),
-        Probe::Query(database, sql) => return expect_no_rows(run, *database, sql),
-        Probe::Snapshot if run.environment.mode.is_quick => return check_all(run),
-        Probe::Snapshot => check_all(run)?,
-        Probe::Learn => {}
-    }
+/// Takes the snapshot at the end of a run. Nothing may run afterwards.
+pub(super) fn final_snapshot(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) {
     // The snapshot leaves no trace in the report.
     let (now, calls, entries) =
         (run.world.record.now, run.world.record.calls.len(), run.world.record.entries.len());
@@ -30,7 +22,6 @@ pub(super) fn check_or_probe(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -
     run.world.record.entries.truncate(entries);
     run.world.record.logs.retain(|host, _| Some(*host) != run.system.operator);
     (run.world.record.now, run.world.warnings) = (now, warnings);
-    Ok(())
 }
 
 /// A database that cannot be read is left out.
@@ -47,7 +38,11 @@ pub(super) fn take_snapshot(run: &mut Run<'_>) -> Snapshot {
     snapshot
 }
 
-fn expect_no_rows(run: &mut Run<'_>, database: ProgramId, sql: &str) -> Result<(), Halt> {
+pub(super) fn expect_no_rows(
+    run: &mut Run<'_>,
+    database: ProgramId,
+    sql: &str,
+) -> Result<(), Halt> {
     let count = if run.environment.mode.is_quick { 1 } else { 3 };
     let mut waits = [WITHIN_QUICK, 60 * SECOND, WITHIN_SIMULATED].into_iter().take(count);
     while let Some(rows) = query(run, database, sql, Layout::Rows).and_then(|it| check::rows(&it)) {

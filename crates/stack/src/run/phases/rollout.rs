@@ -1,18 +1,21 @@
 //! Carries out the steps under `[deploy]` while the clients send requests.
 //!
-//! A step runs its migration and then replaces instances one at a time. Traffic continues for a
-//! while after every change, so that each combination of schema and versions is tested.
+//! A step runs its migration and then replaces instances one at a time. After every change,
+//! traffic continues until each kind of call has worked with that mix of schema and versions.
 //!
 //! The whole deploy is one fault, and its steps are not stored in the recipe. A saved run can
 //! therefore test a fix that splits one step into several.
 
 use splitbrain_core::DiskLoss;
 
+use crate::check::Failure;
 use crate::check::deploy::Replacement;
+use crate::check::deploy_coverage::{self, Missing};
 use crate::config::DeployStep;
 use crate::fault::Trigger;
-use crate::ids::{FaultId, HostId};
-use crate::record::{DeployEvent, Effect, EntryKind};
+use crate::ids::{CallId, FaultId, HostId};
+use crate::protocol::CallClass;
+use crate::record::{DeployEvent, Effect, EntryKind, Position};
 use crate::run::components::Deploy;
 use crate::run::coordinator::{POLL_INTERVAL, Run};
 use crate::run::result::Halt;
@@ -25,6 +28,8 @@ const DRAIN_MAX: u64 = 10 * SECOND;
 /// Slow clients get extra time to send this many requests after each change.
 const SOAK_REQUESTS: u32 = 6;
 const SOAK_EXTRA: u64 = 5 * SECOND;
+/// How long a test suite may take to send each of its requests.
+const SUITE_MAX: u64 = 60 * SECOND;
 
 pub(super) fn deploy(run: &mut Run<'_>, fault: FaultId) -> Result<(), Halt> {
     let steps = &run.system.deploy;
@@ -39,12 +44,38 @@ pub(super) fn deploy(run: &mut Run<'_>, fault: FaultId) -> Result<(), Halt> {
         let outcome = apply_step(run, step);
         let failures = run.deploy.finish_step(&mut run.world, run.recipe, step);
         outcome?;
-        if let Some(failure) = failures.into_iter().find(|it| !run.checks.is_muted(None, it.id())) {
-            return Err(failure.into());
-        }
+        fail_with(run, failures)?;
     }
     run.faults.end(&mut run.world, fault);
     Ok(())
+}
+
+fn fail_with(run: &Run<'_>, failures: impl IntoIterator<Item = Failure>) -> Result<(), Halt> {
+    failures
+        .into_iter()
+        .find(|it| !run.checks.is_muted(None, it.id()))
+        .map_or(Ok(()), |it| Err(it.into()))
+}
+
+/// Adds the requests since the end of the deploy to its last step.
+pub(super) fn reassess(run: &mut Run<'_>) -> Result<(), Halt> {
+    let Some(step) = last_step(run) else { return Ok(()) };
+    await_responses(run)?;
+    run.world.record.deploy.pop();
+    let failures = run.deploy.finish_step(&mut run.world, run.recipe, step);
+    fail_with(run, failures)
+}
+
+/// Gives the new version time to crash, which is cheap once the clients have stopped.
+pub(super) fn watch_for_crashes(run: &mut Run<'_>) -> Result<(), Halt> {
+    let Some(step) = last_step(run) else { return Ok(()) };
+    run.advance(if run.environment.is_real { SOAK_EXTRA } else { run.system.recovery })?;
+    fail_with(run, run.deploy.step(&run.world, run.recipe, step).crash())
+}
+
+fn last_step<'a>(run: &Run<'a>) -> Option<&'a DeployStep> {
+    let has_ended = !run.world.record.deploy.is_empty();
+    run.system.deploy.last().filter(|_| has_ended && run.recipe.behavior().deploy_awaits_calls)
 }
 
 fn apply_step(run: &mut Run<'_>, step: &DeployStep) -> Result<(), Halt> {
@@ -158,8 +189,72 @@ fn restart(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
 
 fn soak(run: &mut Run<'_>, step: &DeployStep) -> Result<(), Halt> {
     let enough = run.clients.requests() + SOAK_REQUESTS;
+    let (start, since) = (run.world.now(), run.world.record.position());
     serve_until(run, step.soak, |_| false)?;
-    serve_until(run, SOAK_EXTRA, |run| run.clients.requests() >= enough || !run.world.has_clients())
+    serve_until(run, SOAK_EXTRA, |run| {
+        run.clients.requests() >= enough || !run.world.has_clients()
+    })?;
+    if !run.recipe.behavior().deploy_awaits_calls {
+        return Ok(());
+    }
+    await_calls(run, step, start, since)?;
+    await_responses(run)
+}
+
+/// Waits until every kind of call has succeeded since a change, or the step has failed.
+fn await_calls(
+    run: &mut Run<'_>,
+    step: &DeployStep,
+    start: u64,
+    since: Position,
+) -> Result<(), Halt> {
+    let suites = run.world.clients().filter(|it| run.system.program(*it).repeats);
+    let suites = Vec::from_iter(suites.map(|it| (it, run.world.hosts[it].boots)));
+    let briefly = SOAK_EXTRA.max(2 * run.system.time);
+    loop {
+        let waited = run.world.now() - start;
+        let is_mid_suite =
+            suites.iter().any(|&(host, boots)| run.world.hosts[host].boots < boots + 2);
+        let missing = deploy_coverage::missing(run.system, run.recipe, &run.world.record, since);
+        let is_awaited = |it: &Missing<'_>| {
+            // The shrinker leaves out clients, whose requests will never come.
+            let limit = if it.is_required && run.recipe.request_limits.is_empty() {
+                run.system.recovery
+            } else {
+                briefly
+            };
+            it.may_come
+                && !run.deploy.has_missed(it)
+                && (waited < limit || is_mid_suite && waited < SUITE_MAX)
+        };
+        let has_failed = || !run.deploy.step(&run.world, run.recipe, step).assess().1.is_empty();
+        if !run.world.has_clients() || !missing.iter().any(is_awaited) || has_failed() {
+            run.deploy.on_soaked(&missing);
+            return Ok(());
+        }
+        serve_until(run, (waited / 8).max(2 * POLL_INTERVAL), |_| false)?;
+    }
+}
+
+/// Waits for the requests that are in flight. Those that get no response count as failed.
+fn await_responses(run: &mut Run<'_>) -> Result<(), Halt> {
+    let is_open = |run: &Run<'_>, id: &CallId| {
+        let call = &run.world.record.calls[*id];
+        call.ended.is_none()
+            && run.world.hosts[call.from].is_running
+            && run.world.calls.made_by(call.from).binary_search(id).is_ok()
+            && !call.is_blocking
+            && call.class > CallClass::Opaque
+            && !run.recipe.long_polls.contains(&call.kind.name(run.system))
+    };
+    let calls = run.world.clients().flat_map(|it| run.world.calls.made_by(it));
+    let mut open = Vec::from_iter(
+        calls.filter(|it| is_open(run, it) && !run.deploy.hung.contains(it)).copied(),
+    );
+    serve_until(run, run.system.recovery, |run| !open.iter().any(|it| is_open(run, it)))?;
+    open.retain(|it| is_open(run, it));
+    run.deploy.hung.extend(open);
+    Ok(())
 }
 
 /// Like `poll`, but runs the checks once more when the timeout expires.

@@ -22,6 +22,7 @@ pub(crate) struct SetupResult {
     pub(crate) duration: u64,
     pub(crate) warnings: Vec<String>,
     pub(crate) logs: LogFiles,
+    pub(crate) called_stubs: Vec<ProgramId>,
 }
 
 /// Runs the setup and saves the disks.
@@ -40,8 +41,9 @@ pub(crate) fn set_up(
     let bypassed = run.world.warnings.iter().filter(|it| matches!(it.0, Warning::Bypassed(_)));
     warnings.extend(bypassed.map(|it| it.1.clone()));
     warnings.iter_mut().for_each(|it| run.world.record.secrets.hide(it));
+    let called_stubs = run.world.record.called_stubs(run.system);
     warm_up(&mut run)?;
-    Ok(SetupResult { duration, warnings, logs })
+    Ok(SetupResult { duration, warnings, logs, called_stubs })
 }
 
 fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {

@@ -41,10 +41,14 @@ pub(super) fn stop_clients(run: &mut Run<'_>) -> Result<(), Halt> {
         };
         run.until(timeout, |run| run.world.clients().all(|host| is_idle(run, host)))?;
     }
+    kill_clients(run);
+    Ok(())
+}
+
+pub(super) fn kill_clients(run: &mut Run<'_>) {
     for host in Vec::from_iter(run.world.clients()) {
         run.world.kill(host, DiskLoss::KeepAll);
     }
-    Ok(())
 }
 
 /// Lets each repeated client finish twice without faults. This reveals all the calls of a test
@@ -57,7 +61,20 @@ pub(super) fn run_first_repetitions(run: &mut Run<'_>) -> Result<(), Halt> {
     }
     run.until(FIRST_REPETITIONS_MAX, |run| unfinished(run).is_none())?;
     let seconds = ((run.world.now() - run.world.record.begin) / 2).div_ceil(SECOND);
+    let is_idle = |host| {
+        run.world
+            .calls_of(host)
+            .all(|it| it.ended.is_some_and(|end| end + FIRST_REPETITIONS_MAX / 2 < run.world.now()))
+    };
     let text = match unfinished(run) {
+        Some(host) if run.world.hosts[host].boots == 1 && is_idle(host) => {
+            let text = format!(
+                "{} stopped sending requests, but never exited, so its tests have no result",
+                run.system.name(host)
+            );
+            run.world.warn(Warning::Hung(run.system.hosts[host].program), text);
+            return Ok(());
+        }
         Some(host) => format!(
             "{} did not finish twice within {}, so some of its tests may never run. Select fewer tests, or remove `repeat` if it loops by itself",
             run.system.program(host).name,

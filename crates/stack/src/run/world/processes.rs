@@ -111,7 +111,8 @@ impl World<'_> {
     }
 
     pub(crate) fn wake(&mut self, host: HostId) {
-        if self.hosts[host].paused_until.take().is_some() {
+        if let Some(start) = self.hosts[host].paused_until.take() {
+            self.record.suspensions.entry(host).or_default().push(start..self.backend.now());
             self.backend.signal(host, Signal::Wake);
         }
     }

@@ -1,7 +1,7 @@
-//! Decides whether a client that failed found a bug, or was only hit by an injected fault.
+//! How recipes up to version 4 decide from a client's output whether a fault made it fail.
 //!
-//! A test suite continues after a failed test and exits with 1 much later. But a client that
-//! handles faults and then fails an assertion has found a bug.
+//! This determines whether the client is repeated, so those recipes need it to keep their digests.
+//! New runs use `check/client_failure.rs` instead.
 
 #[cfg(test)]
 mod tests;

@@ -36,7 +36,15 @@ pub(super) fn hit_call(
         FaultKind::TruncatedResponse => truncate(world, to),
         FaultKind::Http429 | FaultKind::Http503 if !call.is_http1() => return None,
         FaultKind::Http429 => reject(world, connection, "429 Too Many Requests")?,
-        FaultKind::Http503 => reject(world, connection, "503 Service Unavailable")?,
+        FaultKind::Http503 => {
+            let status = match fault.status {
+                None | Some(503) => "503 Service Unavailable",
+                Some(502) => "502 Bad Gateway",
+                Some(504) => "504 Gateway Timeout",
+                Some(_) => "500 Internal Server Error",
+            };
+            reject(world, connection, status)?
+        }
         FaultKind::Blackhole => {
             world.drop_last(to);
             world.network.silence(connection);

@@ -1,6 +1,6 @@
 //! Which run counts once a failure to recover has been compared with a control run.
 
-use super::with_control;
+use super::control::with_control;
 use crate::check::{Failure, NO_PROGRESS, Unrecovered};
 use crate::config::parse;
 use crate::fault::Recipe;

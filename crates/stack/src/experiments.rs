@@ -1,0 +1,33 @@
+//! Decides what a run's result means by comparing it with further runs.
+//!
+//! `control` asks whether the same thing happens without faults, `clients` asks why a client
+//! failed, and `early_stops` asks whether later requests covered up some damage.
+
+mod clients;
+mod control;
+#[cfg(test)]
+mod control_tests;
+mod early_stops;
+
+pub(crate) use clients::explain_failures;
+pub(crate) use early_stops::EarlyStops;
+
+use crate::config::System;
+use crate::fault::Recipe;
+use crate::run::{Experiment, Halt, RunResult};
+
+/// Carries out the runs of an experiment.
+#[derive(Clone, Copy)]
+pub(crate) struct Lab<'a> {
+    pub(crate) system: &'a System,
+    pub(crate) is_real: bool,
+    pub(crate) execute: &'a dyn Fn(&Recipe, Experiment) -> Result<RunResult, Halt>,
+}
+
+impl Lab<'_> {
+    /// Runs a recipe, and every experiment that its result calls for.
+    pub(crate) fn run(self, recipe: &Recipe) -> Result<RunResult, Halt> {
+        let result = control::with_control(self.system, recipe, &|it| explain_failures(self, it))?;
+        clients::explain_leftovers(self, result)
+    }
+}

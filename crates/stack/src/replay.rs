@@ -1,0 +1,166 @@
+//! Decides whether a bug is gone. Nothing here performs I/O.
+//!
+//! A shrunk run is only just large enough to fail, so almost any change can make it pass. If it
+//! does pass, the same faults are therefore tried in wider runs.
+
+use std::collections::BTreeSet;
+
+use splitbrain_check::show::visible::listed;
+
+use crate::check::baseline;
+use crate::check::series::{self, Attempt, Source};
+use crate::config::System;
+use crate::experiments::{Lab, explain_failures};
+use crate::fault::{FaultKind, Recipe};
+use crate::findings::accepted;
+use crate::obligations::Subject;
+use crate::report::{Summary, Verdict};
+use crate::run::{Halt, RunResult, SetupResult};
+use crate::search::culprits;
+use crate::time::{MS, SECOND};
+
+const STRETCH: u64 = 4;
+/// No fault is stretched beyond the longest outage of the search.
+const FAULT_MAX: u64 = 150 * SECOND;
+const OTHER_SEEDS: u64 = 3;
+
+/// Runs a saved recipe. It has been compared with a control run before, but a fix may have
+/// removed the call that now seems to be stuck.
+pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
+    let result = explain_failures(lab, recipe)?;
+    let names = result.failure.iter().flat_map(|it| &it.unrecovered).flat_map(|it| &it.names);
+    let made = BTreeSet::from_iter(result.record.calls.iter().map(|it| it.kind.name(lab.system)));
+    let is_gone = names.into_iter().any(|it| !made.contains(it));
+    if (is_gone || result.questions_deploy() || !result.kept_failing.is_empty())
+        && !recipe.faults.is_empty()
+    {
+        lab.run(recipe)
+    } else {
+        Ok(result)
+    }
+}
+
+/// `exact` is the replay of the saved recipe, which has passed.
+pub(crate) fn widen<'a>(
+    system: &'a System,
+    lab: Lab<'_>,
+    setup: &SetupResult,
+    exact: RunResult,
+) -> Result<Verdict<'a>, Halt> {
+    let (saved, mut summary) = (&exact.recipe, Summary::new(system, false, setup));
+    // The latest version redacts more, which must not rename the calls that the faults target.
+    let is_renamed = saved.faults.iter().any(|fault| {
+        let mut name = fault.location().to_owned();
+        system.secrets.hide(&mut name);
+        name != fault.location()
+    });
+    let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
+    wide.request_limits.clear();
+    let calm = run(lab, Recipe { seed: 0, stalls: false, ..wide.without_faults() })?;
+    if calm.failure.is_some() {
+        return Ok(failed(system, calm, "without faults"));
+    }
+    let mut validation = baseline::validate(system, &calm.record);
+    if validation.problems.is_empty() {
+        validation.problems.extend(regression(system, saved, &calm));
+    }
+    summary.add_baseline(&calm, validation);
+    // The fix may have changed which calls the services make.
+    baseline::expect(system, &calm.record, &mut wide);
+    let (mut tried, mut has_fired) = (vec!["as saved", "without faults"], false);
+    let mut doubtful = summary.should_stop().then_some(calm);
+    if saved.request_limits.is_empty() {
+        has_fired = exact.fired.is_superset(&saved.fired);
+    }
+    summary.add_replayed(&exact);
+    for (how, recipe) in variants(system, saved, &wide) {
+        if doubtful.is_some() {
+            break;
+        }
+        let result = run(lab, recipe)?;
+        if result.failure.is_some() {
+            return Ok(failed(system, result, how));
+        }
+        has_fired |= result.fired.is_superset(&saved.fired);
+        doubtful = summary.add(&result).then_some(result);
+        tried.push(how);
+    }
+    tried.dedup();
+    let mut verdict = summary.replay_verdict(saved);
+    if !has_fired && doubtful.is_none() {
+        verdict.obligations.doubt(Subject::AnyFault, Summary::NOT_INJECTED.into());
+    }
+    verdict.rows.insert(0, ("replayed", listed(&tried)));
+    verdict.attach(doubtful.unwrap_or(exact));
+    Ok(verdict)
+}
+
+fn variants(system: &System, saved: &Recipe, wide: &Recipe) -> Vec<(&'static str, Recipe)> {
+    let (mut longer, limit) = (wide.clone(), system.fault_limit.unwrap_or(FAULT_MAX) / MS);
+    for fault in &mut longer.faults {
+        // The shrinker prefers an instant reset, after which a retry comes sooner than it might.
+        let is_loss = matches!(fault.kind, FaultKind::LostResponse | FaultKind::Reset);
+        let least = if is_loss && !wide.is_long() { system.longest_fault / MS } else { 0 };
+        fault.duration_ms =
+            (fault.duration_ms * STRETCH).max(least).min(limit).max(fault.duration_ms);
+    }
+    let mut all = Vec::new();
+    all.extend((!saved.request_limits.is_empty()).then(|| ("with all requests", wide.clone())));
+    all.extend((longer != *wide).then_some(("with longer faults", longer)));
+    // A deploy or a long run already has many chances to fail, and costs as much as several runs.
+    let count = if wide.deploy().is_some() || wide.is_long() { 1 } else { OTHER_SEEDS };
+    all.extend((1..=count).map(|offset| {
+        let (seed, stalls) = (wide.seed.wrapping_add(offset), offset % 2 == 1);
+        let mut recipe = Recipe { seed, stalls, ..wide.clone() };
+        // The shrinker moves a fault to the first call, which a fix may treat specially.
+        if let Some(nth) =
+            recipe.faults.iter_mut().find_map(|it| it.nth_mut()).filter(|_| offset > 1)
+        {
+            *nth = nth.saturating_add(if stalls { 7 } else { 2 });
+        }
+        ("with different timing", recipe)
+    }));
+    all
+}
+
+/// Runs a recipe, and looks past the findings that the file accepts.
+fn run(lab: Lab<'_>, mut recipe: Recipe) -> Result<RunResult, Halt> {
+    loop {
+        let result = lab.run(&recipe)?;
+        let kind = result.failure.as_ref().map(|it| it.kind(lab.system));
+        let kind =
+            kind.filter(|it| accepted(lab.system, it, &culprits(lab.system, &result)).is_some());
+        if !kind.is_some_and(|it| recipe.muted.insert(it)) {
+            return Ok(result);
+        }
+    }
+}
+
+fn failed<'a>(system: &'a System, mut result: RunResult, how: &str) -> Verdict<'a> {
+    let note = format!("the saved run passes now, but it fails {how}");
+    result.failure.iter_mut().for_each(|it| it.notes.push(note.clone()));
+    let mut verdict = Summary::of_replay(system, result);
+    verdict.rows.insert(0, ("replayed", how.into()));
+    verdict
+}
+
+/// A request that used to work without faults, and no longer does.
+fn regression(system: &System, saved: &Recipe, calm: &RunResult) -> Option<String> {
+    let mut all = series::all(system, &calm.record);
+    all.retain(|it| it.source == Source::ClientRequest && !it.is_long_poll(system, &calm.record));
+    all.iter().filter(|it| it.is_work()).find_map(|series| {
+        let is_mostly_rejected = series.successes().count() * 4 < series.attempts.len();
+        let is_new = |it: &&Attempt| match saved.expected.get(&series.name) {
+            Some(old) => old.always_succeeded && (it.has_failed() || is_mostly_rejected),
+            // If the fault-free run failed, nothing was learned from it.
+            None => it.outcome.is_none() && !series.is_opaque(),
+        };
+        let mut attempts =
+            series.attempts.iter().filter(|it| it.end.is_some() && !it.has_succeeded());
+        let call = attempts.find(is_new)?.call_in(&calm.record)?;
+        let (label, got) = (series.label(), call.result_text());
+        let mut text = format!("with no faults injected, {label} now gets {got}");
+        calm.record.secrets.hide(&mut text);
+        Some(text)
+    })
+}
