@@ -33,7 +33,10 @@ pub(crate) struct Behavior {
 
 impl Recipe {
     pub(crate) const fn behavior(&self) -> Behavior {
-        Behavior::of(self.version)
+        let mut behavior = Behavior::of(self.version);
+        // A scenario has no fault-free run to compare with, or to reveal its long polls.
+        behavior.deploy_awaits_calls &= !self.ends_with_clients;
+        behavior
     }
 
     /// The same recipe in the latest version, unless that would give its calls different names.
