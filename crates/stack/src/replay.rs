@@ -144,7 +144,7 @@ fn failed<'a>(system: &'a System, mut result: RunResult, how: &str) -> Verdict<'
     verdict
 }
 
-/// A request that used to work without faults, and no longer does.
+/// A request that fails without faults, although the saved recipe expects it to work.
 fn regression(system: &System, saved: &Recipe, calm: &RunResult) -> Option<String> {
     let mut all = series::all(system, &calm.record);
     all.retain(|it| it.source == Source::ClientRequest && !it.is_long_poll(system, &calm.record));
