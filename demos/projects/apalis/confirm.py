@@ -9,6 +9,8 @@ from loopback import FAULT, App, Redis, start, verdict
 shop = Deployment(Redis())
 start("apalis-app worker", REDIS_URL=shop.db.url)
 app = App("apalis-app --gifts")
+# On a busy machine, a cold push can time out even without a fault.
+app.order("warm-up")
 shop.ship(app, "first")
 
 if FAULT:
