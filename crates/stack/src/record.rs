@@ -266,7 +266,7 @@ impl Record {
             .filter(|it| it.class > CallClass::Control && system.role(it.from) != Role::Check);
         calls.map(move |call| {
             let mut resource = call.resource.clone();
-            resource.name_mut().into_iter().for_each(|it| self.secrets.hide(it));
+            resource.name_mut().into_iter().for_each(|it| self.secrets.hide_in_call_name(it));
             Sample { seed, server: system.programs[call.kind.to].name.clone(), resource }
         })
     }
@@ -277,7 +277,7 @@ impl Record {
         for call in self.calls.iter_mut().filter(|it| it.class > CallClass::Control) {
             let mut resource =
                 patterns.apply(&system.programs[call.kind.to].name, &call.resource, SEGMENTS);
-            resource.name_mut().into_iter().for_each(|it| self.secrets.hide(it));
+            resource.name_mut().into_iter().for_each(|it| self.secrets.hide_in_call_name(it));
             has_changed |= resource != call.kind.signature.resource;
             call.kind.signature.resource = resource;
         }

@@ -10,7 +10,7 @@ mod scan;
 mod tests;
 mod variables;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Included, Unbounded};
 use std::ops::Range;
 
@@ -27,6 +27,8 @@ pub(crate) struct Secrets {
     known: BTreeSet<String>,
     /// Which pairs of bytes start a known secret. This rules out most positions without a lookup.
     starts: Vec<bool>,
+    /// For a value that may just be the name of a Redis key, its variable, such as `$QUEUE_KEY`.
+    labels: BTreeMap<String, String>,
 }
 
 /// The values that a text names as passwords, not counting tokens and keys.
@@ -63,10 +65,14 @@ impl Secrets {
     /// Remembers an environment variable's value, if it is secret.
     pub(crate) fn add_variable(&mut self, name: &str, value: &str) {
         variables::secret_parts(name, value).into_iter().for_each(|it| self.add(it));
+        if secrecy(name) == Secrecy::None && self.known.contains(value) {
+            self.labels.entry(value.into()).or_insert_with(|| format!("${name}"));
+        }
     }
 
     pub(crate) fn extend(&mut self, other: &Self) {
         other.known.iter().for_each(|it| self.insert(it.clone()));
+        self.labels.extend(other.labels.clone());
     }
 
     fn insert(&mut self, value: String) {
@@ -87,6 +93,15 @@ impl Secrets {
 
     /// Redacts the secrets that a text names, and all known ones.
     pub(crate) fn hide(&self, text: &mut String) {
+        self.replace(text, &BTreeMap::new());
+    }
+
+    /// Like `hide`, but keeps calls to different keys apart, because verdicts depend on that.
+    pub(crate) fn hide_in_call_name(&self, name: &mut String) {
+        self.replace(name, &self.labels);
+    }
+
+    fn replace(&self, text: &mut String, labels: &BTreeMap<String, String>) {
         let mut ranges = Vec::from_iter(scan::find(text).into_iter().map(|it| it.range));
         self.find_known(text, &mut ranges);
         if ranges.is_empty() {
@@ -96,7 +111,8 @@ impl Secrets {
         let (mut redacted, mut end) = (String::new(), 0);
         for range in ranges {
             if range.start >= end {
-                redacted.extend([&text[end..range.start], HIDDEN]);
+                let label = labels.get(&text[range.clone()]).map_or(HIDDEN, String::as_str);
+                redacted.extend([&text[end..range.start], label]);
             }
             end = end.max(range.end);
         }

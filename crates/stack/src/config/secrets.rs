@@ -31,9 +31,10 @@ pub(super) fn collect(system: &mut System, text: &str) {
     }
     // These are compared with the names of calls, which are redacted.
     let locations = system.accepted.iter_mut().map(|it| &mut it.at);
-    for names in locations.chain([&mut system.long_polls]) {
+    let removed = system.deploy.iter_mut().map(|it| &mut it.removes);
+    for names in locations.chain(removed).chain([&mut system.long_polls]) {
         for mut name in names.clone() {
-            secrets.hide(&mut name);
+            secrets.hide_in_call_name(&mut name);
             names.extend(Some(name).filter(|it| !names.contains(it)));
         }
     }

@@ -377,7 +377,7 @@ impl<'a> CallTracker<'a> {
             (signature.resource, &self.system.programs[programs[side.peer()]].name);
         signature.resource = self.patterns.apply(server, &resource, self.behavior.name_segments);
         if let Some(name) = signature.resource.name_mut() {
-            record.secrets.hide(name);
+            record.secrets.hide_in_call_name(name);
         }
 
         let id = record.calls.push_and_get_key(Call {
