@@ -48,11 +48,16 @@ fn script(status: fn(&World) -> u16) -> Script {
 
 #[track_caller]
 fn check(extra: &[&str], status: fn(&World) -> u16, expected: &str) {
+    check_script(extra, &|| script(status), expected);
+}
+
+#[track_caller]
+fn check_script(extra: &[&str], script: &(dyn Fn() -> Script + Sync), expected: &str) {
     let system = parse(&format!("{FILE}{}", extra.concat())).unwrap();
     let pipeline = Pipeline {
         system: &system,
         options: &Options { kinds: Some(vec![FaultKind::Deploy]), ..options(0..2) },
-        execute: &|recipe, mode, _| execute_in(mode, &system, script(status), recipe),
+        execute: &|recipe, mode, _| execute_in(mode, &system, script(), recipe),
         is_out_of_time: &|| false,
         progress: &|_| {},
     };
@@ -120,5 +125,24 @@ fn an_invalid_step_is_explained() {
     ] {
         let error = parse(&format!("{FILE}{line}")).unwrap_err();
         assert!(error.contains(expected), "{line}: {error}");
+    }
+}
+
+#[test]
+fn a_call_may_only_stop_once_a_step_removes_it() {
+    let script = || -> Script {
+        Box::new(|io, name, input| match (name, input) {
+            ("worker", Input::Start) if io.variables.contains_key("NEW") => {}
+            ("worker" | "client", Input::Start | Input::Timer) => io.request("app", "POST /rows"),
+            (_, Input::Response(_)) => io.set_timer(50 * MS),
+            (_, Input::Request(connection, _)) => io.respond(connection, 200),
+            ("migrate-v2", _) => io.exit(0),
+            _ => {}
+        })
+    };
+    let first = "machines.worker = 'x {app}'\ndeploy.v1.rollout.worker.env.NEW = '1'\n";
+    for (step, expected) in [("v1", "2 runs passed"), ("v2", "never succeeded again")] {
+        let removes = format!("deploy.{step}.removes = ['worker -> app: POST /rows']");
+        check_script(&[first, MIGRATE, &removes], &script, expected);
     }
 }

@@ -215,7 +215,8 @@ fn await_calls(
         let waited = run.world.now() - start;
         let is_mid_suite =
             suites.iter().any(|&(host, boots)| run.world.hosts[host].boots < boots + 2);
-        let missing = deploy_coverage::missing(run.system, run.recipe, &run.world.record, since);
+        let missing =
+            deploy_coverage::missing(run.system, run.recipe, &run.world.record, step, since);
         let is_awaited = |it: &Missing<'_>| {
             // The shrinker leaves out clients, whose requests will never come.
             let limit = if it.is_required && run.recipe.request_limits.is_empty() {
