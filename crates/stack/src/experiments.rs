@@ -1,16 +1,16 @@
 //! Decides what a run's result means by comparing it with further runs.
 //!
 //! `control` asks whether the same thing happens without faults, `clients` asks why a client
-//! failed, and `early_stops` asks whether later requests covered up some damage.
+//! failed, and `follow_ups` asks whether the rest of a run covered up some damage.
 
 mod clients;
 mod control;
 #[cfg(test)]
 mod control_tests;
-mod early_stops;
+mod follow_ups;
 
 pub(crate) use clients::explain_failures;
-pub(crate) use early_stops::EarlyStops;
+pub(crate) use follow_ups::FollowUps;
 
 use crate::config::System;
 use crate::fault::Recipe;

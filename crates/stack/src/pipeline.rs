@@ -10,7 +10,7 @@ use splitbrain_core::Validity;
 
 use crate::check::{CHECK, baseline};
 use crate::config::System;
-use crate::experiments::{EarlyStops, Lab, explain_failures};
+use crate::experiments::{FollowUps, Lab, explain_failures};
 use crate::fault::{Fault, Probe, Recipe};
 use crate::findings::{Findings, Group, accepted, other_findings};
 use crate::options::Options;
@@ -60,7 +60,7 @@ struct Results<'s> {
     /// The smallest run for each group that fails the test.
     examples: Vec<Example>,
     samples: Samples,
-    early_stops: EarlyStops,
+    follow_ups: FollowUps,
     /// The first run that made the test inconclusive.
     doubtful: Option<RunResult>,
 }
@@ -74,7 +74,7 @@ impl<'s> Pipeline<'_, 's> {
             findings: Findings::default(),
             examples: Vec::new(),
             samples: Samples::default(),
-            early_stops: EarlyStops::default(),
+            follow_ups: FollowUps::default(),
             doubtful: None,
         };
         let last = self.search(fixed, &mut results);
@@ -123,7 +123,7 @@ impl<'s> Pipeline<'_, 's> {
         }
         let mut sweep = Sweep::new(system, options, &mut first, fixed);
         loop {
-            let Results { summary, findings, examples, samples, early_stops, doubtful } = results;
+            let Results { summary, findings, examples, samples, follow_ups, doubtful } = results;
             let execute = &|recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
                 let execute = &|it: &Recipe, experiment| {
                     execute(it, Mode { experiment, ..Mode::default() }, is_obsolete)
@@ -135,7 +135,7 @@ impl<'s> Pipeline<'_, 's> {
                 summary.coverage = sweep.coverage();
                 summary.possible_faults = sweep.possible_faults();
                 samples.add(system, result);
-                early_stops.add(system, result);
+                follow_ups.add(system, result);
                 if summary.add(result) && result.failure.is_none() {
                     *doubtful = Some(result.clone());
                 }
@@ -149,7 +149,7 @@ impl<'s> Pipeline<'_, 's> {
             })?;
             let failed = match last {
                 Some(last) if last.failure.is_some() => last,
-                last => return self.stop_early(results).map(|()| last.or(Some(first))),
+                last => return self.follow_up(results).map(|()| last.or(Some(first))),
             };
             let recipe = failed.recipe.clone();
             if !self.add_failures(failed, results)? || is_out_of_time() {
@@ -161,9 +161,9 @@ impl<'s> Pipeline<'_, 's> {
         }
     }
 
-    /// Repeats some faults in runs whose clients stop right afterwards.
-    fn stop_early(&self, results: &mut Results<'s>) -> Result<(), Halt> {
-        for recipe in std::mem::take(&mut results.early_stops).recipes((self.is_out_of_time)()) {
+    /// Repeats some faults on their own.
+    fn follow_up(&self, results: &mut Results<'s>) -> Result<(), Halt> {
+        for recipe in std::mem::take(&mut results.follow_ups).recipes((self.is_out_of_time)()) {
             let recipe = results.findings.avoid(&recipe);
             if recipe.faults.is_empty() {
                 continue;

@@ -56,6 +56,8 @@ pub(crate) fn widen<'a>(
     });
     let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
     wide.request_limits.clear();
+    // The search looked past these findings, but a fix may cause them anew.
+    wide.muted.clear();
     let calm = run(lab, Recipe { seed: 0, stalls: false, ..wide.without_faults() })?;
     if calm.failure.is_some() {
         return Ok(failed(system, calm, "without faults"));

@@ -54,6 +54,7 @@ pub fn replay_report(file: &Path, rows: usize, json: bool, stop: &AtomicBool) ->
         |path: &Path, parent| fs::canonicalize(parent).is_ok_and(|it| path.starts_with(it));
     let is_own = fs::canonicalize(&recipe.file)
         .is_ok_and(|it| is_below(&it, ".") && !is_below(&it, runs::RUNS));
+    let original = recipe.file.clone();
     if !(is_recipe && is_own) {
         recipe.file = recipe.file.file_name().unwrap_or_default().into();
     }
@@ -62,6 +63,10 @@ pub fn replay_report(file: &Path, rows: usize, json: bool, stop: &AtomicBool) ->
         recipe.file.is_file(),
         "{config} not found; replay {name} in the directory that contains the test"
     );
+    if is_recipe && recipe.file != original {
+        let original = shown(&original.display().to_string(), 40);
+        write_err(&format!("warning: {original} is not here, so this replay uses ./{config}\n"))?;
+    }
     replay_recipe(&recipe, &Value::Null, rows, json, stop)
 }
 

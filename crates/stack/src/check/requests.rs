@@ -30,7 +30,7 @@ pub(crate) struct Request {
     #[serde(skip)]
     pub(crate) is_repeated: bool,
     #[serde(skip)]
-    is_write: bool,
+    pub(crate) is_write: bool,
     /// Whether it may have had an effect that the traffic does not show.
     #[serde(skip)]
     may_write_unseen: bool,
@@ -138,10 +138,6 @@ impl Request {
 
     /// Whether it leads to a login page, and is neither a signup nor a logout.
     pub(crate) fn is_sent_to_login(&self) -> bool {
-        let mentions = |path: &str, words: &[&str]| {
-            let path = path.to_lowercase().replace(['-', '_'], "");
-            words.iter().any(|it| path.contains(it))
-        };
         self.redirect.as_ref().is_some_and(|it| mentions(it, &["login", "signin"]))
             && !mentions(&self.name, &["logout", "signout", "signup", "register"])
             && !self.stores_input
@@ -175,7 +171,10 @@ impl Request {
         self.is_repeated && (self.wrote_nothing() || self.is_redirected() && self.writes.is_empty())
     }
 
-    pub(crate) fn describe(&self) -> String {
+    /// Names its client if any other of `all` requests has the same name.
+    pub(crate) fn describe(&self, all: &[Self]) -> String {
+        let is_shared = all.iter().any(|it| it.name == self.name && it.client != self.client);
+        let client = if is_shared { format!(" from {}", self.client) } else { String::new() };
         let mut writes = Vec::from_iter(self.writes.iter().take(WRITES_SHOWN).map(String::as_str));
         writes.extend((self.writes.len() > WRITES_SHOWN).then_some("others"));
         let effect = match writes.is_empty() {
@@ -184,6 +183,28 @@ impl Request {
             true if self.is_write => "; no writes seen".into(),
             true => String::new(),
         };
-        format!("{}: {}{effect}", self.name, self.results())
+        format!("{}{client}: {}{effect}", self.name, self.results())
+    }
+}
+
+/// Whether a path has one of these words, with or without a separator in the middle.
+fn mentions(path: &str, words: &[&str]) -> bool {
+    let path = path.to_lowercase();
+    let parts = Vec::from_iter(path.split(|it: char| !it.is_alphanumeric()));
+    words.iter().any(|word| {
+        parts.iter().any(|it| it.starts_with(word) || it.ends_with(word))
+            || parts.windows(2).any(|it| it.concat() == *word)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::mentions;
+
+    #[test]
+    fn a_login_page_is_recognized_by_whole_words() {
+        let is_login = |path| mentions(path, &["login", "signin"]);
+        assert_eq!(["/users/sign_in", "/Account/LogIn", "/wp-login.php"].map(is_login), [true; 3]);
+        assert_eq!(["/blog-index", "/catalog-info", "/design-inbox"].map(is_login), [false; 3]);
     }
 }

@@ -117,7 +117,12 @@ impl Evidence {
                 .iter()
                 .any(|((_, name), kinds)| kinds.contains(kind) && checks_of(system, name) > 0);
             let must_write = !has_writes || named.is_some_and(|(_, id)| !id.is_empty());
-            let problem = if request.always_fails() {
+            // A test may ask for an error page on purpose.
+            let client = &system.programs[kind.from];
+            let may_expect_error = client.builtin.is_none()
+                && !request.is_write
+                && (client.repeats || !request.is_repeated);
+            let problem = if request.always_fails() && !may_expect_error {
                 "always failed, even without faults"
             } else if is_counted || !request.is_redirected() || !request.is_repeated {
                 continue;

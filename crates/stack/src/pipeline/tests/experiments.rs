@@ -105,6 +105,42 @@ fn a_test_that_polls_may_miss_late_work_but_not_lost_work() {
     check(file, FaultKind::Reset, &|| jobs(100_000 * SECOND), 1, "CHECK-FAILED");
 }
 
+#[test]
+fn a_fault_that_interrupts_a_test_does_not_hide_that_its_job_was_lost() {
+    let system = &parse(&format!("machines.db = 'x'{SUITE}")).unwrap();
+    let calls = ["app → db: POST /rows", "suite → app: GET /job"];
+    for (delay, is_lost) in [(60 * SECOND, false), (100_000 * SECOND, true)] {
+        let execute = &|recipe: &Recipe, experiment| {
+            execute_in(Mode { experiment, ..Mode::default() }, system, jobs(delay), recipe)
+        };
+        let run = |it: Recipe| Lab { system, is_real: false, execute }.run(&it).ok().unwrap();
+        let both = run(recipe(calls.map(|it| lost_response(it, 1)).into()));
+        assert!(both.failure.is_none() && both.fired.len() == 2);
+        let mut follow_ups = FollowUps::default();
+        follow_ups.add(system, &both);
+        let failed = follow_ups.recipes(false).map(|it| run(it).failure.is_some());
+        assert_eq!(Vec::from_iter(failed), [is_lost]);
+    }
+}
+
+#[test]
+fn a_client_may_ask_for_an_error_page_but_not_ignore_a_failed_write() {
+    for (first, status, expected) in [("GET /x", 0, "runs passed"), ("POST /x", 2, "always failed")]
+    {
+        let script = &|| -> Script {
+            Box::new(move |io, name, input| match (name, input) {
+                ("client", Input::Start) => io.request("app", first),
+                ("client", _) => io.request("app", "POST /orders"),
+                (_, Input::Request(connection, request)) => {
+                    io.respond(connection, if request == first { 500 } else { 200 });
+                }
+                _ => {}
+            })
+        };
+        check(FILE, FaultKind::Reset, script, status, expected);
+    }
+}
+
 /// Creates and deletes a user. If the user already exists, the service responds with `status`.
 fn fixture(status: u16) -> Script {
     let mut exists = false;
@@ -176,6 +212,9 @@ fn a_replay_passes_only_if_wider_runs_do() {
     // This limit stops the client before its retry.
     let mut saved = recipe(vec![lost_response("client → app: POST /charges/*", 2)]);
     (saved.request_limits, saved.fired) = ([("client".into(), 2)].into(), [0.into()].into());
+    let unlimited = Recipe { request_limits: [].into(), ..saved.clone() };
+    let found = execute(system, wallet(false), &unlimited).ok().unwrap().failure.unwrap();
+    saved.muted.insert(found.kind(system));
     for (is_fixed, hangs_at, status, expected) in [
         (true, u64::MAX, 0, "without faults, with all requests, with longer faults and"),
         (false, u64::MAX, 1, "it fails with all requests"),

@@ -46,7 +46,11 @@ impl<'a> Summary<'a> {
         }
         self.conclude(&mut verdict, has_failed);
         if options.budget.seeds == (0..1) {
-            let listed = verdict.requests.iter().take(LISTED_MAX).map(|it| ("", it.describe()));
+            let listed = verdict
+                .requests
+                .iter()
+                .take(LISTED_MAX)
+                .map(|it| ("", it.describe(&verdict.requests)));
             let more = (verdict.requests.len() > LISTED_MAX)
                 .then(|| ("", "and more; --json lists them all".into()));
             verdict.rows.splice(1..1, listed.chain(more));
@@ -59,7 +63,7 @@ impl<'a> Summary<'a> {
                 .filter(|it| it.0.1.is_suspicious());
             let texts = suspicious
                 .take(SUSPICIOUS_MAX)
-                .map(|it| format!("with no faults injected, {}", it.1.describe()));
+                .map(|it| format!("with no faults injected, {}", it.1.describe(&verdict.requests)));
             verdict.warnings.extend(texts.map(|it| ("remark", it)));
         }
         verdict.warnings.retain(|it| !has_failed || it.0 != NO_TIMEOUT);
