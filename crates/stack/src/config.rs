@@ -21,7 +21,7 @@ mod queries;
 mod read;
 mod regions;
 mod replication;
-mod secrets;
+pub(crate) mod secrets;
 mod stubs;
 mod template;
 #[cfg(test)]

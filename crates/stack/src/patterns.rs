@@ -83,7 +83,7 @@ const fn separator(resource: &Resource) -> Option<char> {
 }
 
 /// The guess without evidence. Version 1 recipes depend on this exact rule.
-fn is_word(segment: &str) -> bool {
+pub(crate) fn is_word(segment: &str) -> bool {
     matches!(segment.as_bytes(), [b'v', b'0'..=b'9'])
         || segment.len() <= 20
             && segment.chars().all(|it| it.is_ascii_alphabetic() || "-_.".contains(it))

@@ -275,9 +275,10 @@ impl Record {
     pub(crate) fn reclassify(&mut self, system: &System, patterns: &Patterns) -> bool {
         let mut has_changed = false;
         for call in self.calls.iter_mut().filter(|it| it.class > CallClass::Control) {
-            let mut resource =
-                patterns.apply(&system.programs[call.kind.to].name, &call.resource, SEGMENTS);
-            resource.name_mut().into_iter().for_each(|it| self.secrets.hide_in_call_name(it));
+            let server = &system.programs[call.kind.to].name;
+            let resource = self
+                .secrets
+                .name_resource(&call.resource, |it| patterns.apply(server, it, SEGMENTS));
             has_changed |= resource != call.kind.signature.resource;
             call.kind.signature.resource = resource;
         }

@@ -18,6 +18,9 @@ pub(crate) use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
 pub(crate) use variables::is_secret_name;
 
+use crate::patterns::is_word;
+use crate::protocol::Resource;
+
 /// Shorter values would match too much other text.
 const LENGTH_MIN: usize = 4;
 const KNOWN_MAX: usize = 20_000;
@@ -27,7 +30,7 @@ pub(crate) struct Secrets {
     known: BTreeSet<String>,
     /// Which pairs of bytes start a known secret. This rules out most positions without a lookup.
     starts: Vec<bool>,
-    /// For a value that may just be the name of a Redis key, its variable, such as `$QUEUE_KEY`.
+    /// For a value that may just be the name of a Redis key, its variable, such as `QUEUE_KEY`.
     labels: BTreeMap<String, String>,
 }
 
@@ -65,8 +68,9 @@ impl Secrets {
     /// Remembers an environment variable's value, if it is secret.
     pub(crate) fn add_variable(&mut self, name: &str, value: &str) {
         variables::secret_parts(name, value).into_iter().for_each(|it| self.add(it));
-        if secrecy(name) == Secrecy::None && self.known.contains(value) {
-            self.labels.entry(value.into()).or_insert_with(|| format!("${name}"));
+        let is_plain = value.split(':').all(is_word);
+        if is_plain && secrecy(name) == Secrecy::None && self.known.contains(value) {
+            self.labels.entry(value.into()).or_insert_with(|| name.into());
         }
     }
 
@@ -99,6 +103,20 @@ impl Secrets {
     /// Like `hide`, but keeps calls to different keys apart, because verdicts depend on that.
     pub(crate) fn hide_in_call_name(&self, name: &mut String) {
         self.replace(name, &self.labels);
+    }
+
+    /// Redacts a resource and applies `generalize`, whose patterns know a key by its label.
+    pub(crate) fn name_resource(
+        &self,
+        resource: &Resource,
+        generalize: impl Fn(&Resource) -> Resource,
+    ) -> Resource {
+        let hide = |mut resource: Resource| {
+            resource.name_mut().into_iter().for_each(|it| self.hide_in_call_name(it));
+            resource
+        };
+        let has_label = self.labels.keys().any(|it| resource.name().contains(it));
+        hide(if has_label { generalize(&hide(resource.clone())) } else { generalize(resource) })
     }
 
     fn replace(&self, text: &mut String, labels: &BTreeMap<String, String>) {

@@ -9,7 +9,7 @@ use crate::secrets::Secrets;
 const INLINE: &str = r#"(?:\b([A-Z][A-Z0-9_]*)"?\s*=\s*\\?["']?|\s(?:-u|--user)[ =]\\?["']?[\w.@-]+:)([^\s"'\\/{$][^\s"'\\]*)"#;
 
 /// `text` is the content of the file.
-pub(super) fn collect(system: &mut System, text: &str) {
+pub(crate) fn collect(system: &mut System, text: &str) {
     let mut secrets = Secrets::default();
     // The names of programs appear all over a report.
     let mut add = |name: &str, value: &str| {

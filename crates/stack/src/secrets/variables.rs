@@ -65,15 +65,6 @@ mod tests {
     use crate::secrets::Secrets;
 
     #[test]
-    fn redacted_keys_keep_different_names() {
-        let (mut secrets, mut name) = (Secrets::default(), "seen-orders:paid-orders".to_owned());
-        secrets.add_variable("SEEN_KEY", "seen-orders");
-        secrets.add_variable("PAID_KEY", "paid-orders");
-        secrets.hide_in_call_name(&mut name);
-        assert_eq!(name, "$SEEN_KEY:$PAID_KEY");
-    }
-
-    #[test]
     fn a_variable_is_secret_because_of_its_name_or_its_value() {
         for (name, value, text, expected) in [
             ("STRIPE_KEY", "sk_test_a1", "use sk_test_a1", "use ***"),

@@ -53,7 +53,8 @@ fn check(extra: &[&str], status: fn(&World) -> u16, expected: &str) {
 
 #[track_caller]
 fn check_script(extra: &[&str], script: &(dyn Fn() -> Script + Sync), expected: &str) {
-    let system = parse(&format!("{FILE}{}", extra.concat())).unwrap();
+    let mut system = parse(&format!("{FILE}{}", extra.concat())).unwrap();
+    crate::config::secrets::collect(&mut system, "");
     let pipeline = Pipeline {
         system: &system,
         options: &Options { kinds: Some(vec![FaultKind::Deploy]), ..options(0..2) },
@@ -145,4 +146,27 @@ fn a_call_may_only_stop_once_a_step_removes_it() {
         let removes = format!("deploy.{step}.removes = ['worker -> app: POST /rows']");
         check_script(&[first, MIGRATE, &removes], &script, expected);
     }
+}
+
+#[test]
+fn a_write_does_not_vouch_for_another_one_whose_key_is_also_redacted() {
+    let script = || -> Script {
+        let mut is_new = false;
+        Box::new(move |io, name, input| match (name, input) {
+            ("worker" | "client", input @ (Input::Start | Input::Timer)) => {
+                is_new |= matches!(input, Input::Start) && io.variables.contains_key("NEW");
+                io.request("app", "POST /seen-orders");
+                if name == "worker" && !is_new {
+                    io.request("app", "POST /paid-orders");
+                }
+                io.set_timer(100 * MS);
+            }
+            (_, Input::Request(connection, _)) => io.respond(connection, 200),
+            _ => {}
+        })
+    };
+    let file = "machines.worker = 'x {app}'
+        env = { SEEN_KEY = 'seen-orders', PAID_KEY = 'paid-orders' }
+        deploy.v1.rollout.worker.env.NEW = '1'";
+    check_script(&[file], &script, "POST /PAID_KEY\" never succeeded again");
 }

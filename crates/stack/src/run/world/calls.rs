@@ -375,10 +375,8 @@ impl<'a> CallTracker<'a> {
         let programs = [self.system.hosts[caller].program, named];
         let (resource, server) =
             (signature.resource, &self.system.programs[programs[side.peer()]].name);
-        signature.resource = self.patterns.apply(server, &resource, self.behavior.name_segments);
-        if let Some(name) = signature.resource.name_mut() {
-            record.secrets.hide_in_call_name(name);
-        }
+        let generalize = |it: &_| self.patterns.apply(server, it, self.behavior.name_segments);
+        signature.resource = record.secrets.name_resource(&resource, generalize);
 
         let id = record.calls.push_and_get_key(Call {
             from,
