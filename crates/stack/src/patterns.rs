@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::Resource;
+use crate::secrets::Secrets;
 
 /// The number of segments that are kept.
 pub(crate) const SEGMENTS: usize = 12;
@@ -63,6 +64,22 @@ impl Patterns {
         resource
     }
 
+    /// Like `apply`, but also redacts. The patterns know a redacted key by its label.
+    pub(crate) fn apply_redacted(
+        &self,
+        server: &str,
+        resource: &Resource,
+        segments: usize,
+        secrets: &Secrets,
+    ) -> Resource {
+        let hide = |mut resource: Resource| {
+            resource.name_mut().into_iter().for_each(|it| secrets.hide_in_call_name(it));
+            resource
+        };
+        let labeled = secrets.has_label_for(resource.name()).then(|| hide(resource.clone()));
+        hide(self.apply(server, labeled.as_ref().unwrap_or(resource), segments))
+    }
+
     fn prefix(&self, server: &str, name: &str, separator: char, segments: usize) -> String {
         let mut prefix = format!("{server} ");
         for segment in name.split(separator).take(segments) {
@@ -83,7 +100,7 @@ const fn separator(resource: &Resource) -> Option<char> {
 }
 
 /// The guess without evidence. Version 1 recipes depend on this exact rule.
-pub(crate) fn is_word(segment: &str) -> bool {
+fn is_word(segment: &str) -> bool {
     matches!(segment.as_bytes(), [b'v', b'0'..=b'9'])
         || segment.len() <= 20
             && segment.chars().all(|it| it.is_ascii_alphabetic() || "-_.".contains(it))

@@ -276,9 +276,7 @@ impl Record {
         let mut has_changed = false;
         for call in self.calls.iter_mut().filter(|it| it.class > CallClass::Control) {
             let server = &system.programs[call.kind.to].name;
-            let resource = self
-                .secrets
-                .name_resource(&call.resource, |it| patterns.apply(server, it, SEGMENTS));
+            let resource = patterns.apply_redacted(server, &call.resource, SEGMENTS, &self.secrets);
             has_changed |= resource != call.kind.signature.resource;
             call.kind.signature.resource = resource;
         }

@@ -18,11 +18,10 @@ pub(crate) use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
 pub(crate) use variables::is_secret_name;
 
-use crate::patterns::is_word;
-use crate::protocol::Resource;
-
 /// Shorter values would match too much other text.
 const LENGTH_MIN: usize = 4;
+/// A longer part of a key looks like an ID, so it needs no label.
+const WORD_MAX: usize = 20;
 const KNOWN_MAX: usize = 20_000;
 
 #[derive(Clone, Default, Debug)]
@@ -68,7 +67,10 @@ impl Secrets {
     /// Remembers an environment variable's value, if it is secret.
     pub(crate) fn add_variable(&mut self, name: &str, value: &str) {
         variables::secret_parts(name, value).into_iter().for_each(|it| self.add(it));
-        let is_plain = value.split(':').all(is_word);
+        let is_plain = value.split(':').all(|word| {
+            word.len() <= WORD_MAX
+                && word.chars().all(|it| it.is_ascii_alphabetic() || "-_.".contains(it))
+        });
         if is_plain && secrecy(name) == Secrecy::None && self.known.contains(value) {
             self.labels.entry(value.into()).or_insert_with(|| name.into());
         }
@@ -105,18 +107,8 @@ impl Secrets {
         self.replace(name, &self.labels);
     }
 
-    /// Redacts a resource and applies `generalize`, whose patterns know a key by its label.
-    pub(crate) fn name_resource(
-        &self,
-        resource: &Resource,
-        generalize: impl Fn(&Resource) -> Resource,
-    ) -> Resource {
-        let hide = |mut resource: Resource| {
-            resource.name_mut().into_iter().for_each(|it| self.hide_in_call_name(it));
-            resource
-        };
-        let has_label = self.labels.keys().any(|it| resource.name().contains(it));
-        hide(if has_label { generalize(&hide(resource.clone())) } else { generalize(resource) })
+    pub(crate) fn has_label_for(&self, name: &str) -> bool {
+        self.labels.keys().any(|it| name.contains(it))
     }
 
     fn replace(&self, text: &mut String, labels: &BTreeMap<String, String>) {

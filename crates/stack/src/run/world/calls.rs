@@ -375,8 +375,12 @@ impl<'a> CallTracker<'a> {
         let programs = [self.system.hosts[caller].program, named];
         let (resource, server) =
             (signature.resource, &self.system.programs[programs[side.peer()]].name);
-        let generalize = |it: &_| self.patterns.apply(server, it, self.behavior.name_segments);
-        signature.resource = record.secrets.name_resource(&resource, generalize);
+        signature.resource = self.patterns.apply_redacted(
+            server,
+            &resource,
+            self.behavior.name_segments,
+            &record.secrets,
+        );
 
         let id = record.calls.push_and_get_key(Call {
             from,
