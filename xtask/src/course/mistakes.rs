@@ -46,9 +46,8 @@ const MISTAKES: [Mistake; 10] = [
     },
     Mistake {
         name: "allocates without end",
-        // It prints, because on a slow machine its silence would end it before its memory does.
-        code: "let mut all = Vec::new();\n\
-               while !echo.is_empty() { all.push(vec![1_u8; 1 << 22]); println!(); }\n\
+        // The handler returns, so a slow machine cannot turn this into a timeout.
+        code: "std::hint::black_box(vec![1_u8; 1 << 20].leak());\n\
                cx.reply(id, Response::EchoOk { echo });",
         status: 3,
         says: &["memory"],
