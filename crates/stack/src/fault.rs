@@ -326,6 +326,9 @@ pub(crate) struct Recipe {
     /// Those that stop working after a while even without faults.
     #[serde(default)]
     pub(crate) short_lived: BTreeSet<String>,
+    /// The tables and keys that the checks read in the fault-free run, if the file has a deploy.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) checked: BTreeSet<String>,
     /// In a fault-free control run, when the faults of the original run ended.
     #[serde(default)]
     pub(crate) control_ms: Option<u64>,
@@ -411,6 +414,9 @@ pub(crate) struct Expected {
     /// Whether it is a request for which a service wrote something.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) causes_writes: bool,
+    /// Whether such a write contained one of its IDs, unlike one that only opens a session.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) stores_input: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) is_write: bool,
 }

@@ -49,6 +49,7 @@ mod runner;
 mod scenario;
 mod search;
 mod secrets;
+mod segment;
 mod snapshot;
 mod suggest;
 #[cfg(test)]

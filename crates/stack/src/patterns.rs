@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::Resource;
 use crate::secrets::Secrets;
+use crate::segment::is_word;
 
 /// The number of segments that are kept.
 pub(crate) const SEGMENTS: usize = 12;
@@ -99,13 +100,6 @@ const fn separator(resource: &Resource) -> Option<char> {
     }
 }
 
-/// The guess without evidence. Version 1 recipes depend on this exact rule.
-fn is_word(segment: &str) -> bool {
-    matches!(segment.as_bytes(), [b'v', b'0'..=b'9'])
-        || segment.len() <= 20
-            && segment.chars().all(|it| it.is_ascii_alphabetic() || "-_.".contains(it))
-}
-
 /// Picks the names from the values after one prefix, each with the seed of its run.
 fn names_among(values: &[(u64, &str)]) -> BTreeSet<String> {
     let (mut uses, mut totals) = (BTreeMap::<&str, Uses>::new(), BTreeMap::<u64, usize>::new());
@@ -174,19 +168,6 @@ mod tests {
         check(&[&"/oauth2 /s3 ".repeat(5)], "/s3", "/s3");
         check(&[&"/user1 /user2 ".repeat(5)], "/user1", "/*");
         check(&[], "/api/v1/users/7/charge", "/api/v1/users/*/charge");
-    }
-
-    #[test]
-    fn without_evidence_only_short_words_and_versions_are_names() {
-        for (segment, expected) in [
-            ("order-items_all.json", true),
-            ("order-items_all.jsonl", false),
-            ("v9", true),
-            ("v10", false),
-            ("s3", false),
-        ] {
-            assert_eq!(is_word(segment), expected, "{segment}");
-        }
     }
 
     #[test]

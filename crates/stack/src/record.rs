@@ -147,6 +147,11 @@ impl Call {
         values(&self.text).chain(self.response.iter().flat_map(|it| values(&it.text)))
     }
 
+    /// Whether it contains one of a request's IDs.
+    pub(crate) fn has_input_of(&self, request: &Self) -> bool {
+        values(&request.text).any(|it| self.text.contains(it))
+    }
+
     pub(crate) fn is_redirect(&self) -> bool {
         self.has_succeeded() && matches!(self.code(), "301" | "302" | "303" | "307" | "308")
     }

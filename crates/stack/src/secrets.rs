@@ -18,10 +18,10 @@ pub(crate) use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
 pub(crate) use variables::is_secret_name;
 
+use crate::segment::is_word;
+
 /// Shorter values would match too much other text.
 const LENGTH_MIN: usize = 4;
-/// A longer part of a key looks like an ID, so it needs no label.
-const WORD_MAX: usize = 20;
 const KNOWN_MAX: usize = 20_000;
 
 #[derive(Clone, Default, Debug)]
@@ -67,10 +67,7 @@ impl Secrets {
     /// Remembers an environment variable's value, if it is secret.
     pub(crate) fn add_variable(&mut self, name: &str, value: &str) {
         variables::secret_parts(name, value).into_iter().for_each(|it| self.add(it));
-        let is_plain = value.split(':').all(|word| {
-            word.len() <= WORD_MAX
-                && word.chars().all(|it| it.is_ascii_alphabetic() || "-_.".contains(it))
-        });
+        let is_plain = value.split(':').all(is_word);
         if is_plain && secrecy(name) == Secrecy::None && self.known.contains(value) {
             self.labels.entry(value.into()).or_insert_with(|| name.into());
         }

@@ -220,6 +220,7 @@ fn idle_clients(system: &System, record: &Record) -> Validation {
 pub(crate) fn expect(system: &System, record: &Record, recipe: &mut Recipe) {
     let all = series::all(system, record);
     recipe.expected = expectations(system, &all);
+    recipe.checked = deploy_coverage::checked(system, record);
     let writers = deploy_coverage::writers(system, record, Position::default());
     let warm = series::requests(system, record).next().map_or(0, |it| it.sent) + system.time / 4;
     for series in all.iter().filter(|_| !system.deploy.is_empty()) {
@@ -230,7 +231,8 @@ pub(crate) fn expect(system: &System, record: &Record, recipe: &mut Recipe) {
         let roots =
             series.attempts.iter().filter_map(|it| Some(&record.calls[record.root(it.call?)]));
         let unprompted = roots.filter(|it| system.role(it.from) == Role::Machine).count();
-        expected.causes_writes = writers.contains(&series.name);
+        expected.causes_writes = writers.contains_key(&series.name);
+        expected.stores_input = writers.get(&series.name) == Some(&true);
         expected.codes = series.unusual_codes(record);
         expected.is_late = series.successes().any(|it| it.start > warm);
         expected.recurs =

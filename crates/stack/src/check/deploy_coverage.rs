@@ -1,15 +1,17 @@
 //! Finds the calls of the fault-free run that have not worked since a deploy changed something.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::series::{self, Series};
-use crate::config::{Check, DeployStep, Rule, System};
+use crate::config::{Check, DeployStep, Role, Rule, System};
 use crate::fault::{Expected, Recipe};
 use crate::protocol::{CallClass, Resource};
-use crate::record::{Call, CallKind, Position, Record, values};
+use crate::record::{Call, CallKind, Position, Record};
 
 /// The verbs with which a worker takes a job, which does not show that it can finish one.
 const DEQUEUE: [&str; 4] = ["POP", "LMOVE", "XREAD", "ACK"];
+/// Reads that a metric for a dead-letter queue would also make.
+const SIZE_READS: [&str; 6] = ["LLEN", "SCARD", "ZCARD", "XLEN", "HLEN", "EXISTS"];
 
 /// A kind of call that has not succeeded.
 pub(crate) struct Missing<'a> {
@@ -33,16 +35,15 @@ pub(crate) fn missing<'a>(
     worked.retain(|it| it.is_work() && it.successes().next().is_some());
     // A redirect counts only if the write still happens, there or at a new route.
     let writers = writers(system, record, since);
-    let has_moved = writes(system, record, since).any(|(request, write)| {
-        let is_known = |it: &Call| recipe.expected.contains_key(&it.kind.name(system));
-        // A login page may write too, but only a session.
-        !is_known(request)
-            && (is_known(write) || values(&request.text).any(|it| write.text.contains(it)))
-    });
+    let is_known = |it: &Call| recipe.expected.contains_key(&it.kind.name(system));
+    let moved = writes(system, record, since).filter(|it| !is_known(it.0));
+    let moved = moved.filter(|it| is_known(it.1) || it.1.has_input_of(it.0));
+    let moved = moved.map(|(request, write)| write.has_input_of(request)).max();
     worked.retain(|series| {
-        has_moved
-            || writers.contains(&series.name)
-            || recipe.expected.get(&series.name).is_none_or(|it| !it.causes_writes)
+        // A login page may write too, but only a session.
+        let stores_input = writers.get(&series.name).copied().max(moved);
+        let still_writes = |it: &Expected| stores_input.is_some_and(|now| now || !it.stores_input);
+        recipe.expected.get(&series.name).is_none_or(|it| !it.causes_writes || still_writes(it))
             || !series.successes().filter_map(|it| it.call_in(record)).all(Call::is_redirect)
     });
     let so_far = || system.deploy.iter().take_while(|it| it.name != step.name).chain([step]);
@@ -56,7 +57,9 @@ pub(crate) fn missing<'a>(
         let is_replaced = worked.iter().any(|it| {
             replaces(system, recipe, it, expected)
                 && !(expected.is_write
-                    && it.example.is_some_and(|it| is_dead_end(system, record, &it.kind, name)))
+                    && it
+                        .example
+                        .is_some_and(|it| is_dead_end(system, recipe, record, &it.kind, name)))
         });
         let is_required = expected.recurs && !is_replaced && !recipe.long_polls.contains(name);
         Missing { name, may_come: expected.recurs || expected.is_late, is_required }
@@ -64,9 +67,24 @@ pub(crate) fn missing<'a>(
     missing.collect()
 }
 
-/// The names of the client requests that have made a service write something.
-pub(super) fn writers(system: &System, record: &Record, since: Position) -> BTreeSet<String> {
-    writes(system, record, since).map(|it| it.0.kind.name(system)).collect()
+/// The client requests that have made a service write something, and whether it was their input.
+pub(super) fn writers(system: &System, record: &Record, since: Position) -> BTreeMap<String, bool> {
+    let mut writers = BTreeMap::new();
+    for (request, write) in writes(system, record, since) {
+        *writers.entry(request.kind.name(system)).or_default() |= write.has_input_of(request);
+    }
+    writers
+}
+
+/// The tables and keys that the checks have read.
+pub(super) fn checked(system: &System, record: &Record) -> BTreeSet<String> {
+    let is_relevant = |it: &&Call| !system.deploy.is_empty() && system.role(it.from) == Role::Check;
+    record
+        .calls
+        .iter()
+        .filter(is_relevant)
+        .map(|it| it.kind.signature.resource.name().into())
+        .collect()
 }
 
 /// Pairs of a client request and a write that it caused.
@@ -94,15 +112,27 @@ fn replaces(system: &System, recipe: &Recipe, series: &Series<'_>, old: &Expecte
 
 /// Whether a new write goes to a table, key or queue that nothing else uses. Only a check can tell
 /// that apart from a worker that sends every job to a dead-letter queue.
-fn is_dead_end(system: &System, record: &Record, kind: &CallKind, old_name: &str) -> bool {
+fn is_dead_end(
+    system: &System,
+    recipe: &Recipe,
+    record: &Record,
+    kind: &CallKind,
+    old_name: &str,
+) -> bool {
     let resource = &kind.signature.resource;
     let is_other_use = |it: &Call| {
         it.kind.signature.resource == *resource
             && (it.kind.from != kind.from || it.class == CallClass::Read)
+            && !SIZE_READS.contains(&&*it.kind.signature.verb)
     };
-    let covers =
-        |it: &Check| !matches!(it.rule, Rule::Passes) || it.source.contains(resource.name());
+    // A call's resource is only the first table of a join.
+    let covers = |check: &Check| {
+        let mut words = check.source.split(|it: char| !it.is_alphanumeric() && it != '_');
+        !matches!(check.rule, Rule::Passes)
+            || check.is_query && words.any(|it| it == resource.name())
+    };
     !system.checks.iter().any(covers)
+        && !recipe.checked.contains(resource.name())
         && matches!(resource, Resource::Table(_) | Resource::Key(_))
         && old_name.rsplit(' ').next() != Some(resource.name())
         && !record.calls.iter().any(is_other_use)
@@ -133,25 +163,28 @@ pub(crate) fn learn(system: &System, recipe: &mut Recipe, control: &Record, clie
 mod tests {
     use super::*;
     use crate::config::parse;
-    use crate::testing::{WALLET, record_of};
+    use crate::testing::{WALLET, recipe, record_of};
 
     #[test]
     fn a_write_to_a_new_key_needs_a_reader_or_a_check() {
-        for (written, read, has_check, expected) in [
-            ("dead", "orders", false, true),
-            ("dead", "orders", true, false),
-            ("archive", "archive", false, false),
-            ("orders", "jobs", false, false),
+        for (written, verb, read, has_check, expected) in [
+            ("dead", "LRANGE", "orders", false, true),
+            ("dead", "LRANGE", "orders", true, false),
+            ("dead", "LLEN", "dead", false, true),
+            ("checked", "LRANGE", "orders", false, false),
+            ("archive", "LRANGE", "archive", false, false),
+            ("orders", "LRANGE", "jobs", false, false),
         ] {
+            let recipe = Recipe { checked: ["checked".into()].into(), ..recipe(Vec::new()) };
             let mut system = parse(WALLET).unwrap();
             system.checks.retain(|_| has_check);
-            let mut record = record_of(&[(0, "LPUSH"), (0, "LRANGE")]);
+            let mut record = record_of(&[(0, "LPUSH"), (0, verb)]);
             record.calls.raw[1].class = CallClass::Read;
             for (call, key) in record.calls.iter_mut().zip([written, read]) {
                 call.kind.signature.resource = Resource::Key(key.into());
             }
             let (new, old) = (&record.calls.raw[0].kind, "worker → db: SADD orders");
-            assert_eq!(is_dead_end(&system, &record, new, old), expected, "{written}");
+            assert_eq!(is_dead_end(&system, &recipe, &record, new, old), expected, "{written}");
         }
     }
 }

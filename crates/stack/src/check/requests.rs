@@ -7,7 +7,7 @@ use splitbrain_check::show::visible::{count, listed, shown};
 
 use crate::config::{Role, System};
 use crate::protocol::{CallClass, Outcome, Resource};
-use crate::record::{Call, CallKind, NO_RESPONSE, Record, values};
+use crate::record::{Call, CallKind, NO_RESPONSE, Record};
 
 const WRITES_SHOWN: usize = 6;
 
@@ -114,8 +114,7 @@ impl Request {
             && has_rows
             && signature.commit.is_none()
         {
-            self.stores_input =
-                self.stores_input || values(&request.text).any(|it| call.text.contains(it));
+            self.stores_input = self.stores_input || call.has_input_of(request);
             self.writes.insert(match &signature.resource {
                 Resource::Table(name) | Resource::Key(name) => name.clone(),
                 _ => format!("{} ({signature})", server.name),

@@ -29,7 +29,7 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
     let is_key = name.split(['_', '.', '-']).any(|word| {
         SECRET_WORDS.contains(&word)
-            || word.ends_with("KEY")
+            || word.ends_with("KEY") && word != "VALKEY"
             || word.ends_with("PASS") && word != "BYPASS"
     });
     let words = format!("_{}", name.replace(['.', '-'], "_"));
@@ -81,6 +81,7 @@ mod tests {
             ("DBPASS", "pw9x8y7z", "pw9x8y7z", "***"),
             ("MAPSKEY_NONEXPIRING", "zq81kd02", "zq81kd02", "***"),
             ("SK", "aBcdefghijklm/N7opqrs/tuvwxyzABCDE", "aBcdefghijklm", "***"),
+            ("VALKEY_SEEN", "seen:v1", "seen:v1", "seen:v1"),
             ("PROXY_BYPASS", "localhost", "localhost", "localhost"),
             ("QUEUE_KEY", "jobs", "LPUSH jobs", "LPUSH jobs"),
             ("KEY_PREFIX", "shop-2024", "shop-2024", "shop-2024"),

@@ -170,3 +170,30 @@ fn a_write_does_not_vouch_for_another_one_whose_key_is_also_redacted() {
         deploy.v1.rollout.worker.env.NEW = '1'";
     check_script(&[file], &script, "POST /PAID_KEY\" never succeeded again");
 }
+
+#[test]
+fn a_redirect_that_only_opens_a_session_does_not_replace_a_write() {
+    let file = "machines.db = 'x'\ndeploy.v1.rollout.app.env.NEW = '1'";
+    for (write, expected) in
+        [("POST /rows/123", "2 runs passed"), ("POST /session", "never succeeded again")]
+    {
+        let script = || -> Script {
+            let (mut is_new, mut waiting) = (false, BTreeMap::<_, Vec<_>>::new());
+            Box::new(move |io, name, input| match (name, input) {
+                ("client", Input::Start | Input::Timer) => io.request("app", "POST /orders/123"),
+                ("client", Input::Response(_)) => io.set_timer(50 * MS),
+                ("db", Input::Request(connection, _)) => io.respond(connection, 200),
+                (_, Input::Start) => is_new |= io.variables.contains_key("NEW"),
+                (_, Input::Request(connection, _)) => {
+                    waiting.entry(io.host).or_default().push(connection);
+                    io.request("db", if is_new { write } else { "POST /rows/123" });
+                }
+                (_, Input::Response(_)) => {
+                    io.respond(waiting.get_mut(&io.host).unwrap().remove(0), 303)
+                }
+                _ => {}
+            })
+        };
+        check_script(&[file], &script, expected);
+    }
+}
