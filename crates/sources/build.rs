@@ -24,6 +24,8 @@ const TEXTS: [&str; 5] = ["course", "demos/shop", "guide/src", "nodes", "scenari
 /// The manual. Nothing is compiled from it, so it is in no hash: a new sentence must not cost a
 /// user a cache, or change a lab folder.
 const MANUAL: &str = "docs";
+/// The generated tour, whose WebAssembly `view` reuses. Like the manual, it is in no hash.
+const TOUR: &str = "tour";
 const LEFT_OUT: [&str; 12] = [
     ".splitbrain",
     "__pycache__",
@@ -40,9 +42,16 @@ const LEFT_OUT: [&str; 12] = [
 ];
 /// These have no planted bugs. Learners see the headers of their wrong programs instead.
 const MISTAKES: [&str; 2] = ["course/shop", "course/store"];
-/// Files that only tests and authors of exercises need.
-const FILES_LEFT_OUT: [&str; 6] =
-    ["reference.rs", "second.patch", "second.rs", "seeds.json", "tests.rs", "unnoticed.toml"];
+/// Files that only the README, tests and authors of exercises need.
+const FILES_LEFT_OUT: [&str; 7] = [
+    "game.png",
+    "reference.rs",
+    "second.patch",
+    "second.rs",
+    "seeds.json",
+    "tests.rs",
+    "unnoticed.toml",
+];
 
 /// The suffix that `cargo xtask package` adds to the names of manifests when it copies them into
 /// this package. Without it, cargo leaves out every folder with a `Cargo.toml`.
@@ -63,7 +72,7 @@ fn main() -> io::Result<()> {
     add_folders(packages(&TOPICS), &mut list)?;
     add_folders([packages(&OTHERS), TEXTS.map(String::from).into()].concat(), &mut list)?;
     let hash = list.hash;
-    add_folders(vec![MANUAL.into()], &mut list)?;
+    add_folders(vec![MANUAL.into(), TOUR.into()], &mut list)?;
     let files = list.files;
     let library = [&LIBRARY[..], &TOPICS].concat();
     let text = format!(

@@ -19,7 +19,7 @@ const RUSTFLAGS: &str = "-Cpasses=sancov-module -Cllvm-args=-sanitizer-coverage-
     -Cdebug-assertions -Ccodegen-units=4 --cfg fuzzing";
 
 const PAGES: [&str; 3] =
-    ["docs/reference/init.md", "docs/reference/history-files.md", "docs/reference/system-file.md"];
+    ["docs/test/stack.md", "docs/reference/history-files.md", "docs/reference/system-file.md"];
 const SECONDS: &str = "30";
 
 /// Runs all targets, or only the named ones. Returns whether none of them found anything.

@@ -30,11 +30,13 @@ use anyhow::{Context, Result, ensure};
 use crate::listing;
 use crate::tree::Tree;
 use crate::web;
-use links::Chapters;
+use links::{Chapters, GLOSSARY};
 pub(crate) use program::figures;
 
 /// The folder of the guide's pages.
 const FOLDER: &str = "guide/src/";
+/// The directory of the manual's appendices, relative to [`FOLDER`].
+const APPENDICES: &str = "../../docs/appendix/";
 
 /// A complaint: the page, the line (0 for the whole page), and the problem.
 struct Wrong {
@@ -54,10 +56,12 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 
     let mut wrong = Vec::new();
     let mut texts = written(tree)?;
-    for (page, text) in pages::made(tree, &texts)? {
-        settle(tree, &page, text.as_bytes(), check, &mut wrong)?;
-        texts.insert(page, text);
+    for (page, text) in pages::appendices(tree)? {
+        settle(tree, &format!("{APPENDICES}{page}"), text.as_bytes(), check, &mut wrong)?;
     }
+    let glossary = pages::glossary(&texts)?;
+    settle(tree, GLOSSARY, glossary.as_bytes(), check, &mut wrong)?;
+    texts.insert(GLOSSARY.into(), glossary);
     if let Some(program) = &program {
         let pages = texts.iter().filter(|(page, _)| is_run(page));
         let shown: BTreeSet<_> = pages.flat_map(|(_, text)| figures(text)).collect();
@@ -84,7 +88,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     let chapters = Chapters::read(&texts);
     wrong.extend(chapters.links(tree));
     wrong.extend(chapters.summary());
-    wrong.extend(chapters.terms(&links::terms(&tree.text("docs/reference/glossary.md")?)));
+    wrong.extend(chapters.terms(&links::terms(&texts[GLOSSARY])));
     if let Some(program) = &program {
         wrong.extend(program.commands(&chapters.order, &texts)?);
         let pages: Vec<String> = chapters.order.iter().filter(|it| is_run(it)).cloned().collect();

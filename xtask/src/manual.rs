@@ -21,6 +21,8 @@ use crate::tree::Tree;
 pub(crate) const FOLDER: &str = "docs/";
 /// The index, which is the only source of the table of contents.
 pub(crate) const INDEX: &str = "docs/README.md";
+/// Documentation for contributors, which is left out of the index, the sidebar and the search.
+pub(crate) const INTERNALS: &str = "docs/internals/";
 
 const THREADS: usize = 2;
 /// The time after which a command counts as one that never ends, such as a server. The first

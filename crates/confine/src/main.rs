@@ -7,7 +7,7 @@
 //!             and then becomes the other program.
 //! RULES       Root is not needed. The other program does not start if a protection is missing that
 //!             `--need` names. Without a program, the protections of this system are printed.
-//! CAVEATS     What a confined program can still do is told in docs/reference/confinement.md.
+//! CAVEATS     What a confined program can still do is told in docs/course/grading.md.
 //! READ NEXT   linux.rs
 
 #[cfg(all(target_os = "linux", target_pointer_width = "64", target_endian = "little"))]

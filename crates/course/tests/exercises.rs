@@ -282,7 +282,10 @@ fn every_text_is_short_and_every_finding_has_its_hints() {
 
 /// The hints and the terms that an exercise or a step declares, and lacks.
 pub(crate) fn lacks_in_text(folder: &Folder) -> Vec<String> {
-    let glossary = include_str!("../../../docs/reference/glossary.md");
+    let glossary = concat!(
+        include_str!("../../../guide/src/glossary.md"),
+        include_str!("../../../docs/reference/glossary.md")
+    );
     let (Folder { name, settings, .. }, mut wrong) = (folder, Vec::new());
     let limits = folder.exercise.all_clusters().flat_map(Clusters::all_limits);
     let named = limits.filter(|limit| !limit.is_cost());
@@ -303,7 +306,7 @@ pub(crate) fn lacks_in_text(folder: &Folder) -> Vec<String> {
     }
     for word in &settings.vocabulary {
         if !glossary.contains(&format!("\n### {word}\n")) {
-            wrong.push(format!("{name}: {word:?} is not in docs/reference/glossary.md"));
+            wrong.push(format!("{name}: {word:?} is not in guide/src/glossary.md"));
         }
         if !folder.readme.to_lowercase().contains(&format!("**{}**", word.to_lowercase())) {
             wrong.push(format!("{name}: its text does not introduce **{word}**"));

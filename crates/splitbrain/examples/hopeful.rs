@@ -1,5 +1,5 @@
 //! A first attempt: this node sends each message to all other nodes, but only once. The page
-//! docs/test/first-node.md shows this node, and the README its failure.
+//! docs/test/node.md shows this node, and the README its failure.
 
 use std::collections::BTreeSet;
 

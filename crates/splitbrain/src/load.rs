@@ -1,4 +1,6 @@
 //! Types for describing and measuring load tests, and deployments with several kinds of nodes.
+//!
+#![cfg_attr(doc, doc = include_str!("load.md"))]
 
 pub use crate::course::sessions;
 pub use splitbrain_core::{Both, Given};

@@ -13,6 +13,8 @@
 //! | messages without `Clone` | [`Moved`] |
 //! | `log` or `tracing` calls | the `logs` feature |
 //! | several node types | [`Mixed`] |
+//!
+#![cfg_attr(doc, doc = include_str!("own.md"))]
 
 pub use splitbrain_core::Rng;
 pub use splitbrain_core::opaque::{Mixed, OpaqueNode};

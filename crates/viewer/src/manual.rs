@@ -2,45 +2,24 @@
 //!
 //! RULES       The index is the only list of the pages. A page's name is its path without `.md`.
 
+pub(crate) mod moved;
+
 use std::sync::LazyLock;
 
 /// The folder of the manual among the sources.
 pub(crate) const FOLDER: &str = "docs/";
 /// The name of the index.
 pub(crate) const INDEX: &str = "README";
+/// Pages for contributors. They can be opened, but are left out of the sidebar and the search.
+pub(crate) const INTERNALS: &str = "internals/";
 
-/// Released page names, and the page or section that each one opens. If two names have the same
-/// last component, that short name refers to the first.
-pub(crate) const REDIRECTS: &[(&str, &str)] = &[
-    ("test/server", "test/chaos#test-any-server"),
-    ("test/coverage", "test/node#coverage"),
-    ("look/stage", "look/viewer#playground"),
-    ("operate/members", "operate/servers#add-remove-and-replace-servers"),
-    ("operate/backup", "operate/servers#backup-and-restore"),
-    ("operate/security", "operate/servers#certificates-and-passwords"),
-    ("reference/charts", "reference/deployments#charts"),
-    ("reference/network", "reference/systems#frames-packets-and-streams"),
-    ("reference/replicas", "reference/systems#membership-convergence-and-agreement"),
-    ("reference/computing", "reference/systems#computing"),
-    ("reference/real-time", "reference/lockstep#verdicts-in-real-time"),
-    ("reference/workers", "test/campaigns#schedulers"),
-    ("reference/lab-folder", "course/projects#which-files-belong-to-a-solution"),
-    ("internals/viewer-server", "internals/design/viewer#http-server"),
-    ("internals/design/explorer", "internals/design/simulator#explorer"),
-    ("internals/design/judges", "internals/design/simulator#checkers"),
-    ("internals/design/stories", "internals/design/simulator#failure-timelines"),
-    ("internals/design/own-systems", "internals/design/nodes#opaque-nodes"),
-    ("internals/design/stdio-host", "internals/design/nodes#stdio-host"),
-    ("internals/design/server", "internals/design/nodes#server"),
-    ("internals/design/campaigns", "internals/design/simulator#campaigns"),
-    ("internals/design/stage", "internals/design/viewer#playground"),
-    ("internals/design/builds", "internals/release"),
-];
-
-/// The pages, in the order of the index, which comes first.
+/// The pages, in the order of the index, which comes first. The internals come last.
 static PAGES: LazyLock<Vec<&str>> = LazyLock::new(|| {
     let listed = index().lines().filter_map(item).map(|(_, name)| name);
-    [INDEX].into_iter().chain(listed).collect()
+    let internals = splitbrain_sources::files()
+        .filter_map(|(path, _)| path.strip_prefix(FOLDER)?.strip_suffix(".md"))
+        .filter(|name| name.starts_with(INTERNALS));
+    [INDEX].into_iter().chain(listed).chain(internals).collect()
 });
 
 fn index() -> &'static str {

@@ -94,11 +94,8 @@ pub(crate) fn named(name: &str) -> Option<&'static Page> {
 
 /// The address that this name opens. Unlike [`named`], it follows the manual's redirects.
 pub(crate) fn resolve(name: &str) -> Option<String> {
-    named(name).map(|page| page.address.clone()).or_else(|| {
-        let mut redirects = manual::REDIRECTS.iter();
-        let (_, target) = redirects.find(|(old, _)| *old == name || last_part(old) == name)?;
-        Some(format!("/{MANUAL}/{target}"))
-    })
+    let current = named(name).map(|page| page.address.as_str());
+    current.or_else(|| manual::moved::resolve(name)).map(String::from)
 }
 
 /// The name of a page that is most similar to this one.
@@ -135,6 +132,9 @@ fn address(path: &str) -> Option<String> {
 pub(crate) fn at(wanted: &str, key: &str) -> Option<String> {
     let wanted = if wanted == "/manual/" { "/manual" } else { wanted };
     let Some(at) = PAGES.iter().position(|page| page.address == wanted) else {
+        if let Some(notice) = manual::moved::notice(wanted) {
+            return Some(framed("Moved", SCRIPTED, SEARCH, &notice, &contents(Book::Manual, "")));
+        }
         return source(wanted.strip_prefix("/source/")?);
     };
     let page = &PAGES[at];
@@ -146,10 +146,11 @@ pub(crate) fn at(wanted: &str, key: &str) -> Option<String> {
         )
     };
     let body = format!(
-        "{}<div class=\"turn\">{}{}</div>\n",
+        "{}<div class=\"turn\">{}{}</div>\n{}",
         markdown::rendered(&page.path, page.text, address),
         link(at.checked_sub(1), "← ", ""),
         link(Some(at + 1), "", " →"),
+        manual::moved::section_links(wanted),
     );
     let figures = format!(
         "<meta name=\"key\" content=\"{key}\">\n\

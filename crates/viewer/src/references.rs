@@ -1,4 +1,4 @@
-//! Where the texts of a run lead: a finding's id to the guide, and a line of code to its file.
+//! Where the texts of a run lead: a finding's id to the manual, and a line of code to its file.
 //!
 //! RULES       Neither a request nor a run chooses a file. A run names its node. The server lists
 //!             the files of that node, if it is built in or an exercise of this lab folder, and a
@@ -18,14 +18,15 @@ use crate::pages::document;
 use crate::server::{Answer, DATA};
 use crate::site::{Site, chart, trace, written};
 
-/// The address of the guide's section on each finding, by its id.
+/// The address of the manual's section on each finding, by its id.
 pub(crate) fn findings() -> BTreeMap<&'static str, String> {
     let mut all = BTreeMap::new();
     for (path, text) in splitbrain_sources::files() {
-        let family = path.strip_prefix("guide/src/findings-").and_then(|it| it.strip_suffix(".md"));
+        let family =
+            path.strip_prefix("docs/appendix/findings-").and_then(|it| it.strip_suffix(".md"));
         let Some(family) = family else { continue };
         for id in text.lines().filter_map(|line| line.strip_prefix("## ")) {
-            all.insert(id, format!("/guide/findings-{family}#{}", id.to_lowercase()));
+            all.insert(id, format!("/manual/appendix/findings-{family}#{}", id.to_lowercase()));
         }
     }
     // An id such as `G0-realtime` has the section of `G0`.

@@ -11,6 +11,7 @@ use std::sync::LazyLock;
 use serde::Serialize;
 use splitbrain_core::SharedSort;
 
+use crate::manual;
 use crate::markdown::{self, Section};
 use crate::pages::{PAGES, Page};
 
@@ -45,7 +46,7 @@ struct Entry {
 
 static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
     let mut all = Vec::new();
-    for page in PAGES.iter() {
+    for page in PAGES.iter().filter(|page| !page.address.contains(manual::INTERNALS)) {
         let title = markdown::title(page.text);
         for (at, section) in markdown::sections(page.text).into_iter().enumerate() {
             let lower = [&title, &section.heading, &section.text].map(|it| it.to_ascii_lowercase());
@@ -69,9 +70,7 @@ pub(crate) fn search(query: &str) -> Vec<Hit> {
     let mut best: Vec<&Entry> = Vec::new();
     for entry in fitting.into_iter().map(|(_, at)| &ENTRIES[at]) {
         let of_its_page = best.iter().filter(|it| it.page.address == entry.page.address).count();
-        // The guide's glossary repeats a part of the manual's.
-        let is_repeated = best.iter().any(|it| it.lower[..2] == entry.lower[..2]);
-        if best.len() < HITS_MAX && of_its_page < HITS_OF_A_PAGE_MAX && !is_repeated {
+        if best.len() < HITS_MAX && of_its_page < HITS_OF_A_PAGE_MAX {
             best.push(entry);
         }
     }
@@ -156,10 +155,19 @@ mod tests {
         assert_eq!(addresses("q=Quorums")[0], "/guide/quorums");
         assert_eq!(addresses("q=campaigns")[0], "/manual/test/campaigns");
         assert!(addresses("q=lockst")[..3].contains(&"/manual/reference/lockstep".into()));
-        assert_eq!(addresses("q=LIN-LOST-WRITE")[0], "/guide/findings-objects#lin-lost-write");
+        assert_eq!(
+            addresses("q=LIN-LOST-WRITE")[0],
+            "/manual/appendix/findings-objects#lin-lost-write"
+        );
         let both = search("x=1&q=planted+bug");
         assert!(["Guide", "Manual"].iter().all(|book| both.iter().any(|hit| hit.book == *book)));
         assert_eq!(both.len(), HITS_MAX);
+    }
+
+    #[test]
+    fn contributor_pages_are_not_searched() {
+        let found = addresses("q=architecture");
+        assert!(!found.is_empty() && !found.concat().contains("internals"), "{found:?}");
     }
 
     #[test]

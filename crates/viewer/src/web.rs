@@ -35,7 +35,7 @@ pub fn files_of_a_site() -> impl Iterator<Item = (String, Cow<'static, str>)> {
     let page = text("stage/stage.html", None).unwrap_or_default();
     let page = page.replace("<meta name=\"key\" content=\"KEY\">", "");
     let mut findings = references::findings();
-    findings.values_mut().for_each(|it| *it = it.replace("/guide/", "").replace('#', ".html#"));
+    findings.values_mut().for_each(|it| *it = it.trim_start_matches('/').replace('#', ".html#"));
     let findings = json!(findings).to_string();
     let others =
         [("stage.html", page), ("icon.svg", ICON.into()), ("stage/findings.json", findings)];

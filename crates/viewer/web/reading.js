@@ -9,6 +9,16 @@ import { plural } from './words.js';
  * excerpt: string }} Hit
  */
 
+/** Follows the link that the server includes for a page or section that has moved. */
+function followMove() {
+  const links = [...document.querySelectorAll('a')];
+  const section = links.find(link => link.dataset.moved === location.hash);
+  const page = links.find(link => link.dataset.moved === '');
+  if (section) location.replace(section.href);
+  else if (page) location.replace(page.pathname + location.hash);
+}
+followMove();
+
 const box = /** @type {HTMLElement} */ (document.querySelector('search'));
 const input = /** @type {HTMLInputElement} */ (box.querySelector('input'));
 const status = h('p', { role: 'status', className: 'quiet' }), list = h('ol');

@@ -7,7 +7,7 @@ use crate::manual;
 use crate::tree::Tree;
 
 const SUMMARY: &str = "SUMMARY.md";
-const GLOSSARY: &str = "glossary.md";
+pub(super) const GLOSSARY: &str = "glossary.md";
 
 /// A link of a page.
 #[derive(PartialEq, Eq, Debug)]
@@ -142,16 +142,10 @@ fn is_in_the_manual(tree: &Tree, path: &str, fragment: &str) -> bool {
     })
 }
 
-/// The part of `docs/reference/glossary.md` that the guide shows: all before the words of
-/// splitbrain itself, which have a heading of the second level.
-pub(super) fn for_readers(glossary: &str) -> &str {
-    glossary.split_once("\n## ").map_or(glossary, |(first, _)| first)
-}
-
-/// The terms of the guide's glossary.
+/// The glossary terms that a lesson must introduce. The others refer to the manual instead.
 pub(super) fn terms(glossary: &str) -> Vec<String> {
-    let lines = for_readers(glossary).lines();
-    lines.filter_map(|line| line.strip_prefix("### ")).map(str::to_owned).collect()
+    let entries = glossary.split("\n### ").skip(1).filter(|entry| !entry.contains("](../../docs/"));
+    entries.filter_map(|entry| entry.lines().next()).map(str::to_owned).collect()
 }
 
 /// The anchor that a heading gets.
@@ -242,8 +236,8 @@ mod tests {
     }
 
     #[test]
-    fn the_words_of_splitbrain_are_no_terms_of_the_guide() {
-        assert_eq!(terms("# G\n\n### quorum\nA.\n\n## Words\n\n### luck\nB.\n"), ["quorum"]);
+    fn terms_explained_in_the_manual_need_no_lesson() {
+        assert_eq!(terms("# G\n\n### quorum\nA.\n\n### luck\n[B](../../docs/b.md)\n"), ["quorum"]);
     }
 
     #[test]

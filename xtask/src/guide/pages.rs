@@ -1,10 +1,10 @@
-//! The generated pages: findings, planted bugs, glossary, concordance.
+//! Generates the manual's findings, planted bugs and concordance, and the glossary's backlinks.
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
 
-use super::links::{Chapters, anchor, for_readers};
+use super::links::{Chapters, GLOSSARY, anchor};
 use crate::concordance;
 use crate::tree::Tree;
 
@@ -83,14 +83,10 @@ fn made_from(what: &str) -> String {
     format!("<!-- Made by `cargo xtask guide` from {what}. -->\n\n")
 }
 
-/// All generated pages, by name.
-pub(super) fn made(
-    tree: &Tree,
-    texts: &BTreeMap<String, String>,
-) -> Result<BTreeMap<String, String>> {
+/// The manual's generated appendices, by file name.
+pub(super) fn appendices(tree: &Tree) -> Result<BTreeMap<String, String>> {
     let mut pages = findings(tree)?;
     pages.insert("bugs.md".to_owned(), bugs(tree)?);
-    pages.insert("glossary.md".to_owned(), glossary(tree, texts)?);
     pages.insert("concordance.md".to_owned(), concordance(tree)?);
     Ok(pages)
 }
@@ -207,13 +203,13 @@ fn bugs(tree: &Tree) -> Result<String> {
 }
 
 /// The glossary, with a link from each term to the chapter that introduces it.
-fn glossary(tree: &Tree, texts: &BTreeMap<String, String>) -> Result<String> {
-    let text = tree.text("docs/reference/glossary.md")?;
+pub(super) fn glossary(texts: &BTreeMap<String, String>) -> Result<String> {
     let chapters = Chapters::read(texts);
-    let mut sections = for_readers(&text).split("\n### ");
-    let mut out = made_from("`docs/reference/glossary.md`") + sections.next().unwrap_or("");
+    let mut sections = texts.get(GLOSSARY).context("the glossary is missing")?.split("\n### ");
+    let mut out = sections.next().unwrap_or_default().to_owned();
     for section in sections {
         let (term, meaning) = section.split_once('\n').context("a term has a meaning")?;
+        let meaning = meaning.split_once("\n*Introduced in ").map_or(meaning, |(text, _)| text);
         out += &format!("\n### {term}\n\n{}\n", meaning.trim());
         let first = chapters.introductions().find(|(_, _, name)| *name == anchor(term));
         if let Some((page, _, _)) = first {

@@ -14,13 +14,17 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::manual::{self, INDEX};
+use crate::manual::{self, INDEX, INTERNALS};
 use crate::tree::{Tree, walked};
 
 /// The folder that mdBook reads.
 const BOOK: &str = "target/book";
 const GUIDE: &str = "guide/src/";
 const SUMMARY: &str = "guide/src/SUMMARY.md";
+/// The table of moved pages, which `splitbrain view` also uses.
+const MOVED: &str = "crates/viewer/src/manual/moved.txt";
+/// The setting that keeps the pages for contributors out of the search.
+const UNSEARCHED: &str = "\n[output.html.search.chapter.\"manual/internals\"]\nenable = false\n";
 /// The languages of listings for which the site has colours. The highlighter warns about others.
 const COLOURED: [&str; 8] = ["console", "json", "python", "rust", "sh", "sql", "text", "toml"];
 
@@ -38,6 +42,8 @@ pub(super) fn build(tree: &Tree, site: &Path) -> Result<()> {
             write(&folder.join(name), fs::read(tree.root.join(file))?)?;
         }
     }
+    let config = tree.text("guide/book.toml")? + UNSEARCHED + &redirects(&tree.text(MOVED)?);
+    write(&folder.join("book.toml"), config)?;
     for file in &book.sources {
         // Not every web host names the encoding of a text. This mark tells it to the browser.
         let text = format!("\u{feff}{}", tree.text(file)?);
@@ -66,7 +72,7 @@ impl Book<'_> {
         }
         let text = self.tree.text(file)?;
         if file == SUMMARY {
-            return Ok((text + &summary(&self.tree.text(INDEX)?)).into());
+            return Ok((text + &summary(&self.tree.text(INDEX)?) + &internals(self.tree)?).into());
         }
         let (mut page, mut is_listing) = (String::new(), false);
         for line in text.lines() {
@@ -143,6 +149,36 @@ fn summary(index: &str) -> String {
         text += &format!("- [{}](manual/{})\n", item.title, item.page);
     }
     text
+}
+
+/// Lists the pages for contributors, because mdBook only renders what is listed. manual.css hides
+/// them in the sidebar.
+fn internals(tree: &Tree) -> Result<String> {
+    let mut list = String::from("\n");
+    for file in manual::pages(tree).filter(|file| file.starts_with(INTERNALS)) {
+        let text = tree.text(file)?;
+        let title = text.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or(file);
+        list += &format!("[{title}]({})\n", place(file).unwrap_or_default());
+    }
+    Ok(list)
+}
+
+/// Converts the table of moved pages to mdBook's settings. The targets are relative, so that the
+/// site can be published in a subdirectory.
+fn redirects(table: &str) -> String {
+    let on_site = |address: &str| {
+        let address = address.trim_start_matches("/guide/").trim_start_matches('/');
+        let (page, anchor) = address.split_at(address.find('#').unwrap_or(address.len()));
+        format!("{page}.html{anchor}")
+    };
+    let mut settings = String::from("\n[output.html.redirect]\n");
+    let rows = table.lines().filter(|line| line.starts_with('/'));
+    for (old, new) in rows.filter_map(|line| line.split_once(' ')) {
+        let (old, new) = (on_site(old), on_site(new));
+        let up = "../".repeat(old.matches('/').count());
+        settings += &format!("\"/{old}\" = \"{up}{new}\"\n");
+    }
+    settings
 }
 
 /// The words after the fence of a listing, with a language that the site knows.
@@ -231,6 +267,17 @@ mod tests {
     fn the_index_gives_the_table_of_contents() {
         let expected = "\n# Manual: One\n\n- [A](manual/a.md)\n- [B](manual/c/b.md)\n";
         assert!(summary("# M\n## One\n- [A](a.md): a\n- [B](c/b.md): b\n").ends_with(expected));
+    }
+
+    #[test]
+    fn moved_pages_get_relative_redirects() {
+        let settings = redirects("# a b\n/guide/a /manual/b\n/manual/c/d#e /manual/f#g\n");
+        let expected = [
+            "[output.html.redirect]",
+            r#""/a.html" = "manual/b.html""#,
+            r#""/manual/c/d.html#e" = "../../manual/f.html#g""#,
+        ];
+        assert_eq!(Vec::from_iter(settings.trim().lines()), expected);
     }
 
     #[test]

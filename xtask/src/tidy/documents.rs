@@ -3,28 +3,38 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
 
 use anyhow::Result;
 
 use super::manifest::entries;
 use super::{Complaint, ratchet};
 use crate::listing;
-use crate::manual::{self, INDEX};
+use crate::manual::{self, INDEX, INTERNALS};
 use crate::tree::Tree;
 
 /// The beginnings of paths in home folders. They are split, so that this file passes its own check.
 const HOMES: [&str; 4] =
     [concat!("/ro", "ot/"), concat!("/ho", "me/"), concat!("/wo", "rk/"), concat!("/Us", "ers/")];
 
+const GLOSSARY: &str = "guide/src/glossary.md";
+const OUR_TERMS: &str = "docs/reference/glossary.md";
 const PAPERS: &str = "crates/algorithms/papers.toml";
 
 /// Reference pages, which do not have to begin with an example.
-const LOOKED_UP: [&str; 4] = [INDEX, "docs/compatibility.md", "docs/reference/", "docs/internals/"];
+const LOOKED_UP: [&str; 6] = [
+    INDEX,
+    INTERNALS,
+    "docs/appendix/",
+    "docs/compatibility.md",
+    "docs/reference/",
+    "docs/test/simulate.md",
+];
 
 pub(super) fn size(tree: &Tree) -> Result<Vec<Complaint>> {
     let mut complaints = Vec::new();
-    for file in &tree.files {
+    // `cargo xtask tour` enforces its own size limit.
+    let is_tour = |file: &str| file.starts_with("tour/") && file.ends_with(".html");
+    for file in tree.files.iter().filter(|file| !is_tour(file)) {
         let bytes = fs::metadata(tree.root.join(file))?.len();
         if bytes > ratchet::FILE_BYTES_MAX {
             let what = format!("{bytes} bytes, {} allowed", ratchet::FILE_BYTES_MAX);
@@ -67,15 +77,28 @@ fn machine_path(line: &str) -> Option<&'static str> {
 }
 
 pub(super) fn links(tree: &Tree) -> Result<Vec<Complaint>> {
-    let glossary = "docs/reference/glossary.md";
-    let text = tree.text(glossary)?;
-    let terms = terms(&text);
     let mut complaints = Vec::new();
-    // Each part of the glossary has its own alphabetical order.
+    for glossary in [OUR_TERMS, GLOSSARY] {
+        complaints.extend(glossary_complaints(glossary, &tree.text(glossary)?));
+    }
+    for file in tree.ending(".md") {
+        for (line, target) in targets(&tree.text(file)?) {
+            if let Some(what) = broken(tree, file, &target) {
+                complaints.push(Complaint::new(file, line, what));
+            }
+        }
+    }
+    Ok(complaints)
+}
+
+/// Checks that each part of a glossary is in alphabetical order, and that our own terms are few.
+fn glossary_complaints(glossary: &str, text: &str) -> Vec<Complaint> {
+    let terms = terms(text);
+    let mut complaints = Vec::new();
     let parts = text.lines().enumerate().filter(|(_, line)| line.starts_with("## "));
     let parts = Vec::from_iter(parts.map(|(at, _)| at));
     let ours = terms.iter().filter(|(line, _)| Some(line) > parts.last()).count();
-    if ours > ratchet::WORDS_MAX {
+    if glossary == OUR_TERMS && ours > ratchet::WORDS_MAX {
         let what = format!("{ours} words of splitbrain, {} allowed", ratchet::WORDS_MAX);
         complaints.push(Complaint::new(glossary, 0, what));
     }
@@ -86,15 +109,7 @@ pub(super) fn links(tree: &Tree) -> Result<Vec<Complaint>> {
             complaints.push(Complaint::new(glossary, pair[1].0, what));
         }
     }
-    let anchors: BTreeSet<String> = terms.iter().map(|(_, term)| anchor(term)).collect();
-    for file in tree.ending(".md") {
-        for (line, target) in targets(&tree.text(file)?) {
-            if let Some(what) = broken(tree, file, &target, &anchors) {
-                complaints.push(Complaint::new(file, line, what));
-            }
-        }
-    }
-    Ok(complaints)
+    complaints
 }
 
 /// Checks that the index of the manual lists every page once, under its title.
@@ -102,7 +117,7 @@ pub(super) fn index(tree: &Tree) -> Result<Vec<Complaint>> {
     let index = tree.text(INDEX)?;
     let listed = manual::listed(&index);
     let mut complaints = Vec::new();
-    for file in manual::pages(tree).filter(|file| *file != INDEX) {
+    for file in manual::pages(tree).filter(|file| *file != INDEX && !file.starts_with(INTERNALS)) {
         let text = tree.text(file)?;
         let title = text.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or_default();
         let page = file.strip_prefix(manual::FOLDER);
@@ -217,7 +232,7 @@ fn targets(text: &str) -> Vec<(usize, String)> {
     found
 }
 
-fn broken(tree: &Tree, file: &str, target: &str, anchors: &BTreeSet<String>) -> Option<String> {
+fn broken(tree: &Tree, file: &str, target: &str) -> Option<String> {
     if target.contains("://") || target.starts_with('#') {
         return None;
     }
@@ -226,9 +241,13 @@ fn broken(tree: &Tree, file: &str, target: &str, anchors: &BTreeSet<String>) -> 
     if !tree.root.join(folder).join(path).exists() {
         return Some(format!("the link leads nowhere: {target}"));
     }
-    let is_glossary = Path::new(folder).join(path).ends_with("docs/reference/glossary.md");
-    let unknown = is_glossary && !fragment.is_empty();
-    (unknown && !anchors.contains(fragment)).then(|| format!("no such term: {fragment}"))
+    if fragment.is_empty() || !path.ends_with(".md") {
+        return None;
+    }
+    let text = fs::read_to_string(tree.root.join(folder).join(path)).ok()?;
+    let mut headings = text.lines().filter_map(|line| line.strip_prefix('#')?.split_once(' '));
+    let exists = headings.any(|(_, heading)| anchor(heading) == fragment);
+    (!exists).then(|| format!("no such heading: {target}"))
 }
 
 pub(super) fn citations(tree: &Tree) -> Result<Vec<Complaint>> {

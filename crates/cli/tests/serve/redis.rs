@@ -1,6 +1,6 @@
 //! The same requests to the store and to `redis-server`: the answers must be the same.
 //!
-//! What differs on purpose is listed in docs/reference/raft-server.md, and in `DIFFERENT`.
+//! What differs on purpose is listed in docs/operate/servers.md, and in `DIFFERENT`.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, Read as _, Write as _};

@@ -11,7 +11,7 @@ use super::api::{FIRST_LIMIT, Message, Receipt, Request, Response, Stream, Truth
 use super::path::Path;
 
 /// The one node of the part `receiver`. The nodes of the part `sender` share the path to it.
-/// `docs/reference/systems.md` lists its parameters and counters.
+/// This crate's WORKLOADS.md lists its parameters and counters.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Receiver {
     path: Path,

@@ -117,10 +117,10 @@ fn the_examples_in_the_manual_are_valid() {
         Vec::from_iter(page.split("```").filter_map(|it| it.strip_prefix("toml")))
     };
     let clients = examples(include_str!("../../../../docs/reference/clients.md"));
-    let stubs = examples(include_str!("../../../../docs/reference/stubs.md"));
+    let stub = *clients.iter().find(|example| example.contains("[stubs.")).unwrap();
     let machines = "machines = { db = 'postgres', app = 'x' }\n";
     for parts in
-        [&[clients[0]][..], &[machines, clients[1], clients[2]], &[machines, clients[1], stubs[0]]]
+        [&[clients[0]][..], &[machines, clients[1], clients[2]], &[machines, clients[1], stub]]
     {
         assert_eq!(config_error(&parts.concat()), None);
     }

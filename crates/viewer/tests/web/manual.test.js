@@ -39,7 +39,7 @@ test('the command opens its page, which the table of contents shows', async () =
     [['Guide', false], ['Manual', true]]);
 });
 
-test('links lead from the guide to the manual, and to a heading of the guide', async () => {
+test('links lead from the guide to the manual, and the search leads to a heading', async () => {
   await open('/guide/consistency');
   await page.run(`${one('main a[href^="/manual/"]')}.focus()`);
   await page.follow(() => page.press('Enter'));
@@ -48,6 +48,19 @@ test('links lead from the guide to the manual, and to a heading of the guide', a
   await search('LIN-LOST-WRITE');
   await page.follow(() => page.press('Enter'));
   assert.equal(await page.run(`${one(':target')}.textContent`), 'LIN-LOST-WRITE');
+});
+
+test('an old link lands on the section that replaced it', async () => {
+  for (const [old, heading] of [
+    ['/manual/test/failover', 'Failovers'],
+    ['/manual/test/failover#limits', 'Failover limits'],
+    ['/manual/reference/system-file#recovery', 'Recovery'],
+    ['/guide/findings-objects#lin-lost-write', 'LIN-LOST-WRITE'],
+  ]) {
+    await open('/manual');
+    await page.follow(() => page.run(`location.assign(${JSON.stringify(old)})`), one(':target'));
+    assert.equal(await page.run(`${one(':target')}.textContent`), heading);
+  }
 });
 
 test('one search finds guide and manual, by keyboard alone', async () => {
