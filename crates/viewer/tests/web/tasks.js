@@ -35,7 +35,7 @@ const ACTIONS = {
     const index = await inPage(reader, `toolFor(tools(player), ${JSON.stringify(action)})`);
     assert.ok(index >= 0, `there is no tool for "${action.name}"`);
     // The browser draws an open menu outside the page, where a test cannot click.
-    await reader.page.run(`(it => (it.selectedIndex = ${index}, it.dispatchEvent(new Event('change'))))(
+    await reader.page.run(`(it => (it.value = ${index}, it.dispatchEvent(new Event('change'))))(
       ${reader.find('select')})`);
     await reader.click(reader.find(`[name="node ${action.node}"]`));
   },
@@ -48,7 +48,7 @@ const ACTIONS = {
   },
 };
 
-/** Breaks the cluster once for each rule, and checks that the rule defeats the same moves. */
+/** Breaks the cluster once for each rule, at par, and checks that the rule defeats those moves. */
 export async function winChallenge(reader) {
   const rules = await reader.page.run(`${reader.stage}.player.film.header.sliders`),
     tasks = await tasksOf(reader);
@@ -62,9 +62,13 @@ export async function winChallenge(reader) {
     }
     const won = await reader.text('.task');
     assert.ok(won.includes(tasks[nth].then), `${label}: ${won}`);
+    if (rules.length > 1) {
+      assert.match(await reader.text('.score'), /^Moves: (\d+) · Par: \1$/, label);
+      assert.match(await reader.page.run(`${reader.find('.goal')}.textContent`), /^Your goal/);
+    }
     await reader.press(label);
     assert.match(await reader.text('.task'), /^Same moves, no harm/, label);
   }
-  const stars = await reader.page.run(`${reader.stage}.querySelectorAll('.beaten').length`);
+  const stars = await reader.page.run(`${reader.stage}.querySelectorAll('.beaten.at-par').length`);
   assert.equal(stars, rules.length > 1 ? rules.length : 0);
 }

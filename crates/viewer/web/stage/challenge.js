@@ -1,15 +1,16 @@
 /**
  * A turn-based figure with a switch for each rule of a protocol, in which the reader tries to break
  * the cluster. Flipping a switch reruns the same moves. With one switch the figure is a guided
- * exercise, and with several it's a game. Task number N is the solution with rule N turned off.
+ * exercise, and with several it's a game. Task number N is the solution with rule N turned off,
+ * and its number of clicks is that rule's par.
  */
 import { fill, h, set } from '../dom.js';
 import { Coach } from './coach.js';
 import { onlyWhen, optionalButton, toggle } from './controls.js';
-import { ROOT } from './engine.js';
 import { complaint } from './film.js';
 import { Gestures } from './gestures.js';
 import { screen } from './screen.js';
+import { shareLink } from './share.js';
 import { progress } from './solution.js';
 import { counted, lastMove } from './telling.js';
 
@@ -19,8 +20,11 @@ const NO_HELP = 0,
   STEPS = 2;
 
 class Challenge {
-  /** The rules that the reader has beaten one at a time. @type {Set<number>} */
-  beaten = new Set();
+  /** The stars earned for each rule: one for a win, two for par. @type {Map<number, number>} */
+  stars = new Map();
+  /** The rules that the reader has guessed in this mystery round. @type {number[]} */
+  guesses = [];
+  #lastSecret = -1;
   /** The moves of the latest win, and the rules that were off. */
   win = { moves: '', off: /** @type {number[]} */ ([]) };
 
@@ -41,7 +45,18 @@ class Challenge {
 
   /** @returns {Task | undefined} */
   get task() {
-    return this.player.film.lesson.tasks[this.off[0]];
+    return this.player.isSecret ? undefined : this.player.film.lesson.tasks[this.off[0]];
+  }
+
+  get par() {
+    return this.off.length === 1 ? this.task?.clicks.length : undefined;
+  }
+
+  /** The number of moves. Each link counts once, whether it was clicked or dragged across. */
+  get score() {
+    const { moves } = this.player.play,
+      repairs = new Set(moves.filter(([, move]) => move === 'heal').map(([at]) => at));
+    return repairs.size + moves.filter(([at]) => !repairs.has(at)).length;
   }
 
   /** Whether the current moves have won, with these rules or with others. */
@@ -57,6 +72,7 @@ class Challenge {
   /** @type {(nth: number, isOn: boolean) => Promise<void>} */
   async flip(nth, isOn) {
     const { player } = this;
+    this.guesses = [];
     // After a win, turning off a different rule starts a new round.
     if (this.isGame && !isOn && this.isOver && !this.win.off.includes(nth)) {
       return this.restart({ [this.rules[nth].name]: 0 });
@@ -70,7 +86,28 @@ class Challenge {
     await this.player.change(() => ({ moves: [], until: 0, set: values }));
     if (this.isGame) this.help = NO_HELP;
     this.win = { moves: '', off: [] };
+    this.guesses = [];
     this.player.seek(0);
+  }
+
+  /** Starts a round with a random rule turned off, but never the same one twice in a row. */
+  startMystery() {
+    const choices = [...this.rules.keys()].filter(nth => nth !== this.#lastSecret);
+    this.#lastSecret = choices[Math.floor(Math.random() * choices.length)];
+    this.player.isSecret = true;
+    return this.restart({ [this.rules[this.#lastSecret].name]: 0 });
+  }
+
+  /** @param {number} nth */
+  guess(nth) {
+    this.guesses.push(nth);
+    if (this.off.includes(nth)) this.reveal();
+    else this.player.changed();
+  }
+
+  reveal() {
+    this.player.isSecret = false;
+    this.player.changed();
   }
 
   async hint() {
@@ -90,10 +127,17 @@ class Challenge {
     if (error) return ['bad', error];
     if (finding) {
       this.win = { moves: player.play.moves.join(), off };
-      if (isGame && off.length === 1 && !made.includes('')) this.beaten.add(off[0]);
-      const why = task && progress(task, made) === 'done' ? ` ${task.then}` : '';
-      return ['bad', `${complaint(film).replace(/\.$/, '')}.${why} ${this.#whatNext()}`];
+      const harm = `${complaint(film).replace(/\.$/, '')}.`;
+      if (player.isSecret) return ['bad', `${harm} ${this.#askForRule()}`];
+      // The moves of a shared link have no labels, and they earn no stars.
+      if (isGame && this.par && !made.includes('')) {
+        const earned = this.score <= this.par && this.help !== STEPS ? 2 : 1;
+        this.stars.set(off[0], Math.max(earned, this.stars.get(off[0]) ?? 0));
+      }
+      const opening = this.guesses.length ? `Yes, it was rule ${off[0] + 1}.` : harm;
+      return ['bad', [opening, this.#explanation(), this.#whatNext()].filter(Boolean).join(' ')];
     }
+    if (player.isSecret) return ['', MYSTERY];
     if (this.hasWon && !film.finding) {
       const [breaking, fixing] = film.lesson.tasks;
       const why = !isGame && progress(breaking, made) === 'done' ? fixing.then : '';
@@ -102,19 +146,40 @@ class Challenge {
     if (player.isPlaying && made.includes('')) return ['', `Replay: ${lastMove(player)}.`];
     if (advice) return ['', advice];
     if (task) return ['', this.help === CLUE ? task.text : HOW_TO_PLAY];
-    if (isGame && !made.length) return ['', film.paragraphs[0].text];
+    if (isGame && !made.length) return ['', WELCOME];
     return ['', 'Every rule is on. You can stall this cluster, but can you make it lose data?'];
   }
 
+  #askForRule() {
+    const wrong = this.guesses.at(-1);
+    if (wrong === undefined) return 'Which rule was missing?';
+    return `But rule ${wrong + 1} was on the whole time. Guess again.`;
+  }
+
+  /** Why the moves won. With only one rule off, that rule is to blame whatever the moves were. */
+  #explanation() {
+    const { task, coach, player } = this;
+    if (!task) return '';
+    if (progress(task, coach.gestures.made) === 'done') return task.then;
+    if (this.off.length > 1) return '';
+    return this.isGame ? task.then : player.film.lesson.say('another win');
+  }
+
   #whatNext() {
-    const { beaten, rules, player } = this;
+    const { stars, rules, player } = this;
     if (!this.isGame) return player.film.lesson.tasks[1].text;
-    if (beaten.size === rules.length) return "That's every rule. None of them is optional!";
     if (this.off.length > 1) return 'Can you do it with only one rule off?';
-    return 'Turn the rule back on to test these moves, or pick another rule.';
+    if (stars.size === rules.length) return "That's every rule! Start over for a mystery round.";
+    return 'Now turn the rule back on, or pick another.';
   }
 }
 
+const WELCOME =
+  'Turn off a rule and break the cluster to earn a star. Match par without being shown the ' +
+  'steps to earn two. In a mystery round, you have to find out which rule is off.';
+const MYSTERY =
+  'One rule is secretly off. Watch for a server doing something that it should refuse to do, ' +
+  'and use that to break the cluster. Then name the rule.';
 const HOW_TO_PLAY =
   'Click a server to crash it, a link to cut it, or a message to drop it. An alarm clock starts ' +
   'an election, and + sends a write.';
@@ -126,23 +191,56 @@ export function challenge(player) {
   // The message comes first, because it decides which targets the picture highlights.
   const text = message(state),
     picture = screen(player, gestures);
-  const switches = state.rules.map(({ label }, nth) => {
+  return h(
+    'div',
+    { className: 'frame challenge' },
+    h(
+      'p',
+      { className: 'title' },
+      state.isGame ? [player.piece.title, scoreboard(state)] : `Your turn: ${player.piece.title}`,
+    ),
+    state.isGame && h('p', { className: 'goal' }, player.narration[0].text),
+    text,
+    picture,
+    onlyWhen(player, switches(state), () => !player.isSecret),
+    state.isGame &&
+      onlyWhen(player, suspects(state), () => player.isSecret && Boolean(player.finding)),
+    h('div', { className: 'bar' }, buttons(state)),
+  );
+}
+
+/** @type {(state: Challenge) => HTMLElement} */
+function scoreboard(state) {
+  const it = h('span', { className: 'score' });
+  state.player.listeners.push(() =>
+    set(it, 'textContent', `Moves: ${state.score}${state.par ? ` · Par: ${state.par}` : ''}`),
+  );
+  return it;
+}
+
+/** @type {(state: Challenge) => HTMLElement} */
+function switches(state) {
+  const { player } = state;
+  const all = state.rules.map(({ label }, nth) => {
     const it = toggle(player, label, () => !state.off.includes(nth), on => state.flip(nth, on));
     player.listeners.push(() => {
-      it.classList.toggle('beaten', state.beaten.has(nth));
+      it.classList.toggle('beaten', state.stars.has(nth));
+      it.classList.toggle('at-par', state.stars.get(nth) === 2);
       it.classList.toggle('suggested', !state.isGame && Boolean(player.finding));
     });
     return it;
   });
-  return h(
-    'div',
-    { className: 'frame challenge' },
-    h('p', { className: 'title' }, state.isGame ? '' : 'Your turn: ', player.piece.title),
-    text,
-    picture,
-    h('div', { className: 'rules', role: 'group', 'aria-label': 'Rules' }, switches),
-    h('div', { className: 'bar' }, buttons(state)),
-  );
+  return h('div', { className: 'rules', role: 'group', 'aria-label': 'Rules' }, all);
+}
+
+/** The buttons for naming the secret rule. @type {(state: Challenge) => HTMLElement} */
+function suspects(state) {
+  const all = state.rules.map(({ label }, nth) => {
+    const it = h('button', { type: 'button', onclick: () => state.guess(nth) }, label);
+    state.player.listeners.push(() => set(it, 'ariaDisabled', `${state.guesses.includes(nth)}`));
+    return it;
+  });
+  return h('div', { className: 'rules', role: 'group', 'aria-label': 'The missing rule' }, all);
 }
 
 /** @type {(state: Challenge) => HTMLElement} */
@@ -152,8 +250,7 @@ function message(state) {
   let shown = '';
   player.listeners.push(() => {
     const [tone, text] = state.update();
-    const count = new Set(player.play.moves.map(([at]) => at)).size;
-    const won = state.isGame ? `Broken in ${count} moves! ` : 'You broke it. ';
+    const won = state.isGame ? `Broken in ${state.score} moves! ` : 'You broke it. ';
     const lead = player.error || !tone ? '' : tone === 'bad' ? won : 'Same moves, no harm. ';
     if (lead + text === shown) return;
     shown = lead + text;
@@ -167,37 +264,23 @@ function message(state) {
 function buttons(state) {
   const { player, isGame } = state;
   const canHint = () => Boolean(state.task) && !state.isOver,
-    canShare = () => isGame && Boolean(player.finding),
+    isWon = () => isGame && Boolean(player.finding),
+    canShare = () => isWon() && !player.isSecret,
     hasMoves = () => player.play.moves.length > 0;
   const hint = () => ['Hint', 'Show me the steps', 'Do it for me'][state.help];
-  const canRestart = () => !canHint() && hasMoves();
-  const restart = optionalButton(player, 'Start over', () => state.restart(), canRestart);
+  const canRestart = () => !canHint() && hasMoves(),
+    canReveal = () => player.isSecret && hasMoves() && !isWon(),
+    isFresh = () => isGame && !hasMoves() && !player.isSecret;
+  const startOver = () => state.restart(player.isSecret ? player.play.set : {});
+  const restart = optionalButton(player, 'Start over', startOver, canRestart);
   // It stays away from the hint button, so that one click too many doesn't discard a win.
   restart.className = 'onward';
   return [
     optionalButton(player, hint, () => state.hint(), canHint),
     onlyWhen(player, shareLink(player), canShare),
-    optionalButton(player, 'Undo', () => player.undo(), () => hasMoves() && !canShare()),
+    optionalButton(player, 'Undo', () => player.undo(), () => hasMoves() && !isWon()),
+    optionalButton(player, 'Mystery round', () => state.startMystery(), isFresh),
+    optionalButton(player, 'Reveal the rule', () => state.reveal(), canReveal),
     restart,
   ];
-}
-
-/** A link that replays the run. A click copies it. @type {(player: Player) => HTMLElement} */
-function shareLink(player) {
-  const link = h('a', { className: 'share', 'aria-live': 'polite' });
-  link.addEventListener('click', event => {
-    // Without a clipboard, the link opens, and the reader can copy the address.
-    if (!navigator.clipboard || event.ctrlKey || event.metaKey) return;
-    event.preventDefault();
-    navigator.clipboard.writeText(link.href).then(
-      () => set(link, 'textContent', 'Link copied'),
-      () => location.assign(link.href),
-    );
-  });
-  player.listeners.push(() => {
-    if (!player.finding) return;
-    const { href } = new URL(`stage.html${player.link(player.film.header.end)}`, ROOT);
-    if (href !== link.href) Object.assign(link, { href, textContent: 'Copy a link to this win' });
-  });
-  return link;
 }

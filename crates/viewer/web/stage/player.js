@@ -27,6 +27,8 @@ export class Player {
   isPlaying = false;
   /** Whether each of the reader's moves is followed by one turn: see turns.js. */
   isTurnBased = false;
+  /** Whether the reader has to guess the settings, so that links must not give them away. */
+  isSecret = false;
   /** Whether it pauses at the end of the paragraph. */
   isStepping = false;
   /** The milliseconds that are left to read a new paragraph. */
@@ -96,6 +98,7 @@ export class Player {
   link(time = this.time) {
     const { piece, bug, play } = this,
       link = new URLSearchParams({ piece: piece.id });
+    if (this.isSecret) return `#piece=${piece.id}`;
     if (bug !== piece.plant) link.set('bug', bug ?? '');
     for (const name of SETTINGS) if (play[name] !== undefined) link.set(name, `${play[name]}`);
     for (const [name, value] of Object.entries(play.set ?? {})) link.set(OWN + name, `${value}`);

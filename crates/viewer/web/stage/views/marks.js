@@ -154,6 +154,16 @@ export function tear(sheet, [x0, y0, x1, y1]) {
   sheet.lines('bars', [...edge(-4), ...edge(4)], { stroke: 'bad', width: 1.25 });
 }
 
+/** Marks a place to cut. @type {(sheet: Sheet, x: number, y: number) => void} */
+export function scissors(sheet, x, y) {
+  const style = { stroke: 'edge', width: 1.4 };
+  sheet.disc('lines', x, y, 12, { fill: 'page', stroke: 'rule' });
+  for (const side of [-1, 1]) {
+    sheet.disc('lines', x + side * 3.6, y + 4.6, 2.3, style);
+    sheet.lines('lines', [x + side * 2.2, y + 2.6, x - side * 4, y - 7], style);
+  }
+}
+
 /** Tells whether messages are lost between two nodes, in either direction. */
 export function apart(/** @type {Film} */ film, /** @type {number} */ event) {
   const cut = cuts(film, event);

@@ -5,12 +5,16 @@
 import { fitted, textWidth } from '../../text.js';
 import { firstWord, flying, linesOf, progress, timers } from '../film.js';
 import { captioned } from './captions.js';
-import { NARROW, apart, centred, message, pill, server, sides, tear } from './marks.js';
+import { NARROW, apart, centred, message, pill, scissors, server, sides, tear } from './marks.js';
 
 /** @typedef {Extract<NodeShape, { kind: 'log' }>} Log */
 /**
  * The columns of the logs.
  * @typedef {{ left: number, first: number, count: number, size: number }} Grid
+ */
+/**
+ * The curve between two nodes, up to a fraction of its length.
+ * @typedef {(from: number, to: number, part: number) => number[]} Wire
  */
 
 const ROW = 62,
@@ -42,6 +46,16 @@ function table(setting) {
   const grid = columns(setting, log, begin);
   /** @type {(node: number) => number} */
   const y = node => HEAD + order.indexOf(node) * pitch + 20;
+  /** @type {Wire} */
+  const wire = (from, to, part) => {
+    const drop = y(to) - y(from),
+      bulge = (wires - 14) * Math.sqrt(Math.abs(drop) / (pitch * order.length));
+    /** @type {(at: number) => number[]} */
+    const point = at => [wires - 7 - bulge * Math.sin(at * Math.PI), y(from) + drop * at - 3];
+    return Array.from({ length: 12 }, (_, step) =>
+      [step, step + 1].flatMap(it => point((part * it) / 12)),
+    ).flat();
+  };
   return {
     height: HEAD + order.length * pitch + (log ? 20 : 0),
     draw(sheet, now) {
@@ -74,10 +88,12 @@ function table(setting) {
           fill: look.isStill ? 'muted' : 'ink',
         });
         if (nth && isApart(node, order[nth - 1])) tear(sheet, [0, top - 26, width, top - 26]);
+        else if (nth && args.includes('links')) cutLine(sheet, width, top - 26);
         /** @type {Sides} */
         const link = [order.slice(0, nth), order.slice(nth)];
         if (nth) now.places.push({ x: begin, y: top - 38, w: width - begin, h: 20, link });
       });
+      if (args.includes('links')) links(sheet, order, wire, isApart);
       if (log)
         scale(
           sheet,
@@ -94,22 +110,26 @@ function table(setting) {
           fill: 'muted',
         });
       for (const flight of flying(film, now.time).slice(-40)) {
-        const part = progress(film, flight, now.time),
-          [from, to] = [y(flight.from), y(flight.to)];
-        const bulge = (wires - 14) * Math.sqrt(Math.abs(to - from) / (pitch * order.length));
-        /** @type {(at: number) => number[]} */
-        const point = at => [
-          wires - 7 - bulge * Math.sin(at * Math.PI),
-          from + (to - from) * at - 3,
-        ];
-        const trail = Array.from({ length: 12 }, (_, step) =>
-          [step, step + 1].flatMap(it => point((part * it) / 12)),
-        );
-        sheet.lines('lines', trail.flat(), { stroke: setting.memory.sign(flight).tone });
-        message(sheet, setting, now, flight, point(part));
+        const trail = wire(flight.from, flight.to, progress(film, flight, now.time));
+        sheet.lines('lines', trail, { stroke: setting.memory.sign(flight).tone });
+        message(sheet, setting, now, flight, trail.slice(-2));
       }
     },
   };
+}
+
+/** @type {(sheet: Sheet, nodes: number[], wire: Wire, isCut: ReturnType<typeof apart>) => void} */
+function links(sheet, nodes, wire, isCut) {
+  for (const from of nodes) {
+    for (const to of nodes.filter(it => it > from && !isCut(from, it)))
+      sheet.lines('back', wire(from, to, 1), { stroke: 'rule', width: 1.5 });
+  }
+}
+
+/** Shows where the network can be split. @type {(sheet: Sheet, w: number, y: number) => void} */
+function cutLine(sheet, width, y) {
+  sheet.lines('back', [0, y, width - 13, y], { stroke: 'rule', dash: [2, 5] });
+  scissors(sheet, width - 13, y - 3);
 }
 
 /**

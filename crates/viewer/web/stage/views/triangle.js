@@ -5,7 +5,7 @@
 import { LOOKS } from '../../looks.js';
 import { fitted, textWidth } from '../../text.js';
 import { firstWord, flying, isGone, linesOf, progress, status, timers } from '../film.js';
-import { apart, arc, centred, cross, lookOf, person, pill, tear } from './marks.js';
+import { apart, arc, centred, cross, lookOf, person, pill, scissors, tear } from './marks.js';
 import { commits, writes } from './writes.js';
 
 /** @typedef {import('./writes.js').Log} Log */
@@ -120,16 +120,6 @@ function link(sheet, film, now, one, other) {
   if (isCut) tear(sheet, [x - dy, y + dx, x + dy, y - dx]);
   else scissors(sheet, x, y);
   now.places.push({ x: x - 21, y: y - 21, w: 42, h: 42, link: [[one.node], [other.node]] });
-}
-
-/** @type {(sheet: Sheet, x: number, y: number) => void} */
-function scissors(sheet, x, y) {
-  const style = { stroke: 'edge', width: 1.4 };
-  sheet.disc('lines', x, y, 12, { fill: 'page', stroke: 'rule' });
-  for (const side of [-1, 1]) {
-    sheet.disc('lines', x + side * 3.6, y + 4.6, 2.3, style);
-    sheet.lines('lines', [x + side * 2.2, y + 2.6, x - side * 4, y - 7], style);
-  }
 }
 
 /** @type {(from: Corner, to: Corner) => number[]} */
