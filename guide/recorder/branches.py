@@ -34,6 +34,7 @@ def record(script: Script, services: Path, folder: Path) -> dict[str, Any]:
         "predict": "".join(script.all("predict")),
         "task": "".join(script.all("task")),
         "lanes": [{"name": name, "product": play.product(name)} for name in script.lanes()],
+        **({"regions": script.regions()} if script.regions() else {}),
         "buttons": [{"label": it.label, "lane": it.stepped_lane()} for it in script.tagged("move")],
         "starts": starts,
         "frames": frames,

@@ -4,7 +4,7 @@ import re
 import textwrap
 from dataclasses import dataclass, field
 
-HEADERS = ("lanes", "set", "timeout", "mask", "show", "predict", "task", "then")
+HEADERS = ("lanes", "region", "set", "timeout", "mask", "show", "predict", "task", "then")
 TAGS = ("broken", "fixed", "move", "note", "win", "end")
 
 
@@ -63,6 +63,15 @@ class Script:
         """What each lane is. A person is nothing."""
         entries = [it.partition("=") for line in self.all("lanes") for it in line.split(";")]
         return {name.strip(): kind.strip() for name, _, kind in entries}
+
+    def regions(self) -> dict[str, list[str]]:
+        """The lanes in each region."""
+        entries = [line.partition("=") for line in self.all("region")]
+        regions = {name.strip(): lanes.split() for name, _, lanes in entries}
+        for name, lanes in regions.items():
+            if not lanes or any(lane not in self.lanes() for lane in lanes):
+                raise Mistake(f"the region {name} must list names from the lanes header")
+        return regions
 
 
 def parse(text: str) -> Script:

@@ -33,7 +33,7 @@ test('every lesson has a challenge, and every figure starts with some state', ()
 test('in every frame, labels are complete, stay inside their card, and do not overlap', () => {
   const wrong = new Set();
   for (const recording of RECORDINGS) {
-    const diagram = new Diagram(recording), cards = Object.values(diagram.cards);
+    const diagram = new Diagram(recording), cards = [...Object.values(diagram.cards), ...diagram.regions];
     for (const path of recording.starts.flatMap(it => paths(recording, it))) {
       const labels = diagram.draw(path).shapes.filter(it => it.op === 'text').map(it => {
         const w = textWidth(it.text, it.size, it.bold);

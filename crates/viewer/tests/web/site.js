@@ -344,21 +344,63 @@ async function game(options, link = 'stage.html#piece=figure/raft-game') {
   return new Reader(page, STAGE(0), options);
 }
 
+const stars = () => page.run(`[...document.querySelectorAll('.beaten')].map(it => it.className)`);
+
 test('the game can be won from the keyboard with hints, and a link replays the win', async () => {
   await use('mouse');
   const reader = await game({ usesKeys: true });
   // The steps start by taking back the crash, which doesn't help.
   for (const name of ['5.', 'Cut S2–S3', 'Crash S1', 'Hint', 'Show me']) await reader.press(name);
   assert.equal(await page.run('document.querySelector(".suggested").ariaLabel'), 'Cut S1–S2');
-  for (let step = 0; step < 10; step++) await reader.press('Do it for me');
-  assert.match(await reader.text('.task'), /^Broken in 11 moves! Two different writes/);
+  for (let step = 0; step < 9; step++) await reader.press('Do it for me');
+  assert.match(await reader.text('.task'), /^Broken in 10 moves! Two different writes/);
   assert.deepEqual(await violations(), []);
+  assert.deepEqual(await stars(), ['beaten']);
   const link = await page.run('document.querySelector(".share").href');
   const friend = await game({}, link.slice(site.address.length));
   await friend.wait(0);
-  assert.match(await friend.text('.task'), /^Broken in 11 moves! Two different writes/);
+  assert.match(await friend.text('.task'), /^Broken in 10 moves! Two different writes/);
   const shapes = await page.run('document.querySelector(".screen").picture.shapes');
   assert.ok(shapes.some(it => it.text === 'B: committed, then LOST'));
+});
+
+test('a win off the suggested path is explained, and earns one star if it is over par', async () => {
+  await use('mouse');
+  const stale = ['Time out S3', 'Write to S3'];
+  for (const [figure, clicks, earned] of [
+    ['raft-game', ['4.', 'Cut S2–S3', 'Write to S2', ...stale], ['beaten at-par']],
+    ['raft-game', ['4.', 'Cut S2–S3', 'Write to S2', 'Crash S2', ...stale], ['beaten']],
+    ['raft-rule-4', ['Cut S1–S3', 'Write to S1', ...stale], []],
+  ]) {
+    const reader = await game({}, `stage.html#piece=figure/${figure}`);
+    for (const name of clicks) await reader.press(name);
+    assert.match(await reader.text('.task'), /had missed a committed write was elected/);
+    assert.deepEqual(await stars(), earned);
+  }
+});
+
+test('a mystery round keeps its rule secret until the reader names it', async () => {
+  await use('touch');
+  const reader = await game(), player = `${STAGE(0)}.player`;
+  await page.run('Math.random = () => 0');
+  for (const name of ['Mystery round', 'Crash S1', 'Start over', 'Cut S1–S3']) await reader.press(name);
+  assert.doesNotMatch(await page.run(`${STAGE(0)}.innerText + ${player}.link()`), /vote per|one-vote|Par|Hint/);
+  for (const name of ['Time out S1', 'Time out S3', '3.']) await reader.press(name);
+  assert.match(await reader.text('.task'), /rule 3 was on the whole time/);
+  assert.deepEqual([await stars(), await violations()], [[], []]);
+  await reader.press('1.');
+  assert.match(await reader.text('.task'), /Yes, it was rule 1\. One server voted for both/);
+  assert.match(await page.run(`${player}.link()`), /set\.one-vote=0/);
+  for (const name of ['Start over', 'Mystery round', 'Crash S1', 'Reveal']) await reader.press(name);
+  assert.match(await reader.text('[aria-checked=false]'), /^2\./);
+});
+
+test('the Raft lesson has a moving figure on its first screen', async () => {
+  for (const device of Object.keys(DEVICES)) {
+    await use(device);
+    await open('raft.html');
+    await page.until(`scrollY === 0 && ${STAGE(0)}?.player?.isPlaying`);
+  }
 });
 
 test('random moves never beat all five rules, but do win with a rule off', async () => {
@@ -380,7 +422,8 @@ for (const device of Object.keys(DEVICES)) {
     await use(device);
     await open('raft.html');
     await load(0);
-    const reader = new Reader(page, STAGE(0)), player = `${STAGE(0)}.player`;
+    await load(1);
+    const reader = new Reader(page, STAGE(1)), player = `${STAGE(1)}.player`;
     await page.run(`(it => it.seek(it.film.flights[0].sent + 1e7))(${player})`);
     await reader.scrollTo('.frame');
     await reader.press('Drop the message from S5 to S1');
@@ -487,6 +530,26 @@ test('the first page plays by itself, and a prediction is answered', async () =>
   assert.match(said, /^You predicted “30 €”\. .+ The answer is “60 €”\.$/);
 });
 
+/** The texts in a figure's picture at the end of its script. */
+async function finalTexts(name) {
+  const { film } = await openLink(SITE, `piece=figure/${name}`);
+  return scenery(film, 683).draw(film.header.told).shapes.flatMap(it => it.text ?? []);
+}
+
+for (const [name, claim, check] of [
+  ['job', "the sample counts add up to the node's answer", texts => {
+    const [, total] = /“the”: (\d+)/.exec(texts.join());
+    assert.ok(texts.includes(`the: 39 + 30 + 37 = ${total}`), texts.join());
+  }],
+  ['ring-all-reduce', 'every chunk ends up including all three workers', texts =>
+    assert.match(texts.join(''), /(A123B123C123){3}/)],
+  ['merkle-tree', 'both trees end up with all six leaves', texts =>
+    assert.match(texts.join(' '), /( ad .* fee .* sale .* tax .* tip .* gift.*){2}/)],
+]) {
+  if (!pieces.some(({ id }) => id === `figure/${name}`)) continue;
+  test(`${name}: ${claim}`, async () => check(await finalTexts(name)));
+}
+
 test('a recorded figure plays on the site', async () => {
   await open('sql-races.html');
   // The figures replace their stills in any order, and draw in a later frame.
@@ -539,7 +602,7 @@ test('the overview pages are accessible and shareable, and the cheat sheet print
 });
 
 test('listings in Rust have colours', async () => {
-  await open('laboratory.html');
+  await open('manual/test/node.html');
   await page.until('document.querySelector(".language-rust .hljs-keyword")');
 });
 

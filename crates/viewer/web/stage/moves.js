@@ -106,7 +106,7 @@ export function tools(player) {
       .filter(kind => !hidden.includes(kind))
       .map(kind => ({
         name: `Fire timer ${kind}`,
-        text: `fire its ${visible(kind, 16)} timer`,
+        text: film.lesson.say(`timer ${kind}`) || `fire its ${visible(kind, 16)} timer`,
         moves: (/** @type {number} */ node) => fire(player, node, kind),
       })),
     isTimed &&

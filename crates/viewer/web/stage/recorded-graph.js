@@ -18,7 +18,7 @@
  * @typedef {{ text: string, state: Record<string, LaneState>, moves: Move[],
  * ending?: 'win' | 'end' }} Frame
  * @typedef {{ title: string, predict: string, task: string, starts: Move[], frames: Frame[],
- * lanes: { name: string, product: string }[],
+ * lanes: { name: string, product: string }[], regions?: Record<string, string[]>,
  * buttons: { label: string, lane: string }[] }} Recording
  */
 

@@ -25,17 +25,22 @@ const BANDS = ['band-0', 'band-3', 'band-2', 'band-1'],
 export class Diagram {
   /** @type {Record<string, Card>} */
   cards = {};
+  /** @type {(Place & { name: string, lanes: string[] })[]} */
+  regions = [];
 
   /** @param {Recording} recording */
   constructor(recording) {
     this.recording = recording;
     this.callers = callers(recording);
-    const { lanes, frames } = recording;
+    const { lanes, frames, regions = {} } = recording,
+      grouped = Object.values(regions).flat();
     /** @type {(name: string) => number} */
     const tierOf = name => (frames[0].state[name].panels ? 1 : this.callers.includes(name) ? 0 : 2);
     let y = 1;
     for (const tier of [0, 1, 2]) {
-      const names = lanes.map(it => it.name).filter(it => tierOf(it) === tier);
+      const names = lanes
+        .map(it => it.name)
+        .filter(it => tierOf(it) === tier && !grouped.includes(it));
       if (!names.length) continue;
       const pitch = (WIDTH - 2 + COLUMN_GAP) / names.length,
         w = Math.min(pitch - COLUMN_GAP, tier === 1 ? WIDTH : 230),
@@ -48,7 +53,29 @@ export class Diagram {
       });
       y += h + ROW_GAP;
     }
-    this.height = y - ROW_GAP + 1;
+    this.height = (grouped.length ? this.#placeRegions(regions, y) : y - ROW_GAP) + 1;
+  }
+
+  /**
+   * Puts the regions side by side, each with its servers in a column. Returns their lower edge.
+   * @type {(regions: Record<string, string[]>, top: number) => number}
+   */
+  #placeRegions(regions, top) {
+    const [gap, inset] = [14, 4],
+      pitch = (WIDTH - 2 + gap) / Object.keys(regions).length;
+    this.regions = Object.entries(regions).map(([name, lanes], nth) => {
+      const x = 1 + nth * pitch,
+        w = pitch - gap - 2 * inset;
+      let y = top + inset;
+      for (const lane of lanes) {
+        const panelHeights = this.#panelHeights(lane, w - 2 * PADDING),
+          h = panelHeights.reduce((a, b) => a + b, HEADER + 2);
+        this.cards[lane] = { x: x + inset, y, w, h, panelHeights };
+        y += h + ROW_GAP;
+      }
+      return { name, lanes, x, y: top, w: pitch - gap, h: y - top };
+    });
+    return top + Math.max(...this.regions.map(it => it.h));
   }
 
   /** @type {(lane: string) => { tone: string, band: string }} */
@@ -62,6 +89,13 @@ export class Diagram {
     const sheet = new Sheet(),
       { state } = frameAt(this.recording, path),
       rows = path.flatMap(it => it.rows);
+    for (const { name, lanes, x, y, w, h } of this.regions) {
+      const isDown = lanes.every(it => state[it].status === 'down'),
+        style = isDown ? { fill: 'bad-band', stroke: 'bad' } : { fill: 'band-2', stroke: 'green' };
+      sheet.rect('back', x, y, w, h, { ...style, r: 13 });
+      const label = isDown ? `${name} is down` : name;
+      sheet.text('text', x + w / 2, y + h - 13, label, { bold: true, anchor: 'middle' });
+    }
     for (const { name, product } of this.recording.lanes) {
       const lane = state[name],
         card = this.cards[name];

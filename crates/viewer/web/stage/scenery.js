@@ -28,6 +28,8 @@ const LOADERS = {
   'hash-ring': async () => (await import('./views/hash-ring.js')).hashRing,
   'merkle-trees': async () => (await import('./views/trees.js')).merkleTrees,
   'prefix-tree': async () => (await import('./views/trees.js')).prefixTree,
+  shuffle: async () => (await import('./views/shuffle.js')).shuffle,
+  'all-reduce': async () => (await import('./views/all-reduce.js')).allReduce,
   window: async () => (await import('./views/window.js')).slidingWindow,
 };
 /** @type {typeof import('./views/under-load.js').underLoad} */

@@ -48,6 +48,19 @@ export function solution(film, { clicks }) {
 export const toolFor = (all, { name }) => all.findIndex(it => it.name.startsWith(name));
 
 /**
+ * The indexes of the tools in a lesson's menu. Timers, clocks and uneven partitions are left to the
+ * playground unless one of the figure's tasks needs them.
+ * @type {(film: Film, all: Tool[]) => number[]}
+ */
+export function lessonTools(film, all) {
+  const actions = film.lesson.tasks.flatMap(task => solution(film, task));
+  const needed = actions.filter(it => it.kind === 'tool').map(it => toolFor(all, it));
+  return all.flatMap(({ name }, nth) =>
+    needed.includes(nth) || !/^(Fire timer|Clock|Cut off with)/.test(name) ? nth : [],
+  );
+}
+
+/**
  * Where the reader is in a task's guided steps, given the gestures that they have made. Gestures
  * within a step may come in any order, and dropped messages are ignored.
  * @type {(task: Task, made: string[]) => { step: number, left: string[] } | 'done' | 'strayed'}

@@ -1,6 +1,6 @@
 /** Two trees: Merkle trees, with the checksums that differ, and the tree of the bits of ids. */
 import { fitted } from '../../text.js';
-import { linesOf, nameOf } from '../film.js';
+import { flying, linesOf, nameOf } from '../film.js';
 import { captioned } from './captions.js';
 import { NARROW, centred, lookOf, pill, server } from './marks.js';
 
@@ -19,8 +19,11 @@ export const merkleTrees = setting => captioned(setting, centred(setting, 720, t
 /** @type {(setting: Setting) => Drawing} */
 function trees({ film, width, args: [root, below, ...levels] }) {
   const { shape, nodes } = film.states,
-    room = width / nodes,
-    bottom = 52 + levels.length * LEVEL;
+    columns = width < NARROW ? 1 : nodes,
+    room = width / columns,
+    level = width < NARROW ? 30 : LEVEL;
+  const treeHeight = 86 + levels.length * level,
+    bottom = (treeHeight * nodes) / columns;
   /** The checksum of each path. @type {(node: number, event: number) => Map<string, string>} */
   const sums = (node, event) =>
     new Map(
@@ -30,22 +33,24 @@ function trees({ film, width, args: [root, below, ...levels] }) {
       }),
     );
   return {
-    height: bottom + 62,
+    height: bottom + 22,
     draw(sheet, now) {
       const all = Array.from({ length: nodes }, (_, node) => sums(node, now.event));
       const paths = [...new Set(all.flatMap(it => [...it.keys()]))].sort();
       const leaves = paths.filter(path => !paths.some(it => it !== path && it.startsWith(path)));
       all.forEach((own, node) => {
+        const [left, top] = [(node % columns) * room, Math.floor(node / columns) * treeHeight];
+        const sent = beingCompared(film, node, now.time);
         /** @type {(path: string) => [number, number]} */
         const at = path => {
           const under = leaves.flatMap((it, nth) => (it.startsWith(path) ? [nth] : []));
           const part = (under[0] + under[under.length - 1] + 1) / 2 / leaves.length;
           return [
-            node * room + 6 + part * (room - 12),
-            52 + (path ? path.split('.').length : 0) * LEVEL,
+            left + 16 + part * (room - 32),
+            top + 48 + (path ? path.split('.').length : 0) * level,
           ];
         };
-        server(sheet, film, node, now, { x: (node + 0.5) * room - 36, y: 4, w: 72, h: 26 });
+        server(sheet, film, node, now, { x: left + room / 2 - 36, y: top + 4, w: 72, h: 26 });
         for (const path of paths) {
           const differs = all.some(other => other.get(path) !== own.get(path));
           const line = differs ? { stroke: 'bad', width: 2.5 } : { stroke: 'edge' };
@@ -58,20 +63,39 @@ function trees({ film, width, args: [root, below, ...levels] }) {
           pill(sheet, ...at(path), film.lesson.words(own.get(path) ?? 'none'), {
             fill: differs ? 'bad-band' : 'band-2',
             stroke: line.stroke,
-            room: Math.max(30, (room - 12) / leaves.length),
+            room: Math.max(30, (room - 32) / leaves.length),
           });
+          if (!own.has(path)) continue;
+          const [x, y] = at(path),
+            value = film.lesson.say(`leaf ${path}`);
+          if (value) sheet.text('text', x, y + 22, value, { bold: true, anchor: 'middle' });
+          if (path && sent.includes(parent))
+            sheet.rect('bars', x - 23, y - 13, 46, 26, { fill: 'blue', r: 8 });
         }
         const values = linesOf(film, node, now.event, [below]).join(', ');
         const text = fitted(values && `all values: ${values}`, room - 6);
-        sheet.text('text', (node + 0.5) * room, bottom + 26, text, { anchor: 'middle' });
+        sheet.text('text', left + room / 2, top + treeHeight - 14, text, { anchor: 'middle' });
       });
-      sheet.text('text', width / 2, bottom + 50, 'green: equal checksums · red: they differ', {
+      sheet.text('text', width / 2, bottom + 10, 'green: equal checksums · red: they differ', {
         anchor: 'middle',
         fill: 'muted',
       });
     },
   };
 }
+
+/**
+ * The paths whose children's checksums a node is sending. Each parent has four children.
+ * @type {(film: Film, node: number, time: number) => string[]}
+ */
+const beingCompared = (film, node, time) =>
+  flying(film, time).flatMap(({ from, message }) => {
+    const body = film.run.trace.bodies.get(message) ?? '',
+      [, depth, index] = /^Compare.*depth: (\d), index: (\d+)/.exec(body)?.map(Number) ?? [];
+    if (from !== node || depth === undefined) return [];
+    const upwards = Array.from({ length: depth }, (_, up) => ((index >> (2 * up)) % 4) + 1);
+    return upwards.reverse().join('.');
+  });
 
 /**
  * The nodes as leaves of a binary tree, by the bits of their ids in a ring shape. A look-up has the

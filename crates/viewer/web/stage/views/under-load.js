@@ -41,8 +41,9 @@ export function underLoad(setting, load) {
   const panels = [first, second, third]
     .filter(Boolean)
     .map(it => ({ ...it, title: words(it.title) }));
-  const bands = load.chart.bands.map(it => ({ ...it, name: words(it.name) }));
-  const chart = loadChart({ ...load.chart, panels, bands }, header.end / 1e6, width - left);
+  const bands = load.chart.bands.map(it => ({ ...it, name: words(it.name) })),
+    marks = load.chart.marks.map(it => ({ ...it, name: words(it.name) }));
+  const chart = loadChart({ ...load.chart, panels, bands, marks }, header.end / 1e6, width - left);
   const top = isWide ? 0 : parts.height;
   /** @type {Drawing['draw']} */
   const draw = (sheet, now) => {
