@@ -94,7 +94,8 @@ async function show({ name, replay, file, hasBodies, canChange, hasChart }) {
     : (await (await get(`${api()}/events/${event}`)).json()).message?.body ?? null;
   const whole = async () => hasBodies ? file : (await get(`${api()}/trace`)).arrayBuffer();
   const menu = saveMenu(state, { name, replay, file: whole }, isAlone() ? null : api(), colours);
-  const panel = statePanel(state, colours, isAlone() ? null : stageOf(name));
+  const isRecording = !canChange && isConversation(trace);
+  const panel = statePanel(state, colours, isAlone() || isRecording ? null : stageOf(name));
   const dialog = help(), find = searchField(state), title = visible(name, 80);
   const page = {
     theme, find: () => find.focus(), help: () => dialog.showModal(),
@@ -108,8 +109,8 @@ async function show({ name, replay, file, hasBodies, canChange, hasChart }) {
   fill(document.body,
     h('header', null, !isAlone() && h('a', { href: '/' }, 'Runs'), h('h1', null, title),
       h('span', { className: 'quiet facts' }, facts(state)),
-      !isAlone() && !canChange && isConversation(trace)
-        && h('a', { href: stageOf(name) }, 'As a sequence diagram'),
+      !isAlone() && isRecording
+        && h('a', { href: `/stage.html?recording#piece=run/${name}` }, 'As a sequence diagram'),
       h('div', { className: 'group' }, find, menu, tool('Theme', 'Theme: light or dark (t)', theme),
         tool('?', 'Keys and help (?)', page.help))),
     h('main', null, !trace.complete && h('p', { className: 'warning' }, cut),
