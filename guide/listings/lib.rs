@@ -2,6 +2,7 @@
 //!
 //! CI copies these files into `demos/shop/axum` and compiles them against its
 //! `db` and `redis` modules, which the shop exercises also use.
+//! `tests/run.sh` runs them under faults.
 
 #[rustfmt::skip]
 pub mod db;

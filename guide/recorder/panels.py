@@ -43,6 +43,8 @@ def read(lane: Lane, words: list[str]) -> Panel:
             return wal(db, name, column)
         case Redis() as redis, ["keys"]:
             return keys(redis)
+        case Redis() as redis, ["set", name, *databases] if databases:
+            return members(redis, name, databases)
         case Redis() as redis, ["stream", name]:
             return stream(redis, name)
         case Redis() as redis, ["list", name, bookmark]:
@@ -116,6 +118,16 @@ def keys(redis: Redis) -> Panel:
     rows = [{"cells": [key, ask("GET", key), ttl(ask("TTL", key))]}
             for key in sorted(ask("KEYS", "*"))]
     return {"type": "table", "name": "keys", "columns": ["key", "value", "TTL"], "rows": rows}
+
+
+def members(redis: Redis, name: str, databases: list[str]) -> Panel:
+    """The members of the set with this name in each of these databases."""
+    ask, rows = redis.monitor.ask, []
+    for database in databases:
+        ask("SELECT", database)
+        rows.append({"cells": [database, " ".join(sorted(ask("SMEMBERS", name))) or "(empty)"]})
+    ask("SELECT", "0")
+    return {"type": "table", "name": name, "columns": ["database", "members"], "rows": rows}
 
 
 def ttl(seconds: int) -> str:

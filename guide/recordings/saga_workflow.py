@@ -10,13 +10,14 @@ class HistoryMismatch(Exception):
 
 
 def step(position: int, name: str, action: Callable[[], str]) -> str:
-    find = "SELECT name, result FROM history WHERE run = %s AND step = %s"
-    for saved_name, result in sql(find, 7, position).rows:
+    find = "SELECT name, result, status FROM history WHERE run = %s AND step = %s"
+    for saved_name, result, _ in sql(find, 7, position).rows:
         if saved_name != name:
             raise HistoryMismatch(f"step {position} was {saved_name}, but the code wants {name}")
         return str(result)
     outcome = action()
-    sql("INSERT INTO history VALUES (%s, %s, %s, %s)", 7, position, name, outcome)
+    # No step is declined in these figures. guide/listings/tests covers that case.
+    sql("INSERT INTO history VALUES (%s, %s, %s, %s, %s)", 7, position, name, outcome, "done")
     return outcome
 
 

@@ -7,7 +7,7 @@
 //!             with its documentation and attributes. The document is plain Markdown, and can be
 //!             read without a tool. `cargo xtask tidy` compares the listings with the code, and
 //!             `cargo xtask guide` updates them.
-//!             Listings of SQL and Redis come from guide/recordings: see listing/played.rs.
+//!             Single SQL and Redis commands come from guide/recordings: see listing/played.rs.
 //! CAVEATS     An item is found by its words at the start of a line. It ends with the line that
 //!             closes it at the same depth, which is reliable because of rustfmt. The sources
 //!             contain no markers: more lines would change the line numbers in all stories.
@@ -19,7 +19,7 @@ use anyhow::{Context, Result, bail};
 use crate::tree::Tree;
 
 /// The languages of listings that can name their source.
-const LANGUAGES: [&str; 4] = ["rust", "sql", "redis", "javascript"];
+const LANGUAGES: [&str; 5] = ["rust", "sql", "redis", "javascript", "toml"];
 
 /// A listing of a document.
 #[derive(PartialEq, Eq, Debug)]
@@ -39,9 +39,9 @@ impl Listing {
         let (file, item) = self.source.split_once(' ').unwrap_or((&self.source, ""));
         let text = tree.text(file)?;
         let code = match self.language {
+            _ if item.is_empty() => Ok(without_module_docs(&text)),
             "sql" => played::statements(&text, item, ";"),
             "redis" => played::statements(&text, item, ""),
-            _ if item.is_empty() => Ok(without_module_docs(&text)),
             _ => find(&text, item),
         };
         code.with_context(|| format!("look for `{item}` in {file}"))

@@ -141,7 +141,7 @@ fn named(text: &str) -> Vec<(usize, &'static str, String)> {
             for rest in line.split(begin).skip(1) {
                 let is_name = |c: char| c.is_ascii_lowercase() || c == '-' || c == '/';
                 let end = rest.find(|c| !is_name(c)).unwrap_or(rest.len());
-                if end > 0 && !rest.starts_with('-') {
+                if end > 0 && !rest.starts_with('-') && !rest[end..].starts_with(".toml") {
                     found.push((number, verb, rest[..end].to_owned()));
                 }
             }
@@ -157,7 +157,7 @@ mod tests {
     #[test]
     fn finds_the_nodes_that_commands_name() {
         let text = "x\n`splitbrain sim abd/no-sync --seeds 0..9`, `splitbrain explore paxos`\n\
-                    `splitbrain sim NAME` `splitbrain explore --help`\n";
+                    `splitbrain sim NAME` `splitbrain explore --help` `splitbrain sim a.toml`\n";
         let expected = [(2, "sim", "abd/no-sync".to_owned()), (2, "explore", "paxos".to_owned())];
         assert_eq!(named(text), expected);
     }
