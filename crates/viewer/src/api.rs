@@ -28,9 +28,7 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
         ["runs"] => return Answer::json(&list(site)),
         ["programs"] => branches::programs(site).map(|programs| Answer::json(&programs)),
         ["stage"] => stage::list().map(|pieces| Answer::json(&pieces)),
-        ["stage", ref id @ ..] => {
-            stage::piece(site, &id.join("/")).map(|it| Answer::json(&json!(it)))
-        }
+        ["stage", ref id @ ..] => stage::describe(site, &id.join("/")).map(|it| Answer::json(&it)),
         ["search"] => return Answer::json(&json!({ "hits": search::search(&request.query) })),
         ["findings"] => return Answer::json(&json!(references::findings())),
         ["findings", id] => splitbrain_judges::explain(id)
@@ -46,7 +44,7 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
     answered.unwrap_or_else(|why| Answer::error("404 Not Found", &why.root_cause().to_string()))
 }
 
-/// Makes a run or a film, or keeps a run. Nothing else can be changed from a page.
+/// Makes a run or a film, starts a build, or keeps a run. A page can change nothing else.
 fn change(site: &Site, parts: &[&str], content: &Value) -> Answer {
     let run = |name: &str| site.path(name).with_context(|| format!("no run {name:?}"));
     let made = match *parts {
@@ -54,6 +52,7 @@ fn change(site: &Site, parts: &[&str], content: &Value) -> Answer {
             Ok(film) => return Answer::scripted("application/octet-stream", film),
             Err(why) => Err(why),
         },
+        ["stage", "builds"] => stage::build(site, content),
         ["runs"] => branches::start(site, content),
         ["runs", name, "branches"] => {
             run(name).and_then(|path| branches::branch(site, name, &path, content))

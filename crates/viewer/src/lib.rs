@@ -3,14 +3,15 @@
 //! PROBLEM     Guide and manual are Markdown. Figures need a browser, as the picture of a run does.
 //! IDEA        A web server, which answers only this machine, creates each page on request. Nothing
 //!             must be installed or built for it.
-//! RULES       Pages come from a fixed table or from a folder of runs. A URL is looked up there; it
-//!             is never used as the path of a file. Pages load nothing from other servers.
+//! RULES       Pages come from a fixed table or from a directory of runs. A URL is looked up there,
+//!             and can otherwise only name a prebuilt module. Pages load nothing from elsewhere.
 //!             docs/internals/design/viewer.md lists what the server answers.
 //! CAVEATS     This crate is not for users.
 //! READ NEXT   view.rs → server.rs → site.rs → api.rs → branches.rs → pages.rs
 
 mod api;
 mod branches;
+mod builds;
 mod guide;
 mod incident;
 mod lab;
@@ -19,6 +20,7 @@ mod markdown;
 mod pages;
 #[doc(hidden)]
 pub mod pieces;
+mod prebuilt;
 mod references;
 mod rust_test;
 mod search;

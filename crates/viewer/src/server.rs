@@ -39,11 +39,12 @@ const HEADERS: &str = "Connection: close\r\nCache-Control: no-store\r\n\
 
 /// The rules for the content of every page: it loads nothing from other servers.
 const POLICY: &str = "default-src 'none'; base-uri 'none'; form-action 'none'; \
-    frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'; \
+    frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types worker; \
     img-src 'self' blob:; ";
 /// A page without scripts has its style in itself.
 const PLAIN: &str = "style-src 'unsafe-inline'";
-const SCRIPTED: &str = "script-src 'self'; style-src 'self'; connect-src 'self'; worker-src 'self'";
+const SCRIPTED: &str = "script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
+    connect-src 'self'; worker-src 'self'";
 
 /// A request that may be answered.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -13,6 +13,7 @@ use splitbrain_lab::chart::Chart;
 use splitbrain_lab::runs;
 use splitbrain_lab::trace_file::{self, About, MAGIC};
 
+use crate::builds::Builds;
 use crate::lab::Lab;
 
 /// The beginning of the names of the runs that the user has made here.
@@ -40,6 +41,8 @@ pub(crate) struct Site {
     pub(crate) lab: Lab,
     /// Held while a run is simulated: one at a time.
     pub(crate) simulating: Mutex<()>,
+    /// The nodes that figures have asked to compile.
+    pub(crate) builds: Builds,
 }
 
 /// A run that was read, with its file and the time of the file.
@@ -61,6 +64,7 @@ impl Site {
             program: std::env::current_exe().unwrap_or_default(),
             lab: Lab::NONE,
             simulating: Mutex::new(()),
+            builds: Builds::default(),
         }
     }
 

@@ -5,15 +5,16 @@
 //! READ NEXT   pieces.rs, ../../runner/src/stage.rs
 
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::branches;
 use crate::pieces::{self, Piece};
 use crate::site::{Site, new_key};
+use crate::{branches, prebuilt};
 
 /// What the page asks for.
 #[derive(Deserialize)]
@@ -21,6 +22,7 @@ use crate::site::{Site, new_key};
 struct Wanted {
     piece: String,
     bug: Option<String>,
+    #[serde(default)]
     play: Value,
 }
 
@@ -30,8 +32,18 @@ pub(crate) fn list() -> Result<Value> {
     pieces::ids().iter().map(entry).collect()
 }
 
+/// A piece as JSON. If it can run in the browser, this includes the names of its modules.
+pub(crate) fn describe(site: &Site, id: &str) -> Result<Value> {
+    let piece = piece(site, id)?;
+    let mut description = json!(piece);
+    if let Some(modules) = prebuilt::modules(&site.program, id, &piece) {
+        description["modules"] = modules;
+    }
+    Ok(description)
+}
+
 /// The piece with this id.
-pub(crate) fn piece(site: &Site, id: &str) -> Result<Piece> {
+fn piece(site: &Site, id: &str) -> Result<Piece> {
     let piece = match id.split_once('/') {
         Some(("run", name)) => {
             let path = site.path(name).with_context(|| format!("no run {name:?}"))?;
@@ -56,16 +68,36 @@ pub(crate) fn film(site: &Site, content: &Value) -> Result<Vec<u8>> {
     let Wanted { piece: id, bug, play } = Wanted::deserialize(content)?;
     let piece = piece(site, &id)?;
     let order = piece.order(bug.as_deref(), &play)?;
-    let _alone = site.simulating.lock().ok().context("failed to render the page")?;
+    let _alone = piece.is_exercise.then(|| site.simulating.lock());
+    record(&site.program, &order, |command| {
+        branches::wait_for(command.args(piece.is_exercise.then_some("--exercise")))
+    })
+}
+
+/// Compiles the node of a figure or demo in the background, by playing its script once. Returns
+/// the build's status.
+pub(crate) fn build(site: &Site, content: &Value) -> Result<Value> {
+    let Wanted { piece: id, bug, .. } = Wanted::deserialize(content)?;
+    let (piece, program) = (Piece::built_in(&id)?, site.program.clone());
+    let order = piece.order(bug.as_deref(), &json!({ "unjudged": true }))?;
+    let status = site.builds.poll(&bug.unwrap_or(piece.node), move |build| {
+        record(&program, &order, |command| build.run(command)).map(drop)
+    });
+    Ok(json!(status))
+}
+
+/// Passes a `splitbrain stage` command to `run`, and returns the film that it has written.
+fn record(
+    program: &Path,
+    order: &Value,
+    run: impl FnOnce(&mut Command) -> Result<()>,
+) -> Result<Vec<u8>> {
     let folder = std::env::temp_dir().join(format!("splitbrain-stage-{}", new_key()));
     fs::create_dir(&folder).context("failed to create a temporary directory")?;
     let (order_file, film_file) = (folder.join("order.json"), folder.join("film"));
-    let mut command = Command::new(&site.program);
-    command.arg("stage").arg(&order_file).arg(&film_file);
-    command.args(piece.is_exercise.then_some("--exercise"));
     let film = fs::write(&order_file, order.to_string())
         .map_err(Into::into)
-        .and_then(|()| branches::wait_for(&mut command))
+        .and_then(|()| run(Command::new(program).arg("stage").arg(&order_file).arg(&film_file)))
         .and_then(|()| Ok(fs::read(&film_file)?));
     let _ = fs::remove_dir_all(&folder);
     film

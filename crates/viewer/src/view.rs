@@ -18,16 +18,15 @@ use crate::pages::{self, document};
 use crate::pieces::SCENARIO;
 use crate::server::{self, Answer, PATIENCE, Request, Rules};
 use crate::site::Site;
-use crate::{api, guide, incident, manual, references, web};
+use crate::{api, guide, incident, manual, prebuilt, references, web};
 
 /// The options of `splitbrain view`.
 #[derive(Args, Debug)]
 pub struct View {
-    /// What to show: a run by its number, name or folder; a file with a run or a history; a
-    /// chapter of the guide, such as quorums; or a page of the manual, such as test/node, or
-    /// manual for its index [default: the newest run]
+    /// What to open: a run (by number, name or directory), a trace or history file, a lesson such
+    /// as 'raft', or 'manual' or one of its pages [default: the latest run]
     run: Option<String>,
-    /// The port; if it is in use, another one is chosen
+    /// Port to listen on; falls back to a free port if this one is in use
     #[arg(long, default_value_t = PORT)]
     port: u16,
 }
@@ -190,6 +189,8 @@ fn answer(request: &Request, site: &Site) -> Answer {
         .or_else(|| Some(Answer::svg(manual::picture(part("/manual/")?)?)))
         .or_else(|| Some(Answer::scripted(HTML, pages::at(path, &site.key)?)))
         .or_else(|| web::file(part("/web/")?, site.scripts.as_deref()))
+        .or_else(|| prebuilt::module(&site.program, part("/stage/")?))
+        .or_else(|| prebuilt::tour_page(part("/tour/")?))
         .or_else(|| references::page(part("/runs/")?, site))
         .or_else(|| run(part("/runs/")?, site))
         .unwrap_or_else(|| Answer::missing(&document("Not found", "<h1>Page not found</h1>")))

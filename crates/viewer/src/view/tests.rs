@@ -169,7 +169,7 @@ fn every_answer_has_its_rules() {
         let head = answer.split("\r\n\r\n").next().unwrap_or_default();
         for header in [
             "Content-Security-Policy: default-src 'none'; base-uri 'none'; form-action 'none'; \
-             frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'; ",
+             frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types worker; ",
             "Cross-Origin-Opener-Policy: same-origin\r\n",
             "Cross-Origin-Resource-Policy: same-origin\r\n",
             "Referrer-Policy: no-referrer\r\n",

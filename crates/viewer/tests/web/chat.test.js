@@ -101,6 +101,5 @@ test('every task can be done by pointer, touch and keyboard with the picture in 
     }
     return figure.textContent; })(document.querySelector('.chat[aria-label*=Lamport]'))`);
   assert.match(text, /max\(4, 1\) \+ 1 = 5.*“2”\. That would turn Lima's clock back.* is “5”/);
-  assert.ok(await page.run(`!!document.querySelector('.spoiler [src*=fast-clock]')`));
   assert.deepEqual(page.problems, []);
 });

@@ -17,15 +17,16 @@ export const RUNS = [
   ['0003-split-brain', join(ROOT, 'crates/viewer/tests/traces/split-brain.sbt')],
 ];
 
-/** The address of the pages, and how to end the program. `words` are its arguments. */
-export async function served(runs = RUNS, words = ['view', '--port', '0']) {
+/** Returns the pages' address, and how to end the program. `words` are its arguments. */
+export async function served(runs = RUNS, words = ['view', '--port', '0'], options = {}) {
+  const { program = PROGRAM, env } = options;
   const folder = mkdtempSync(join(tmpdir(), 'splitbrain-view-'));
   for (const [name, file] of runs) {
     mkdirSync(join(folder, '.splitbrain/runs', name), { recursive: true });
     copyFileSync(file, join(folder, '.splitbrain/runs', name, 'trace.sbt'));
   }
-  const environment = { ...process.env, DISPLAY: '', WAYLAND_DISPLAY: '' };
-  const child = spawn(PROGRAM, words,
+  const environment = { ...process.env, DISPLAY: '', WAYLAND_DISPLAY: '', ...env };
+  const child = spawn(program, words,
     { cwd: folder, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
   process.on('exit', () => child.kill());
   const ended = new Promise(done => child.on('close', done));
@@ -37,7 +38,7 @@ export async function served(runs = RUNS, words = ['view', '--port', '0']) {
   };
   const [address, first] = await new Promise((done, fail) => {
     child.on('error', why => fail(new Error(`${why.message}: cargo xtask web builds it`)));
-    child.on('exit', status => fail(new Error(`${PROGRAM} ended with ${status}`)));
+    child.on('exit', status => fail(new Error(`${program} ended with ${status}`)));
     let text = '';
     child.stdout.setEncoding('utf8').on('data', part => {
       text += part;

@@ -80,8 +80,9 @@ test('a counterexample plays to its finding, and can be changed', async () => {
 
 test('a figure links to the playground, which can drop a message and cut links', async () => {
   await open('/guide/raft');
-  await press('Play this figure');
-  await page.follow(() => page.run('document.querySelector(".stage .bar a").click()'));
+  const link = 'document.querySelector(".bar a[href*=raft-election]")';
+  await page.until(`(document.querySelector('[src*=raft-election]')?.scrollIntoView(), ${link})`);
+  await page.follow(() => page.run(`${link}.click()`));
   await staged();
   const flight = await page.run(
     `(it => (${PLAYER}.seek(it.sent + 1e6), it))(${PLAYER}.film.flights[0])`,

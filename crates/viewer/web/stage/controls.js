@@ -1,7 +1,7 @@
 /** The buttons, switches and sliders that lesson figures and the playground have in common. */
 import { h, set } from '../dom.js';
 import { visible } from '../words.js';
-import { ROOT } from './engine.js';
+import { playgroundUrl } from './engine.js';
 
 /**
  * Shows an element only while it's needed. If it disappears with the focus, the picture takes it.
@@ -43,7 +43,7 @@ export function toggle(player, text, isOn, flip) {
 /** @type {(player: Player, text: string) => HTMLElement} */
 export function playgroundLink(player, text) {
   const link = h('a', { title: 'Open this moment in the playground, with every control' }, text);
-  player.listeners.push(() => set(link, 'href', new URL(`stage.html${player.link()}`, ROOT).href));
+  player.listeners.push(() => set(link, 'href', playgroundUrl(player.link())));
   return link;
 }
 

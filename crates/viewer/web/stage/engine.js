@@ -1,8 +1,9 @@
 /**
- * Where films come from. Under `splitbrain view`, the server runs the node's program. On a site of
- * static files, the node runs in the page, as WebAssembly.
+ * Where films come from. A node runs in the page, as WebAssembly, whenever it has a prebuilt
+ * module. Otherwise `splitbrain view` compiles the node and runs it natively.
  */
 import { get, post } from '../api.js';
+import { build } from './builds.js';
 
 /** The folder of the site. */
 export const ROOT = new URL('../../', import.meta.url);
@@ -12,13 +13,26 @@ const PANICS_MAX = 20;
 /** @type {(path: string) => Promise<any>} */
 const json = async path => (await get(new URL(path, ROOT).href)).json();
 
+/** The pages of the tour are single files, with no site around them. */
+const isTour = () => 'tour' in document.documentElement.dataset;
+
+/** @type {(fragment: string) => string} */
+export const playgroundUrl = fragment =>
+  new URL(fragment, isTour() ? location.href : new URL('stage.html', ROOT)).href;
+
+/** @type {Engine['film']} */
+async function onServer({ id }, bug, play) {
+  if (!id.startsWith('run/')) await build(id, bug);
+  return (await post('/api/v1/stage', { piece: id, bug, play })).arrayBuffer();
+}
+
 /** @type {Engine} */
 const served = {
   isInPage: false,
   list: () => json('api/v1/stage'),
   piece: async id => ({ id, ...(await json(`api/v1/stage/${encodeURI(id)}`)) }),
-  film: async ({ id }, bug, play) =>
-    (await post('/api/v1/stage', { piece: id, bug, play })).arrayBuffer(),
+  film: (piece, bug, play) => (piece.modules ? inPage.film : onServer)(piece, bug, play),
+  later: (piece, bug, play) => (piece.modules ? inPage.later : onServer)(piece, bug, play),
   chapter: name => `/guide/${name}`,
   findings: () => json('api/v1/findings'),
 };
@@ -67,6 +81,10 @@ export async function filmed(module, order) {
 
 /** The worker that makes a film beside the page. @type {Worker | undefined} */
 let worker;
+/** The server's content security policy only lets a worker start from a trusted URL. */
+const workerRules = { createScriptURL: () => new URL('worker.js', import.meta.url).href },
+  workerPolicy =
+    /** @type {any} */ (globalThis).trustedTypes?.createPolicy('worker', workerRules) ?? workerRules;
 
 /**
  * Like `filmed`, while the page goes on. Only the latest order is finished: an earlier one gets
@@ -75,7 +93,7 @@ let worker;
  */
 function beside(module, order) {
   worker?.dispatchEvent(new MessageEvent('message'));
-  const own = (worker = new Worker(new URL('worker.js', import.meta.url), { type: 'module' }));
+  const own = (worker = new Worker(workerPolicy.createScriptURL(''), { type: 'module' }));
   own.postMessage([module, order]);
   return new Promise(resolve => {
     own.onerror = () => resolve(filmed(module, order));
@@ -96,7 +114,7 @@ function moduleOf({ node, modules: names = {} }, bug) {
 /** @type {(piece: Piece, bug: string | null, play: Play) => object} */
 const order = ({ node, source }, bug, play) => ({ node: bug ?? node, source, play });
 
-/** @type {Engine} */
+/** @type {Required<Engine>} */
 const inPage = {
   isInPage: true,
   list: () => json('stage/pieces.json'),
@@ -106,7 +124,7 @@ const inPage = {
   },
   film: async (piece, bug, play) => filmed(await moduleOf(piece, bug), order(piece, bug, play)),
   later: async (piece, bug, play) => beside(await moduleOf(piece, bug), order(piece, bug, play)),
-  findings: () => json('stage/findings.json'),
+  findings: async () => (isTour() ? {} : json('stage/findings.json')),
   chapter: name => new URL(`${name}.html`, ROOT).href,
 };
 

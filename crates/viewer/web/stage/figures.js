@@ -1,11 +1,11 @@
 /**
- * The script of a chapter: it turns each still into the stage. Only the figure of a first page, in
- * an element `opening`, plays by itself.
+ * The script of a chapter. It replaces each static picture with a live figure as the reader gets
+ * near it. A figure inside an `opening` element starts playing by itself.
  */
-import { refusal } from '../api.js';
 import { h } from '../dom.js';
 import { engine } from './engine.js';
 import { addLanguageTabs } from './languages.js';
+import { Placeholder } from './placeholder.js';
 import { Player } from './player.js';
 import { stage } from './stage.js';
 
@@ -13,42 +13,31 @@ const IS_CALM = matchMedia('(prefers-reduced-motion: reduce)');
 
 /** @type {(still: HTMLElement, name: string) => void} */
 function animate(still, name) {
-  const status = h('span', { role: 'status' }),
-    from = engine();
-  const offer = h(
-    'p',
-    { className: 'offer' },
-    h('button', { type: 'button', onclick: () => open(true) }, 'Play this figure'),
-    ' ',
-    status,
-  );
-  let isOpening = false;
-  const open = async (/** @type {boolean} */ isAsked) => {
-    if (isOpening) return;
-    isOpening = true;
-    status.textContent = from.isInPage
-      ? 'Loading …'
-      : 'Compiling the node. The first build may take a minute …';
+  const id = `figure/${name}`,
+    placeholder = new Placeholder(still, id);
+  const open = async () => {
     try {
-      const player = await Player.open(from, new URLSearchParams({ piece: `figure/${name}` })),
+      const piece = await engine().piece(id);
+      if (!piece.modules) placeholder.narrate(piece);
+      const from = { ...engine(), piece: async () => piece },
+        player = await Player.open(from, new URLSearchParams()),
         element = stage(player);
-      // The stage has its own prediction and tasks.
-      if (player.film.lesson.predict) still.previousElementSibling?.remove();
-      if (player.film.lesson.tasks.length) offer.nextElementSibling?.remove();
-      still.replaceWith(element);
-      offer.remove();
-      if (isAsked) element.querySelector('button')?.focus({ preventScroll: true });
-      if (element.closest('.opening') && !IS_CALM.matches) {
-        once(element, { threshold: 0.4 }, () => player.step || player.isOwn || player.start());
-      }
-    } catch (why) {
-      [status.textContent, isOpening] = [refusal(why), false];
+      placeholder.replace(element, player.film.lesson);
+      if (element.closest('.opening') && !IS_CALM.matches) autoplay(element, player);
+    } catch (error) {
+      placeholder.fail(error, open);
     }
   };
-  still.after(offer);
-  // On a server, a figure may need the compiler: that is for the reader to begin.
-  if (from.isInPage) once(still, { rootMargin: '300px' }, () => open(false));
-  else hideAnswer(still, status);
+  once(still, { rootMargin: '300px' }, open);
+}
+
+/** @type {(element: HTMLElement, player: Player) => void} */
+function autoplay(element, player) {
+  once(element, { threshold: 0.4 }, () => {
+    if (player.step || player.isOwn) return;
+    player.seek(0);
+    player.start();
+  });
 }
 
 /**
@@ -75,18 +64,6 @@ async function openChat(still, address) {
 }
 
 /**
- * Blurs a still and its tasks until the reader asks, because they give the prediction away.
- * @type {(still: HTMLElement, status: HTMLElement) => void}
- */
-function hideAnswer(still, status) {
-  if (!still.previousElementSibling?.textContent?.trim().startsWith('Predict.')) return;
-  const onclick = () => (button.ariaPressed = `${!still.classList.toggle('spoiler')}`),
-    button = h('button', { type: 'button', ariaPressed: 'false', onclick }, 'Show the answer');
-  still.classList.add('spoiler');
-  status.before(button, ' ');
-}
-
-/**
  * Acts when an element comes into view.
  * @type {(element: Element, options: IntersectionObserverInit, act: () => void) => void}
  */
@@ -103,8 +80,10 @@ function once(element, options, act) {
 }
 
 for (const image of document.querySelectorAll('main img')) {
+  // In the tour, `src` holds the picture itself and `data-src` holds its path.
   const address = image.getAttribute('src') ?? '',
-    [, name] = /^figures\/((?:chat\/)?[\w-]+)\.svg$/.exec(address) ?? [],
+    path = image.getAttribute('data-src') ?? address,
+    [, name] = /^figures\/((?:chat\/)?[\w-]+)\.svg$/.exec(path) ?? [],
     still = image.closest('p');
   // mdBook has a second copy of each picture, to enlarge it.
   if (!name || still?.querySelector('img') !== image) continue;

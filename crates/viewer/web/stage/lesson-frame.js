@@ -3,6 +3,7 @@
  * reader acts on the picture itself, and the full set of controls is in the playground.
  */
 import { fill, h, set } from '../dom.js';
+import { buildProgress } from './builds.js';
 import {
   alter,
   mainControls,
@@ -18,6 +19,7 @@ import { Gestures } from './gestures.js';
 import { allBut, isCut, tools } from './moves.js';
 import { marked } from './questions.js';
 import { screen } from './screen.js';
+import { lessonTools } from './solution.js';
 import { Tasks, taskText } from './tasks.js';
 import { heading, narration, verdict } from './telling.js';
 
@@ -47,6 +49,7 @@ export function lessonFrame(player) {
       taskButtons(tasks, () => reveal(tasks.next())),
       onlyWhen(player, playgroundLink(player, 'Playground'), () => !tasks.isActive),
     ),
+    buildProgress(player.piece.id),
     verdict(player),
     tasks.all.length > 0 && invitation(tasks, () => reveal(tasks.begin())),
   );
@@ -126,16 +129,19 @@ function toolMenu(tasks) {
   const { player, gestures } = tasks;
   const menu = h('select', {
     onchange() {
-      gestures.tool = menu.selectedIndex;
+      gestures.tool = Number(menu.value);
       player.changed();
     },
   });
   /** @type {Film | undefined} */
   let listedFor;
   player.listeners.push(() => {
-    if (listedFor !== player.film) fill(menu, tools(player).map(it => h('option', null, it.text)));
+    if (listedFor !== player.film) {
+      const all = tools(player);
+      fill(menu, lessonTools(player.film, all).map(it => h('option', { value: it }, all[it].text)));
+    }
     listedFor = player.film;
-    set(menu, 'selectedIndex', gestures.tool);
+    set(menu, 'value', `${gestures.tool}`);
   });
   const hasServers = () => Boolean(tasks.frame()?.places.some(it => it.node !== undefined));
   return onlyWhen(player, h('label', null, 'Click a server to', menu), () =>

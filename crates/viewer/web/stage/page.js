@@ -2,6 +2,7 @@
 import { get, refusal } from '../api.js';
 import { fill, h } from '../dom.js';
 import { visible } from '../words.js';
+import { NoRust, buildProgress } from './builds.js';
 import { engine } from './engine.js';
 import { recorded } from './film.js';
 import { playgroundFrame } from './panel.js';
@@ -20,23 +21,30 @@ const from = engine(),
 async function open(link) {
   const id = link.get('piece') ?? '',
     run = from.isInPage ? undefined : /^run\/([\w.-]+)$/.exec(id)?.[1];
+  if (run && location.search === '?recording') return played(await recording(run, link));
   try {
     return played(await Player.open(from, link));
   } catch (why) {
     if (!run) throw why;
-    const film = recorded(await (await get(`/api/v1/runs/${run}/trace`)).arrayBuffer());
-    const piece = { id, title: run, node: '', bugs: [], plant: null, source: null };
-    const player = new Player(null, piece, null, { moves: [], until: 0 }, film);
-    await loadViews(film);
-    player.seek(Number(link.get('at')) || (film.header.isStory ? Infinity : 0));
+    const player = await recording(run, link);
     // The terminal can repeat a run of services, so the reason below would mislead.
-    if (film.header.isStory) return played(player);
+    if (player.film.header.isStory) return played(player);
     const reason = visible(String(/** @type {any} */ (why).message), 500);
     return [
       played(player),
       h('p', null, `You can watch this run but not change it, because ${reason}.`),
     ];
   }
+}
+
+/** @type {(run: string, link: URLSearchParams) => Promise<Player>} */
+async function recording(run, link) {
+  const film = recorded(await (await get(`/api/v1/runs/${run}/trace`)).arrayBuffer());
+  const piece = { id: `run/${run}`, title: run, node: '', bugs: [], plant: null, source: null };
+  const player = new Player(null, piece, null, { moves: [], until: 0 }, film);
+  await loadViews(film);
+  player.seek(Number(link.get('at')) || (film.header.isStory ? Infinity : 0));
+  return player;
 }
 
 async function list() {
@@ -97,21 +105,13 @@ async function show() {
   const { hash } = location,
     link = new URLSearchParams(hash.slice(1));
   delete document.documentElement.dataset.ready;
-  fill(
-    main,
-    h(
-      'p',
-      { role: 'status' },
-      from.isInPage
-        ? 'Loading…'
-        : 'Loading… This can take a minute if the node needs to be compiled.',
-    ),
-  );
+  const progress = buildProgress(link.get('piece') ?? '');
+  fill(main, h('p', { role: 'status' }, 'Loading…'), progress);
   const content = await (link.has('piece') ? open(link) : list()).catch(why =>
-    h('p', null, refusal(why)),
+    h('p', null, why instanceof NoRust ? why.message : refusal(why)),
   );
   if (hash !== location.hash) return;
-  fill(main, content);
+  fill(main, content, progress);
   document.documentElement.dataset.ready = 'true';
 }
 

@@ -14,7 +14,7 @@ interface Piece {
   source: unknown;
   /** A model need not answer every request. */
   is_model?: boolean;
-  /** On a site, the module of the node and of each bug. */
+  /** The prebuilt modules for the node and for each bug, if there are any. */
   modules?: Record<string, string>;
 }
 

@@ -1,0 +1,123 @@
+/**
+ * Drives a headless, offline Firefox through Marionette, its built-in automation protocol. It
+ * offers the few methods of browser.js that the tour's tests need.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const PREFERENCES = {
+  'marionette.port': 0,
+  'network.dns.disabled': true,
+  'network.proxy.type': 0,
+  'network.captive-portal-service.enabled': false,
+  'network.connectivity-service.enabled': false,
+  'datareporting.healthreport.uploadEnabled': false,
+  'datareporting.policy.dataSubmissionEnabled': false,
+  'datareporting.usage.uploadEnabled': false,
+  'browser.download.folderList': 2,
+  'browser.download.alwaysOpenPanel': false,
+  'ui.prefersReducedMotion': 0,
+};
+/** This limit only serves to end a test that has failed. */
+const WAIT_MAX_MS = 120_000;
+
+/** Waits until a function returns something truthy, and returns that. */
+export async function eventually(what, look) {
+  for (let waited = 0; waited < WAIT_MAX_MS; waited += 100) {
+    const found = look();
+    if (found) return found;
+    await sleep(100);
+  }
+  throw new Error(`never: ${what}`);
+}
+
+/** Starts the browser, which saves downloads in the given directory. */
+export async function firefox(downloads) {
+  const profile = mkdtempSync(join(tmpdir(), 'splitbrain-firefox-'));
+  const lines = Object.entries({ ...PREFERENCES, 'browser.download.dir': downloads })
+    .map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`);
+  writeFileSync(join(profile, 'user.js'), lines.join(''));
+  const flags = ['--headless', '--marionette', '--offline', '--no-remote', '--profile', profile];
+  const child = spawn('firefox', flags, { stdio: 'ignore', env: { ...process.env, HOME: profile } });
+  process.on('exit', () => child.kill());
+  await once(child, 'spawn');
+  const ended = once(child, 'close');
+  const close = async () => {
+    child.kill();
+    await ended;
+    rmSync(profile, { recursive: true, force: true, maxRetries: 5 });
+  };
+  try {
+    const file = join(profile, 'MarionetteActivePort');
+    const port = await eventually(file, () => existsSync(file) && Number(readFileSync(file)));
+    const send = await marionette(port);
+    await send('NewSession', { timeouts: { script: WAIT_MAX_MS } });
+    return Object.assign(new Page(), { send, close });
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** Returns a function that sends a command. A message is its length, a colon, and JSON. */
+async function marionette(port) {
+  const socket = connect(port, '127.0.0.1'), chunks = socket[Symbol.asyncIterator]();
+  let buffer = Buffer.alloc(0), id = 0;
+  const receive = async () => {
+    for (;;) {
+      const start = buffer.indexOf(':') + 1, end = start + parseInt(buffer.subarray(0, start));
+      if (buffer.length >= end) {
+        const message = JSON.parse(buffer.subarray(start, end));
+        buffer = buffer.subarray(end);
+        return message;
+      }
+      const { value, done } = await chunks.next();
+      if (done) throw new Error('Firefox has exited');
+      buffer = Buffer.concat([buffer, value]);
+    }
+  };
+  // Firefox greets us first.
+  await receive();
+  return async (command, parameters) => {
+    const text = JSON.stringify([0, ++id, `WebDriver:${command}`, parameters]);
+    socket.write(`${Buffer.byteLength(text)}:${text}`);
+    const [, , error, result] = await receive();
+    if (error) throw new Error(`${error.message}: ${text}`);
+    return result?.value;
+  };
+}
+
+class Page {
+  async open(url) {
+    await this.send('Navigate', { url });
+    await this.until('document.documentElement.dataset.ready');
+  }
+
+  run(expression) {
+    return this.send('ExecuteScript', { script: `return (${expression})`, args: [] });
+  }
+
+  until(condition) {
+    return this.run(`(async () => {
+      do await new Promise(resolve => window.requestAnimationFrame(resolve)); while (!(${condition}));
+    })()`);
+  }
+
+  size(width, height) {
+    return this.send('SetWindowRect', { width, height });
+  }
+
+  click(x, y) {
+    const actions = [
+      { type: 'pointerMove', x: Math.round(x), y: Math.round(y) },
+      { type: 'pointerDown', button: 0 },
+      { type: 'pointerUp', button: 0 },
+    ];
+    return this.send('PerformActions', { actions: [{ type: 'pointer', id: 'mouse', actions }] });
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Shares a win in the Raft game. On a website, that means copying a link. A local address would be
+ * useless to anyone else, so there the win is saved into a copy of the tour's Raft page.
+ */
+import { get, refusal } from '../api.js';
+import { h, set } from '../dom.js';
+import { ROOT, playgroundUrl } from './engine.js';
+
+const FILE_NAME = 'i-broke-raft.html';
+
+const isLocal = () =>
+  !location.protocol.startsWith('http') ||
+  /^((.+\.)?localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1?\])$/.test(location.hostname);
+
+/** A link to the replay. A click shares it. @type {(player: Player) => HTMLElement} */
+export function shareLink(player) {
+  const link = h('a', { className: 'share', 'aria-live': 'polite' }),
+    label = isLocal() ? 'Share this win' : 'Copy a link to this win';
+  /** @type {(text: string) => void} */
+  const say = text => set(link, 'textContent', text);
+  link.addEventListener('click', event => {
+    // Without a clipboard, the link opens, and the reader can copy the address.
+    if (event.ctrlKey || event.metaKey || (!isLocal() && !navigator.clipboard)) return;
+    event.preventDefault();
+    if (isLocal()) {
+      download(link.hash).then(
+        () => say('Saved. Send the file!'),
+        error => say(refusal(error)),
+      );
+    } else {
+      navigator.clipboard.writeText(link.href).then(
+        () => say('Link copied'),
+        () => location.assign(link.href),
+      );
+    }
+  });
+  player.listeners.push(() => {
+    if (!player.finding) return;
+    const href = playgroundUrl(player.link(player.film.header.end));
+    if (href !== link.href) Object.assign(link, { href, textContent: label });
+  });
+  return link;
+}
+
+/** Saves a page that opens with this replay. @param {string} fragment */
+async function download(fragment) {
+  const page = await (await get(new URL('tour/raft.html', ROOT).href)).text(),
+    tag = h('meta', { name: 'win', content: fragment }).outerHTML,
+    file = new Blob([page.replace(/<meta name="win".*?>/, () => tag)], { type: 'text/html' });
+  h('a', { href: URL.createObjectURL(file), download: FILE_NAME }).click();
+}
