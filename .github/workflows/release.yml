@@ -9,13 +9,15 @@ jobs:
   gate:
     uses: ./.github/workflows/gate.yml
 
+  # WebAssembly is portable, so every platform packs the same build of the site.
   dist:
+    needs: site
     strategy:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
         with:
@@ -26,7 +28,11 @@ jobs:
           sudo apt-get update -q
           sudo apt-get install -q -y postgresql python3-pip python3-psycopg2
           sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
-      - run: cargo xtask dist --tag="$GITHUB_REF_NAME"
+      - uses: actions/download-artifact@v8
+        with:
+          name: site
+          path: target/site
+      - run: cargo xtask dist --site=target/site --tag="$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7
         with:
           name: dist-${{ matrix.runner }}
@@ -43,6 +49,11 @@ jobs:
       - uses: ./.github/actions/rust
       - run: .ci/install
       - run: cargo xtask site
+      - uses: actions/upload-artifact@v7
+        with:
+          name: site
+          path: target/site
+          if-no-files-found: error
       - uses: actions/upload-pages-artifact@v5
         with:
           path: target/site

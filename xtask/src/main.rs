@@ -1,6 +1,6 @@
 //! The project's own chores, one file each: `cargo xtask ci`, `campaign`, `tidy`, `concordance`,
 //! `nodes`, `wrong`, `guide`, `bench`, `web`, `site`, `fuzz`, `course`, `budget`, `package`,
-//! `semver`, `dist`, `libraries`.
+//! `semver`, `dist`, `tour`, `libraries`.
 //!
 //! A chore prints its plan, then its actions and how long each step took. Exit status: 0 all is
 //! well, 1 the chore found something wrong, 3 it could not run.
@@ -34,6 +34,7 @@ mod running;
 mod semver;
 mod site;
 mod tidy;
+mod tour;
 mod tree;
 mod web;
 mod wrong;
@@ -66,7 +67,7 @@ const NODES: &[(&str, &str)] = &[
     ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
 ];
 
-const CHORES: [Chore; 21] = [
+const CHORES: [Chore; 22] = [
     Chore {
         name: "ci",
         about: "the core jobs, then as many queued jobs as time allows",
@@ -98,6 +99,17 @@ const CHORES: [Chore; 21] = [
             ("--only=PAGES", "only the figures of these chapters, and of the tests, can play"),
         ],
         run: site::run,
+    },
+    Chore {
+        name: "tour",
+        about: "generates the self-contained pages in tour/ from the guide's lessons",
+        options: &[
+            ("--site=DIR", "take the figures from this built site instead of compiling them"),
+            ("--check", "write nothing; fail if a page's text or figures are out of date"),
+            ("--play", "write nothing; play the pages in Chromium and Firefox"),
+            ("--picture", "only retake tour/game.png, the README's screenshot"),
+        ],
+        run: tour::run,
     },
     Chore {
         name: "tidy",
@@ -226,6 +238,8 @@ const CHORES: [Chore; 21] = [
         about: "builds and tests the release archive, wheel and npm package, in target/dist",
         options: &[
             ("--program=FILE", "pack this program, and build none"),
+            ("--site=DIR", "pack this built site instead of building one"),
+            ("--sample", "for testing: pack only one figure's WebAssembly instead of the site"),
             ("--quick", "try no exercise: it compiles the library"),
             ("--tag=NAME", "refuse to begin unless this is the tag of the version"),
         ],

@@ -35,7 +35,7 @@ const TESTS: [&str; 5] = ["tests/", "recipes/", "examples/", "benches/", "units/
 
 /// The files that the package `sources` may contain. It includes the whole workspace, and selects
 /// from it.
-const SOURCES: [&str; 9] = [
+const SOURCES: [&str; 10] = [
     "Cargo.toml",
     "Cargo.lock",
     "crates/",
@@ -45,6 +45,7 @@ const SOURCES: [&str; 9] = [
     "guide/src/",
     "nodes/",
     "scenarios/",
+    "tour/",
 ];
 
 /// The package that people install. Its profiles apply to all other packages, too.

@@ -23,11 +23,11 @@ pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
 /// Lets the linker write addresses in as few bytes as possible.
 const SMALLER: &str = "-Clink-arg=--compress-relocations";
 /// The usual folder of the site.
-const USUAL: &str = "target/site";
+pub(crate) const USUAL: &str = "target/site";
 /// The cargo workspace of the modules.
 const MODULES: &str = "target/modules";
 /// The file by which an earlier site is recognised.
-const MARK: &str = "stage/pieces.json";
+pub(crate) const MARK: &str = "stage/pieces.json";
 /// The languages of the guide's listings, by the names that highlight.js has for them.
 const LANGUAGES: [&str; 8] = ["bash", "ini", "json", "plaintext", "python", "rust", "shell", "sql"];
 
@@ -43,17 +43,17 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     let is_empty = fs::read_dir(&site).map_or(true, |mut files| files.next().is_none());
     ensure!(is_empty || site.join(MARK).is_file(), "{} has other files", site.display());
     let url = preview::base_url(options.iter().find_map(|option| option.strip_prefix("--url=")))?;
-    let program = tree.splitbrain()?;
     book::build(tree, &site)?;
     trim_highlighter(&site)?;
-    let mut writer = Command::new(program.with_file_name("examples/splitbrain-site"));
     let only = options.iter().find_map(|option| option.strip_prefix("--only="));
     let figures = only.map(|chapters| figures(tree, chapters)).transpose()?;
-    succeed(writer.current_dir(&tree.root).arg(&site).arg(MODULES).args(figures.iter().flatten()))?;
+    let bytes = build_playground(tree, &site, &figures.unwrap_or_default())?;
     preview::add(tree, &site, url.as_deref())?;
     minify(tree, &site)?;
     trim_pages(&site)?;
-    let bytes = modules(tree, &site)?;
+    // When the site is served locally, the game shares a win as a copy of this page.
+    fs::create_dir_all(site.join("tour"))?;
+    fs::copy(tree.root.join("tour/raft.html"), site.join("tour/raft.html"))?;
     println!("site: {}; its largest module has {} KB", site.display(), bytes / 1000);
     if !is_checked {
         println!(
@@ -64,6 +64,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     }
     let extent = if is_sample { Extent::Sample } else { Extent::Whole };
     web::test_site(tree, &site, if only.is_some() { Extent::Built } else { extent })
+}
+
+/// Writes the scripts, the pieces and the WebAssembly for these figures, or for all figures if none
+/// are named. Returns the size of the largest module.
+pub(crate) fn build_playground(tree: &Tree, site: &Path, figures: &[String]) -> Result<usize> {
+    ensure!(tree.has_target(TARGET), "install the target: rustup target add {TARGET}");
+    let mut writer = Command::new(tree.splitbrain()?.with_file_name("examples/splitbrain-site"));
+    succeed(writer.current_dir(&tree.root).arg(site).arg(MODULES).args(figures))?;
+    modules(tree, site)
 }
 
 /// The figures of these chapters, and those that the tests of the site open.
@@ -90,10 +99,7 @@ fn missing(tree: &Tree) -> Option<String> {
     if !web::is_installed(tree, "mdbook") {
         return Some("install mdBook 0.5: cargo install mdbook".into());
     }
-    if !web::is_installed(tree, "esbuild") {
-        return Some("install the package esbuild".into());
-    }
-    (!tree.has_target(TARGET)).then(|| format!("install the target: rustup target add {TARGET}"))
+    (!web::is_installed(tree, "esbuild")).then(|| "install the package esbuild".into())
 }
 
 /// Removes the other languages from mdBook's highlighter, which has one on each line. They would be
@@ -173,7 +179,7 @@ fn modules(tree: &Tree, site: &Path) -> Result<usize> {
     Ok(largest)
 }
 
-fn succeed(command: &mut Command) -> Result<()> {
+pub(crate) fn succeed(command: &mut Command) -> Result<()> {
     let name = command.get_program().to_string_lossy().into_owned();
     ensure!(
         command.status().with_context(|| format!("start `{name}`"))?.success(),

@@ -13,6 +13,8 @@ use crate::tree::Tree;
 
 const TESTS: &str = "crates/viewer/tests/web";
 const SITE_TEST: &str = "crates/viewer/tests/web/site.js";
+const INSTALLED_TEST: &str = "crates/viewer/tests/web/installed.js";
+const TOUR_TEST: &str = "crates/viewer/tests/web/tour.js";
 const PACKAGES: &str = "target/web";
 /// The programs that the tests need, each with its package in Debian.
 const TOOLS: [(&str, &str); 3] = [("node", "nodejs"), ("npm", "npm"), ("chromium", "chromium")];
@@ -45,6 +47,7 @@ pub(crate) fn run(tree: &Tree, _: &[String]) -> Result<bool> {
 pub(crate) fn test_site(tree: &Tree, site: &Path, extent: Extent) -> Result<bool> {
     install(tree)?;
     let mut node = tree.program("node", &["--test", SITE_TEST]);
+    node.args((!matches!(extent, Extent::Built)).then_some(INSTALLED_TEST));
     node.env("SPLITBRAIN_PROGRAM", tree.file_of("splitbrain")).env("SPLITBRAIN_SITE", site);
     let extent = match extent {
         Extent::Whole => "whole",
@@ -53,6 +56,15 @@ pub(crate) fn test_site(tree: &Tree, site: &Path, extent: Extent) -> Result<bool
     };
     node.env("SPLITBRAIN_SITE_EXTENT", extent);
     passes(node)
+}
+
+/// Plays the tour's pages from disk in two browsers. Returns whether the tests pass.
+pub(crate) fn test_tour(tree: &Tree) -> Result<bool> {
+    if let Some(advice) = missing(tree) {
+        bail!(advice);
+    }
+    install(tree)?;
+    passes(tree.program("node", &["--test", TOUR_TEST]))
 }
 
 /// What must be installed before the tests can run, if anything.

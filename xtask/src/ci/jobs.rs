@@ -34,7 +34,7 @@ const CORE: [(&str, Steps); 7] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 23] = [
+const QUEUED: [(&str, Steps, &str); 24] = [
     ("stack", steps::stack, "crates/machine/ crates/stack/ crates/cli/tests/machines"),
     ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
     (
@@ -62,15 +62,16 @@ const QUEUED: [(&str, Steps, &str); 23] = [
         "course/analysis/ crates/course/ crates/cli/tests/machines/analysis",
     ),
     ("guide", steps::guide, "guide/ xtask/src/guide xtask/src/listing"),
-    ("web", steps::web, "crates/viewer/ xtask/src/web"),
+    ("web", steps::web, "crates/viewer/ tour/ xtask/src/web"),
     ("site", steps::site, "crates/viewer/ guide/ tools/site/ xtask/src/site"),
+    ("tour", steps::tour, "tour/ crates/viewer/tests/web/ xtask/src/tour"),
     ("demos", steps::demos, "demos/ docs/reference/bugs-found.md xtask/src/projects"),
     ("rustdoc", steps::rustdoc, "crates/ xtask/"),
     ("learner", steps::learner, "crates/cli/"),
     ("libraries", steps::libraries, "libraries/ crates/own/ crates/seeded/ xtask/src/libraries"),
     ("macos", steps::macos, "crates/ xtask/src/macos"),
     ("package", steps::package, "crates/ Cargo.toml xtask/src/package"),
-    ("dist", steps::dist, "action.yml tools/action/ xtask/src/dist"),
+    ("dist", steps::dist, "action.yml tools/action/ crates/viewer/src/prebuilt xtask/src/dist"),
     ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
     ("semver", steps::semver, "crates/ xtask/src/semver"),
     ("suggestions", steps::suggestions, "demos/shop/express/ crates/stack/src/suggest"),
@@ -113,6 +114,7 @@ const GROUPS: [(&str, Steps, &str, &str); 9] = [
 
 const PARALLEL_GROUPS: [&str; 5] = ["node", "page", "planted", "projects", "releases"];
 const SHOP_PATHS: &str = "demos/shop/ guide/listings/ crates/cli/tests/machines/shops";
+const LISTING_PATHS: &str = "guide/listings/ guide/recordings/ demos/shop/";
 const PROTOCOL_PATHS: &str = "demos/protocols/ crates/stack/src/protocol \
                               crates/stack/src/config/presets xtask/src/protocols";
 const LAYOUT_PATHS: &str = "crates/builder/ crates/linked/ crates/sources/ xtask/src/layouts";
@@ -149,6 +151,7 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
         "docs/*.md",
     )?;
     add("protocols", steps::protocol, protocols::names(), PROTOCOL_PATHS)?;
+    add("listings", steps::listings, vec!["javascript", "rust"], LISTING_PATHS)?;
     add("layouts", layouts::steps, layouts::NAMES.into(), LAYOUT_PATHS)?;
     add("aarch64", steps::aarch64, AARCH64_TESTS.into(), AARCH64_PATHS)?;
     Ok(jobs)

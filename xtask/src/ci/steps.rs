@@ -10,7 +10,7 @@ use crate::plan::Step;
 use crate::tidy::SLOW_TESTS;
 use crate::tree::Tree;
 use crate::{chaos, concordance, course, dist, fuzz, guide, libraries, macos, manual, nodes};
-use crate::{package, projects, protocols, readme, semver, site, tidy, web};
+use crate::{package, projects, protocols, readme, semver, site, tidy, tour, web};
 
 type Chore = fn(&Tree, &[String]) -> anyhow::Result<bool>;
 
@@ -97,6 +97,7 @@ pub(super) fn docs<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         Step::call("readme", || readme::check(tree), OUTPUT),
         chore(tree, "manual", manual::run, &[PAGES], OUTPUT),
         chore(tree, "guide", guide::run, &["--check", CHAPTERS], GUIDE),
+        chore(tree, "tour", tour::run, &["--check"], "Run `cargo xtask tour`."),
     ]
 }
 
@@ -153,6 +154,12 @@ pub(super) fn guide<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     ]
 }
 
+pub(super) fn listings<'a>(tree: &'a Tree, language: &str) -> Vec<Step<'a>> {
+    let mut tests = tree.program("bash", &["guide/listings/tests/run.sh"]);
+    tests.arg(tree.file_of("splitbrain")).arg(language);
+    vec![build(tree), Step::run("faults", tests, "The saved runs are in target/listings.")]
+}
+
 pub(super) fn web<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     vec![build(tree), chore(tree, "viewer", web::run, &[], "The scripts are in crates/viewer/web.")]
 }
@@ -160,6 +167,11 @@ pub(super) fn web<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 pub(super) fn site<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let remedy = "A figure does not play in the browser as it should: see docs/look/viewer.md.";
     vec![build(tree), chore(tree, "site", site::run, &["--check"], remedy)]
+}
+
+pub(super) fn tour<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "Fix the lesson or crates/viewer/web, and then run `cargo xtask tour`.";
+    vec![chore(tree, "browsers", tour::run, &["--play"], remedy)]
 }
 
 pub(super) fn demos<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
@@ -208,7 +220,7 @@ pub(super) fn package<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 }
 
 pub(super) fn dist<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    with_program(tree, dist::run, &["--quick"], "See the failed test above.")
+    with_program(tree, dist::run, &["--quick", "--sample"], "See the failed test above.")
 }
 
 pub(super) fn fuzz<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

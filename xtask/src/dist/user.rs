@@ -14,7 +14,7 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_process::Ports;
 
 use super::packages::Packages;
-use super::{Archive, VERSION, wallet};
+use super::{Archive, PROGRAM, SAMPLE_FIGURE, VERSION, wallet};
 use crate::plan::seconds;
 use crate::running::Running;
 use crate::tree::Tree;
@@ -73,11 +73,13 @@ impl<'a> User<'a> {
             ("demo", |user| user.types("demo", 0, "LIN-")),
             ("check", Self::checks),
             ("serve", Self::serves),
-            ("view", Self::views),
+            ("view", |user| user.views(&user.program)),
         ];
         if self.packages.is_some() {
-            steps.push(("wheel", |user| user.installs(wallet::WHEEL, |it| &it.wheel)));
-            steps.push(("npm", |user| user.installs(wallet::NPM, |it| &it.npm)));
+            steps.push(("wheel", |user| user.installs(wallet::WHEEL, "venv/bin", |it| &it.wheel)));
+            steps.push(("npm", |user| {
+                user.installs(wallet::NPM, "node_modules/.bin", |it| &it.npm)
+            }));
             steps.push(("action", |user| {
                 wallet::finds_bug(user.tree, &user.folder, wallet::ACTION, &user.archive)
             }));
@@ -102,9 +104,11 @@ impl<'a> User<'a> {
         Ok(has_passed)
     }
 
-    fn installs(&self, script: &str, file: fn(&Packages) -> &Path) -> Result<()> {
+    /// Installs a package, which puts the program in the project's `bin` directory.
+    fn installs(&self, script: &str, bin: &str, file: fn(&Packages) -> &Path) -> Result<()> {
         let packages = self.packages.context("packages are only built on Linux")?;
-        wallet::finds_bug(self.tree, &self.folder, script, file(packages))
+        wallet::finds_bug(self.tree, &self.folder, script, file(packages))?;
+        self.views(&self.folder.join("wallet").join(bin).join(PROGRAM))
     }
 
     fn checks(&self) -> Result<()> {
@@ -136,19 +140,20 @@ impl<'a> User<'a> {
         Ok(())
     }
 
-    /// Fetches the page that `view` announces.
-    fn views(&self) -> Result<()> {
-        let viewer = Running::start(&mut self.without_rust("view --port 0"))?;
+    /// Fetches the page that `view` announces, and a figure's WebAssembly.
+    fn views(&self, program: &Path) -> Result<()> {
+        let mut view = self.command_for(program, "view --port 0");
+        let viewer = Running::start(view.env("PATH", self.folder.join("bin")))?;
         let line = viewer.line_with(HERE, PATIENCE)?;
         let address = line.split_whitespace().find_map(|word| word.strip_prefix(HERE));
         let (port, path) = address.and_then(|it| it.split_once('/')).context(line.clone())?;
-        let request = format!("GET /{path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\n\r\n");
-        let mut answer = String::new();
-        send(port.parse()?, &request)?.read_to_string(&mut answer).context("fetch the page")?;
-        let status = answer.lines().next().unwrap_or_default();
-        ensure!(status.ends_with("200 OK"), "/{path} gets {status:?}");
-        ensure!(answer.contains("</title>"), "/{path} is no page");
-        Ok(())
+        let port = port.parse()?;
+        ensure!(get(port, path)?.contains("</title>"), "/{path} is not a page");
+        let piece = get(port, &format!("api/v1/stage/figure/{SAMPLE_FIGURE}"))?;
+        let piece: serde_json::Value = serde_json::from_str(&piece)?;
+        let module = piece["node"].as_str().and_then(|node| piece["modules"][node].as_str());
+        let module = module.context("view does not use the packaged site; is it out of date?")?;
+        get(port, &format!("stage/{module}.wasm.gz")).map(drop)
     }
 
     /// Makes a lab folder, and solves its first exercise. The program compiles the library for it.
@@ -178,8 +183,12 @@ impl<'a> User<'a> {
     }
 
     fn command(&self, line: &str) -> Command {
+        self.command_for(&self.program, line)
+    }
+
+    fn command_for(&self, program: &Path, line: &str) -> Command {
         let words: Vec<&str> = line.split(' ').collect();
-        let mut command = self.tree.program(&self.program.to_string_lossy(), &words);
+        let mut command = self.tree.program(&program.to_string_lossy(), &words);
         command.current_dir(&self.folder).stdin(Stdio::null()).env_remove("CARGO_TARGET_DIR");
         command.env("XDG_CACHE_HOME", self.folder.join("cache")).env("NO_COLOR", "1");
         command
@@ -200,6 +209,17 @@ fn ends(command: &mut Command, status: i32, text: &str) -> Result<()> {
     ensure!(ended.code() == Some(status), "it ends with {ended}, not with {status}:\n{said}");
     ensure!(said.contains(text), "it does not say {text:?}:\n{said}");
     Ok(())
+}
+
+/// Fetches a path from the viewer, and returns the response's body.
+fn get(port: u16, path: &str) -> Result<String> {
+    let request = format!("GET /{path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\n\r\n");
+    let mut response = Vec::new();
+    send(port, &request)?.read_to_end(&mut response).with_context(|| format!("fetch /{path}"))?;
+    let response = String::from_utf8_lossy(&response);
+    let status = response.lines().next().unwrap_or_default();
+    ensure!(status.ends_with("200 OK"), "/{path} returned {status:?}");
+    Ok(response.split_once("\r\n\r\n").unwrap_or_default().1.into())
 }
 
 /// Sends a request to a port of this machine.

@@ -120,7 +120,7 @@ fn link(text: &str, directory: &str) -> String {
     format!("[{text}](../../demos/projects/{directory}/)")
 }
 
-fn anchor(heading: &str) -> String {
+pub(crate) fn anchor(heading: &str) -> String {
     let is_punctuation = |it: char| !it.is_alphanumeric() && !" -_".contains(it);
     heading.to_lowercase().replace(is_punctuation, "").replace(' ', "-")
 }

@@ -1,0 +1,7 @@
+/** The entry point of the tour's pages, which `cargo xtask tour` bundles into each of them. */
+import '../stage/figures.js';
+import { enableLinks } from './links.js';
+import { enablePlayground } from './playground.js';
+
+enableLinks();
+enablePlayground();
