@@ -42,16 +42,9 @@ const LEFT_OUT: [&str; 12] = [
 ];
 /// These have no planted bugs. Learners see the headers of their wrong programs instead.
 const MISTAKES: [&str; 2] = ["course/shop", "course/store"];
-/// Files that only the README, tests and authors of exercises need.
-const FILES_LEFT_OUT: [&str; 7] = [
-    "game.png",
-    "reference.rs",
-    "second.patch",
-    "second.rs",
-    "seeds.json",
-    "tests.rs",
-    "unnoticed.toml",
-];
+/// Files that only tests and authors of exercises need.
+const FILES_LEFT_OUT: [&str; 6] =
+    ["reference.rs", "second.patch", "second.rs", "seeds.json", "tests.rs", "unnoticed.toml"];
 
 /// The suffix that `cargo xtask package` adds to the names of manifests when it copies them into
 /// this package. Without it, cargo leaves out every folder with a `Cargo.toml`.
@@ -114,8 +107,14 @@ fn add_folder(folder: &Path, list: &mut Listed) -> io::Result<()> {
         let name = entry.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         let is_in = |folder: &&str| entry.starts_with(Path::new(ROOT).join(folder));
         if entry.is_file() {
-            let is_shown = name.ends_with(".md") || name.ends_with(".svg");
-            if !FILES_LEFT_OUT.contains(&name) && (is_shown || !is_in(&MANUAL)) {
+            let is_embedded = if is_in(&MANUAL) {
+                name.ends_with(".md") || name.ends_with(".svg")
+            } else if is_in(&TOUR) {
+                name.ends_with(".html")
+            } else {
+                !FILES_LEFT_OUT.contains(&name)
+            };
+            if is_embedded {
                 add(&entry, list)?;
             }
         } else if !LEFT_OUT.contains(&name) || name == "wrong" && MISTAKES.iter().any(is_in) {
