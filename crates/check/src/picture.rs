@@ -13,7 +13,9 @@ use splitbrain_core::workload::{
     bank, broadcast, cache, chat, contracts, dht, echo, g_counter, g_set, kafka, ledger, lin_kv,
     pn_counter, txn_list_append, txn_rw_register, unique_ids,
 };
-use splitbrain_core::{Api, ErrorCode, History, Operation, Outcome, ProcessId, Stamp, Time, ms};
+use splitbrain_core::{
+    Api, ErrorCode, History, Operation, Outcome, ProcessId, SharedSort, Stamp, Time, ms,
+};
 
 /// A workload with a notation for its operations.
 pub(crate) trait Drawn: Api {
@@ -55,7 +57,7 @@ pub(crate) fn history<W: Drawn>(picture: &str) -> History<W> {
             at = row[end + 1..].find('|').map_or(row.len(), |next| end + 1 + next);
         }
     }
-    operations.sort_by_key(|operation| operation.invoked.order);
+    operations.shared_sort_by_key(|operation| operation.invoked.order);
     History { operations }
 }
 

@@ -27,7 +27,7 @@ use splitbrain_core::workload::Workload;
 use splitbrain_core::workload::contracts::{
     Contracts, Holding, Outcome, Receipt, Request, Response, Transaction, name,
 };
-use splitbrain_core::{End, History, Stamp, Time, Verdict};
+use splitbrain_core::{End, History, SharedSort, Stamp, Time, Verdict};
 
 use crate::Judge;
 use crate::cases::Cases;
@@ -307,7 +307,7 @@ impl<'a> Book<'a> {
     fn follow(&self, verdict: &mut Verdict) {
         let (order, _) = self.order();
         let mut reads: Vec<&Read<'_>> = self.reads.iter().filter(|read| self.fits(read)).collect();
-        reads.sort_by_key(|read| read.receipts.len());
+        reads.shared_sort_by_key(|read| read.receipts.len());
         let mut reads = reads.into_iter().peekable();
         let mut state = Promised::default();
         let mut digests = BTreeMap::new();

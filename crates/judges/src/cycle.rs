@@ -20,6 +20,8 @@
 
 use std::collections::VecDeque;
 
+use splitbrain_core::SharedSort;
+
 use crate::anomaly::{Anomalies, Anomaly};
 use crate::graph::{Components, Dependency, Graph, Kinds};
 
@@ -423,7 +425,7 @@ struct Reach<'a> {
 impl<'a> Reach<'a> {
     fn new(graph: &'a Graph, kinds: Kinds, components: &'a Components) -> Self {
         let mut nodes: Vec<u32> = (0..graph.len()).collect();
-        nodes.sort_by_key(|node| components.of[*node as usize]);
+        nodes.shared_sort_by_key(|node| components.of[*node as usize]);
         let mut first = vec![0; components.count as usize + 1];
         for component in &components.of {
             first[*component as usize + 1] += 1;
@@ -442,7 +444,7 @@ impl<'a> Reach<'a> {
         // no cycle.
         let mut seeds: Vec<Seed> =
             edges(self.graph, Dependency::Rw).filter(|seed| of(seed.to) >= of(seed.from)).collect();
-        seeds.sort_by_key(|seed| of(seed.to));
+        seeds.shared_sort_by_key(|seed| of(seed.to));
         let mut reached = vec![0_u64; self.components.count as usize];
         let mut closed = Vec::new();
         for batch in seeds.chunks(64) {

@@ -19,7 +19,7 @@ mod votes;
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::consensus::{At, Observer, Status};
-use splitbrain_core::{Finding, NodeId, Time, ms};
+use splitbrain_core::{Finding, NodeId, SharedSort, Time, ms};
 
 use crate::show::visible::listed;
 use log::Log;
@@ -134,7 +134,7 @@ impl Observer for Groups {
         let harms = self.groups.iter().filter_map(|(name, it)| Some((name, it.harm()?)));
         let causes = self.groups.iter().filter_map(|(name, it)| Some((name, it.causes.first()?)));
         let mut causes = Vec::from_iter(causes.map(|(name, cause)| (name, cause.clone())));
-        causes.sort_unstable_by_key(|(name, cause)| (cause.moments.last().map(|it| it.0), **name));
+        causes.shared_sort_by_key(|(name, cause)| (cause.moments.last().map(|it| it.0), **name));
         let finding = |(name, Breach { id, words, moments, .. }): (&usize, Breach)| {
             let mut events = Vec::from_iter(moments.iter().filter_map(|it| it.1));
             events.sort_unstable();

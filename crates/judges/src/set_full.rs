@@ -20,7 +20,7 @@ use std::time::Duration;
 use splitbrain_core::workload::Workload;
 use splitbrain_core::workload::broadcast::{self, Broadcast};
 use splitbrain_core::workload::g_set::{self, GSet};
-use splitbrain_core::{End, History, Operation, Stamp, Time, Verdict};
+use splitbrain_core::{End, History, Operation, SharedSort, Stamp, Time, Verdict};
 
 use crate::Judge;
 use crate::cases::Cases;
@@ -297,7 +297,7 @@ impl Set<'_> {
         let mut lost: Vec<_> = self.elements.iter().filter(|e| e.missing > 0).collect();
         // Worst first: acknowledged elements before elements that were only seen, and elements that
         // are missing everywhere before those that are missing in some reads.
-        lost.sort_by_key(|e| (e.acknowledged.is_none(), Reverse(e.missing), e.value));
+        lost.shared_sort_by_key(|e| (e.acknowledged.is_none(), Reverse(e.missing), e.value));
         let mut cases = Cases::new("SET-LOST");
         for element in lost {
             let Some(known) = element.known() else { continue };

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use splitbrain_core::workload::unique_ids::{Id, Response, UniqueIds};
-use splitbrain_core::{History, Operation, Verdict};
+use splitbrain_core::{History, Operation, SharedSort, Verdict};
 
 use crate::Judge;
 use crate::cases::Cases;
@@ -24,7 +24,7 @@ pub fn judge<T: Ord + Display>(mut given: Vec<(T, usize)>, details: &dyn Details
     given.sort_unstable();
     let mut duplicates: Vec<&[(T, usize)]> =
         given.chunk_by(|a, b| a.0 == b.0).filter(|group| group.len() > 1).collect();
-    duplicates.sort_by_key(|group| (std::cmp::Reverse(group.len()), group[1].1));
+    duplicates.shared_sort_by_key(|group| (std::cmp::Reverse(group.len()), group[1].1));
 
     let mut cases = Cases::new("ID-DUPLICATE");
     for group in duplicates {

@@ -9,6 +9,8 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_core::SharedSort;
+
 use crate::calls::SetCall;
 use crate::linearizability::cut::Cut;
 use crate::linearizability::fast::zones::{FIRST, Ranked, fit, order};
@@ -59,7 +61,7 @@ impl<'a> Growing<'a> {
                 _ => return None,
             });
         }
-        reads.sort_by_key(|(_, shown)| shown.len());
+        reads.shared_sort_by_key(|(_, shown)| shown.len());
         Some(Self { entries, adds, reads, values })
     }
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_core::SharedSort;
+
 use super::fields::{has_any, letters, word};
 use super::functions::{ANSWERED, READS};
 use super::mapping::{Mapped, Meaning};
@@ -36,7 +38,7 @@ pub(super) fn next(
     });
     let mut candidates: Vec<_> = candidates.filter(|(score, _)| *score > 0).collect();
     // Values come first, because they show whether a key is one.
-    candidates.sort_by_key(|(score, it)| (it.meaning == Meaning::Key && *score < 8, -score));
+    candidates.shared_sort_by_key(|(score, it)| (it.meaning == Meaning::Key && *score < 8, -score));
     if let Some((_, best)) = candidates.into_iter().find(|(_, it)| is_sound(it)) {
         return vec![best];
     }

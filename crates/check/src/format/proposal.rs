@@ -8,6 +8,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_core::SharedSort;
+
 use super::candidates::{meanings, next};
 use super::fields::{Fields, Raw, has_any, letters};
 use super::functions::READS;
@@ -113,7 +115,7 @@ pub(super) fn of_events(usage: &Usage) -> Proposal {
                 && matches!(it.meaning, Meaning::Key | Meaning::Value | Meaning::Result)
                 && mapping.iter().all(|other| other.meaning != it.meaning)
         });
-        all.sort_by_key(|(score, it)| (-score, it.meaning));
+        all.shared_sort_by_key(|(score, it)| (-score, it.meaning));
         let is_key = all.first().is_some_and(|(_, it)| it.meaning == Meaning::Key);
         all.retain(|(_, it)| is_key == (it.meaning == Meaning::Key));
         mapping.extend(all.is_empty().then(|| Mapped::new(Meaning::Ignore, None, path)));

@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use splitbrain_core::{Edge, Finding, OperationId, Proof, Verdict};
+use splitbrain_core::{Edge, Finding, OperationId, Proof, SharedSort, Verdict};
 
 use crate::anomaly::{Anomalies, Anomaly};
 use crate::cycle::Cycle;
@@ -66,7 +66,7 @@ pub(super) fn tell<I: Explain>(
     verdict: &mut Verdict,
 ) {
     let mut cycles = cycles.to_vec();
-    cycles.sort_by_key(|cycle| cycle.len());
+    cycles.shared_sort_by_key(|cycle| cycle.len());
     let more = cycles.len().saturating_sub(REPORTED);
     cycles.truncate(REPORTED);
     for (at, cycle) in cycles.iter().enumerate() {

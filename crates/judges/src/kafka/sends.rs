@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::{End, ProcessId, Verdict};
+use splitbrain_core::{End, ProcessId, SharedSort, Verdict};
 
 use super::logs::{Log, Logs, Sent, ended, sends};
 use super::polls::keep_assigned;
@@ -81,7 +81,7 @@ impl Logs<'_> {
         let end = |at: &usize| steps[*at].completed.map_or(u32::MAX, |end| end.order);
         let mut lists: Vec<usize> =
             (0..steps.len()).filter(|at| listed(&steps[*at]).next().is_some()).collect();
-        lists.sort_by_key(end);
+        lists.shared_sort_by_key(end);
         let mut most: BTreeMap<u32, u64> = BTreeMap::new();
         let mut asked = steps.iter().peekable();
         for list in lists {

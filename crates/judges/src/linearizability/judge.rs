@@ -5,7 +5,9 @@
 //! IDEA        Try a refutation first (refute.rs). If there is one, the verdict is known. Short
 //!             searches then only look for an earlier failure and for a better explanation.
 
-use splitbrain_core::{Finding, OperationId, Point, Proof, Refused, Verdict, side_by_side};
+use splitbrain_core::{
+    Finding, OperationId, Point, Proof, Refused, SharedSort, Verdict, side_by_side,
+};
 
 use super::minimal::{Hold, minimal, minimal_within};
 use super::parts::{Part, parts};
@@ -113,7 +115,7 @@ fn judge_all<S: Spec>(
     }
     judge.verdict.findings = worst_first(findings);
     if judge.verdict.findings.is_empty() {
-        judge.verdict.points.sort_by_key(|point| point.after);
+        judge.verdict.points.shared_sort_by_key(|point| point.after);
     } else {
         judge.verdict.points.clear();
     }
@@ -421,7 +423,7 @@ impl<S: Spec> Judge<'_, S> {
         /// The maximum number of reasons. Further reasons would repeat these.
         const SHOWN: usize = 12;
         let mut next = stuck.next.clone();
-        next.sort_by_key(|entry| (*entry != at, *entry));
+        next.shared_sort_by_key(|entry| (*entry != at, *entry));
         next.truncate(SHOWN);
         let refused = |entry: &usize| Refused {
             operation: self.words.id(part.index[*entry]),
@@ -507,7 +509,7 @@ fn worst_first(mut findings: Vec<Finding>) -> Vec<Finding> {
     let rank = |finding: &Finding| {
         WORST_FIRST.iter().position(|id| *id == finding.id).unwrap_or(WORST_FIRST.len())
     };
-    findings.sort_by_key(|finding| (rank(finding), finding.operations.len()));
+    findings.shared_sort_by_key(|finding| (rank(finding), finding.operations.len()));
     let more = findings.len().saturating_sub(SHOWN);
     findings.truncate(SHOWN);
     if let (Some(last), 1..) = (findings.last_mut(), more) {

@@ -10,6 +10,8 @@
 //! RULES       Freed operations stay free. An operation that could not be freed earlier cannot be
 //!             freed later. So after one pass, every operation that is left is needed.
 
+use splitbrain_core::SharedSort;
+
 use super::breadth::Begin;
 use super::{Answer, Entry, Recorded, Search, explore_from, search_undecided};
 use crate::Budget;
@@ -86,7 +88,7 @@ impl<S: Spec> Shrink<'_, S> {
         // The oldest operations are freed first, so that those that are left are close to the
         // failure.
         let mut order: Vec<usize> = (0..entries.len()).filter(|index| *index != at).collect();
-        order.sort_unstable_by_key(|index| entries[*index].invoked);
+        order.shared_sort_by_key(|index| entries[*index].invoked);
         self.lower(&order, Hold::Free);
         order.retain(|index| {
             self.holds[*index] == Hold::Whole && !self.spec.is_pure(&entries[*index].call)

@@ -64,9 +64,15 @@ pub(super) fn events<S: Spec>(spec: &S, entries: &[Entry<S::Call>]) -> Vec<Event
             events.push(Event { place, kind: EventKind::Open, entry, slot: 0 });
         }
     }
-    events.sort_unstable_by_key(|event| (event.place, event.kind, event.entry));
+    sort(&mut events);
     give_slots(&mut events, entries.len());
     events
+}
+
+/// This is a separate function so that it is compiled once, and not for each model.
+#[inline(never)]
+fn sort(events: &mut [Event]) {
+    events.sort_unstable_by_key(|event| (event.place, event.kind, event.entry));
 }
 
 fn give_slots(events: &mut [Event], entries: usize) {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::VecDeque;
 
-use splitbrain_core::{Edge, Proof};
+use splitbrain_core::{Edge, Proof, SharedSort};
 
 use super::readings::Readings;
 use super::sessions::{INITIAL, Sessions};
@@ -157,7 +157,7 @@ pub(crate) fn operations(readings: &Readings<'_>, steps: &[Step]) -> Vec<usize> 
             shown.extend(writers.map(|writer| readings.sessions.operation(writer)));
         }
     }
-    shown.sort_unstable();
+    shown.shared_sort();
     shown.dedup();
     shown
 }

@@ -1,6 +1,6 @@
 //! A finding as lines for a terminal.
 
-use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof, Refused};
+use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof, Refused, SharedSort};
 
 use super::visible::{plural, shown, width, wrapped};
 use super::{DRAWN_MAX, Shown, cycle_name, matter};
@@ -108,7 +108,7 @@ impl Ranks {
             .flat_map(|operation| [Some(operation.invoked), operation.completed])
             .flatten()
             .collect();
-        places.sort_unstable();
+        places.shared_sort();
         places.dedup();
         Self { places }
     }

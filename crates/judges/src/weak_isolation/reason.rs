@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use splitbrain_core::{Edge, Finding, Proof};
+use splitbrain_core::{Edge, Finding, Proof, SharedSort};
 
 use super::Level;
 use crate::cases::operation_id;
@@ -50,7 +50,7 @@ fn show(id: &'static str, history: &Transactions, sessions: &Sessions, steps: &[
             shown.extend(way.map(|node| sessions.operation(node)));
         }
     }
-    shown.sort_unstable();
+    shown.shared_sort();
     shown.dedup();
     let id_of = |node: u32| operation_id(sessions.operation(node));
     let edges = steps.iter().zip(&words).map(|(step, why)| Edge {
