@@ -35,7 +35,7 @@ pub struct Library {
 /// How fast the library must be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Speed {
-    /// Whatever this program was built with will do.
+    /// Whichever build is available soonest will do.
     Any,
     /// It must be optimised, and have all judges. The library of `cargo splitbrain` is neither.
     Full,
@@ -48,6 +48,8 @@ pub type Progress<'a> = &'a (dyn Fn(u32, u32) + Sync);
 const LINKED: &str = "splitbrain-linked";
 /// The package of the program.
 const CLI: &str = "splitbrain-cli";
+/// This file in the cache shows that the optimized library has been built.
+const OPTIMIZED: &str = "optimized";
 
 impl Speed {
     /// The cargo profile of a library with this speed, for a program that has this profile.
@@ -69,7 +71,10 @@ impl Library {
         progress: Progress<'_>,
     ) -> Result<Option<Self>> {
         let workspace = workspace::program()?;
-        let mut cargo = command(&workspace, speed.profile(workspace.profile), more);
+        let marker = workspace.target.join(OPTIMIZED);
+        let is_first_build = !workspace.is_checkout && !marker.exists();
+        let profile = speed.profile(if is_first_build { "quick" } else { workspace.profile });
+        let mut cargo = command(&workspace, profile, more);
         cargo.arg("--message-format=json-render-diagnostics");
         cargo.envs([("CARGO_TERM_PROGRESS_WHEN", "always"), ("CARGO_TERM_PROGRESS_WIDTH", "80")]);
         let (found, errors) = (Mutex::new(Vec::new()), Mutex::new(String::new()));
@@ -93,6 +98,9 @@ impl Library {
                 "cargo failed to build the splitbrain library in {target}:\n{}",
                 errors.trim_end()
             );
+        }
+        if is_first_build && profile == RELEASE {
+            std::fs::write(marker, "")?;
         }
         let found = found.into_inner()?;
         let in_toolchain = Some(workspace.toolchain()?.join("bin/rustc")).filter(|it| it.is_file());
@@ -166,7 +174,7 @@ fn command(workspace: &Workspace, profile: &str, more: &[&str]) -> Command {
     }
     let is_own = workspace.is_checkout && profile == workspace.profile;
     match profile {
-        "quick" => cargo.args(["--package", CLI, "--no-default-features"]),
+        "quick" if is_own => cargo.args(["--package", CLI, "--no-default-features"]),
         _ if is_own => cargo.args(["--package", CLI]),
         _ => cargo.arg(format!("--features={LINKED}/every-node")),
     };

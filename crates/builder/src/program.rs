@@ -220,7 +220,9 @@ impl Program {
             ["splitbrain-maelstrom", "splitbrain-queue", "splitbrain-stack"].contains(package)
         };
         let more: Vec<&str> = self.packages.iter().copied().filter(is_rare).collect();
-        Library::find(self.speed, &[more, self.topics()].concat(), stop, progress)
+        // Its name in the cache promises this profile.
+        let speed = if self.profile() == RELEASE { Speed::Full } else { self.speed };
+        Library::find(speed, &[more, self.topics()].concat(), stop, progress)
     }
 
     fn topics(&self) -> Vec<&'static str> {

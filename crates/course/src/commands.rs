@@ -41,6 +41,7 @@ mod note;
 mod outcome;
 mod overview;
 mod pages;
+mod paths;
 mod places;
 mod postmortem;
 mod prints;

@@ -29,6 +29,7 @@ use super::outcome::{ENDLESS, Outcome, Refused, Step, last_lines};
 use super::snapshot::Snapshot;
 use super::{encoded, places, prints};
 use crate::folder::Folder;
+use crate::tracks::tracks;
 
 /// The file of a program, or the reason why there is none.
 pub(super) type Built = Result<PathBuf, Outcome>;
@@ -138,7 +139,9 @@ impl Build<'_> {
         desk: &Path,
         level: i64,
     ) -> Result<Option<Built>> {
-        let is_demanding = level > 0 || self.folder.needs_transactions();
+        // After an install, the first track uses the library that is quickest to compile.
+        let is_advanced = workspace::checkout().is_none() && !tracks()[0].has(self.folder.name);
+        let is_demanding = level > 0 || is_advanced || self.folder.needs_transactions();
         let speed = if is_demanding { Speed::Full } else { Speed::Any };
         let more = [target.more, &topics::used(|name| self.snapshot.mentions(name))].concat();
         let library = self.preparing(|tell| Library::find(speed, &more, self.stop, tell))?;

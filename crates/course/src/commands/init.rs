@@ -1,13 +1,14 @@
 //! `splitbrain init`: creates the lab folder of a learner.
 
-use std::fs;
 use std::path::Path;
+use std::{env, fs};
 
 use anyhow::{Context, Result, bail};
 use splitbrain_lab::write_out;
 
 use super::files::write_files;
 use super::lab::{Lab, State};
+use super::paths::paths;
 use crate::folder::exercises;
 
 /// Creates the folder, with every exercise in it.
@@ -27,20 +28,34 @@ pub(super) fn init(folder: &Path) -> Result<u8> {
     if !is_empty {
         bail!("{} is not empty; choose a new or empty directory", folder.display());
     }
-    make(folder)?;
+    let lab = make(folder)?;
     let first = exercises().first().context("there are no exercises")?;
     write_out(&format!(
-        "{} has {} exercises in short tracks. The first takes {} minutes:\n{}\n\n  cd {}\n  \
-         splitbrain\n\nTo fix a web service on PostgreSQL and Redis instead, read \
-         shop/README.md.\nIf 'splitbrain' is not on your PATH, run: {}\n",
+        "{} has {} exercises in short tracks. The first takes {} minutes:\n\n\
+         {}  cd {}\n  splitbrain\n\n{}\
+         To do the shop in JavaScript, run: splitbrain reset shop --language javascript\n",
         folder.display(),
         exercises().len() + crate::shop::all().len(),
         first.settings.minutes,
-        folder.join(Lab::source(first)).with_file_name("README.md").display(),
-        folder.display(),
-        std::env::current_exe().map_or_else(|_| "…".into(), |path| path.display().to_string()),
+        path_command().unwrap_or_default(),
+        shell_word(folder),
+        paths(&lab),
     ))?;
     Ok(0)
+}
+
+/// The command that puts this executable on the `PATH`, unless the shell already finds it.
+fn path_command() -> Option<String> {
+    let own = env::current_exe().ok()?.canonicalize().ok()?;
+    let path = env::var_os("PATH").unwrap_or_default();
+    let found = env::split_paths(&path).find_map(|it| it.join("splitbrain").canonicalize().ok());
+    let directory = shell_word(own.parent()?);
+    (found != Some(own)).then(|| format!("  export PATH={directory}:\"$PATH\"\n"))
+}
+
+fn shell_word(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    shlex::try_quote(&text).map_or_else(|_| text.to_string(), String::from)
 }
 
 /// Creates a new lab folder. Earlier files of a learner in it stay.

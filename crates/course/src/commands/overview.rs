@@ -7,10 +7,10 @@ use splitbrain_lab::grade::Medal;
 
 use super::analysis::{Analysis, DIRECTORY, GUIDED};
 use super::lab::Lab;
+use super::paths::{hours, paths};
 use super::places;
 use crate::folder::Folder;
-use crate::project::{STORE, lessons, project};
-use crate::shop;
+use crate::project::{STORE, project};
 use crate::tracks::{Track, tracks};
 
 /// What the stars of a list mean.
@@ -18,9 +18,6 @@ pub(super) const LEGEND: &str =
     "\n  *.. correct   .*. efficient   ..* proven or tested   o earned by older code\n";
 
 const MORE: &str = "\n  Run 'splitbrain progress' to see every track and exercise.\n";
-
-/// The path to Raft consists of all exercises before this one.
-const AFTER_RAFT: &str = "raft-snapshots";
 
 /// The width of the progress bar.
 const BAR: usize = 20;
@@ -32,45 +29,6 @@ pub(super) fn list(lab: &Lab) -> String {
     let text = text + LEGEND.trim_start_matches('\n') + MORE;
     // The steps of a stage fill the screen.
     if current.is_some_and(Track::is_project) { text } else { paths(lab) + &text }
-}
-
-/// Three ways into the course, each with its result and the command that starts or resumes it.
-fn paths(lab: &Lab) -> String {
-    let raft = lessons().take_while(|it| it.name != AFTER_RAFT);
-    let paths: [(_, Vec<&Folder>, _); 3] = [
-        (
-            "An evening on a web shop",
-            shop::exercises().iter().collect(),
-            "Fix double charges and lost orders on PostgreSQL and Redis.",
-        ),
-        (
-            "A weekend to Raft",
-            raft.collect(),
-            "Go from an echo server to leader election and log replication.",
-        ),
-        (
-            "Your own database",
-            project().steps().collect(),
-            "Build a replicated, Redis-compatible store for your portfolio.",
-        ),
-    ];
-    let mut text = String::from("  Choose a path\n");
-    for (title, lessons, result) in paths {
-        let command = match lessons.iter().find(|it| !lab.is_done(it)) {
-            Some(next) => format!("splitbrain watch {}", places::program(next)),
-            None => "done".into(),
-        };
-        _ = writeln!(
-            text,
-            "  {title:<25} {:>2} hours   {command}\n      {result}",
-            hours(&lessons)
-        );
-    }
-    text + "\n"
-}
-
-fn hours(lessons: &[&Folder]) -> u32 {
-    lessons.iter().map(|it| it.settings.minutes).sum::<u32>().div_ceil(60)
 }
 
 /// All exercises and stages with their medals.

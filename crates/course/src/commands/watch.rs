@@ -256,14 +256,21 @@ impl Watch {
 
     /// Shows the current step in the last line.
     fn on_step(&mut self, name: &'static str, step: Step) -> Result<()> {
+        let was_preparing = self.is_preparing();
         self.doing = Some((name, step));
         let Some(size) = self.size.filter(|_| self.view.is_none()) else { return Ok(()) };
         let text = self.doing_text(name, step);
         // This text, or the keys that it replaces, may take several lines.
-        if size.columns < COLUMNS || text.chars().count() >= size.columns {
+        let is_long = size.columns < COLUMNS || text.chars().count() >= size.columns;
+        if is_long || self.is_preparing() && !was_preparing {
             return self.draw();
         }
         Ok(write_out(&format!("\r\x1b[2K{text}"))?)
+    }
+
+    /// Whether the library is compiling, which leaves time to read the task.
+    fn is_preparing(&self) -> bool {
+        matches!(self.doing, Some((_, Step::Preparing(..))))
     }
 
     /// The current step, and whether the verdict above is about an earlier version of the file.
@@ -333,6 +340,7 @@ impl Watch {
     /// The last verdict as text.
     fn verdict_text(&self) -> String {
         let text = match &self.outcome {
+            None if self.is_preparing() => task::details(self.folder, &self.seen) + "\n",
             None => format!("{}: not tested yet\n", self.folder.name),
             // The hint is left out, because `h` shows it.
             Some(Outcome::Refused(refused)) if self.keyboard.is_some() => pages::refused(refused),
