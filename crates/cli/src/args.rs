@@ -10,8 +10,7 @@ use splitbrain_runner::{campaign, compare, explore, replay, sim};
 use crate::options;
 use crate::options::table::Words;
 
-/// Test distributed systems: write a node, put it through hundreds of simulated runs with faults,
-/// and see the few events that make it fail.
+/// Learn distributed systems, and test your services under simulated faults
 #[derive(Parser, Debug)]
 #[command(
     name = "splitbrain",
@@ -26,11 +25,12 @@ pub(crate) struct Cli {
 }
 
 /// The commands by their purpose, as `--help` lists them.
-const GROUPS: [(&str, &str); 4] = [
-    ("Learn", "demo init list watch hint reset adopt note progress report verify grade dev"),
-    ("Test", "sim test check explore compare campaign merge build node"),
+const GROUPS: [(&str, &str); 5] = [
+    ("Start here", "demo init sim replay view"),
+    ("Take the course", "list watch hint reset adopt note progress report verify grade dev"),
+    ("More ways to test", "test check explore compare campaign merge build node"),
     ("Run servers", "serve chaos backup credentials"),
-    ("Inspect results", "view replay explain convert"),
+    ("Inspect results", "explain convert"),
 ];
 
 impl Cli {
@@ -63,7 +63,7 @@ pub(crate) enum Command {
                             splitbrain demo --view        show the run in a browser\n  \
                             splitbrain demo list          show all demos")]
     Demo(crate::demo::Demo),
-    /// Test a built-in node or your own stack in simulation, with fault injection
+    /// Test your services or a built-in node under simulated faults
     #[command(after_help = "Examples:\n  splitbrain sim abd --runs 10000\n  \
                             splitbrain sim raft --for 10m\n  \
                             splitbrain sim abd/ack-before-sync\n  \
@@ -104,7 +104,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         words: Words<explore::Explore>,
     },
-    /// Create a lab directory with the course exercises, or a system.toml
+    /// Start the course, or draft a system.toml for your services
     #[command(after_help = "Examples:\n  splitbrain init && cd splitbrain-lab && splitbrain\n  \
                             splitbrain init system.toml")]
     Init {
@@ -169,7 +169,7 @@ pub(crate) enum Command {
                             splitbrain convert shiviz.log --to sbt -o run.sbt"
     )]
     Convert(options::check::Convert),
-    /// Replay a saved run, event by event
+    /// Replay a saved run to inspect it or to test a fix
     #[command(
         after_help = "Examples:\n  splitbrain replay latest\n  splitbrain replay 3 --shrink\n  \
                             splitbrain replay recipe.json\n  \
@@ -177,7 +177,7 @@ pub(crate) enum Command {
                             splitbrain replay shop-billed   an incident; add --help for its options"
     )]
     Replay(Words<replay::Replay>),
-    /// Browse saved runs and the documentation in a web browser
+    /// Open the guide, the manual or a saved run in a browser
     #[command(after_help = "Examples:\n  splitbrain view             the latest run\n  \
                             splitbrain view 7\n  splitbrain view trace.sbt\n  \
                             splitbrain view history.edn\n  \
@@ -227,8 +227,8 @@ pub(crate) enum Command {
                       splitbrain campaign system.toml --help     options for testing your own stack"
     )]
     Campaign {
-        /// A built-in node (see 'splitbrain list'), or the path to a Maelstrom program (requires
-        /// -w)
+        /// A built-in node (see 'splitbrain list'), a system.toml, or the path to a Maelstrom
+        /// program (requires -w)
         node: String,
         #[command(flatten)]
         words: Words<campaign::Campaign>,

@@ -24,7 +24,9 @@ pub(crate) fn build(name: &str, notice: &str, program: &Program) -> Result<PathB
         return Ok(file);
     }
     let interrupt = Interrupt::on_signals()?;
-    let is_watched = Session::here(false).progress;
+    // `view` sets this variable, and parses these lines for its progress bar.
+    let is_watched =
+        Session::here(false).progress || std::env::var_os("SPLITBRAIN_BUILD_PROGRESS").is_some();
     let show = |text: &str| _ = is_watched.then(|| write_err(&format!("\r\x1b[2K{text}")));
     let is_announced = AtomicBool::new(false);
     let progress = |done, of| {

@@ -134,7 +134,8 @@ pub(crate) struct Common {
     pub(crate) file: PathBuf,
     /// The faults to inject: lost-answer, reset, delay, partition, crash, power-cut, pause,
     /// restart, truncated-response, idle-close, blackhole, disk-full, clock-jump, http-429,
-    /// http-503, or none [default: all up to blackhole]
+    /// http-503, deploy, failover, region-outage, or none [default: all up to blackhole, and any
+    /// deploy in the file]
     #[arg(long, value_delimiter = ',', value_name = "KINDS")]
     pub(crate) faults: Vec<String>,
     /// Continue after a finding, and group the findings by cause
