@@ -48,7 +48,8 @@ expect() {
     local system=$1 expected=$2 text=$3 status=0
     local log=$system-$expected.log
     cat "$tests/common.toml" "$tests/systems/$system.toml" > "$system.toml"
-    "$splitbrain" sim "$system.toml" --shrink 0 $(header "$system" options) > "$log" 2>&1 || status=$?
+    "$splitbrain" sim "$system.toml" --shrink 0 $(header "$system" options) > "$log" 2>&1 ||
+        status=$?
     if [ $status = "$expected" ] && grep -qF -- "$text" "$log"; then
         echo "✓ $system: $text"
     else
