@@ -11,8 +11,10 @@ import { figure, find, scrollToFigure, shareWin, winGame } from './tour-reader.j
 /** Stands in for Cargo. It reports some progress, waits for the test, and then fails. */
 const SLOW_CARGO = `#!/bin/sh
 [ "$1" = build ] || exit 0
-echo 'Building [=>  ] 12/38: syn' >&2
-until [ -e "$0.stop" ]; do /bin/sleep 0.2; done
+until [ -e "$0.stop" ]; do
+  echo 'Building [=>  ] 12/38: syn' >&2
+  /bin/sleep 0.5
+done
 echo 'the disk is full' >&2
 exit 101`;
 const STILL = find('[src$="/g-counter.svg"]'),

@@ -60,6 +60,8 @@ export function narration({ source }) {
   const { script = '', scenario = script } = /** @type {Record<string, string>} */ (source);
   const lesson = [...script.matchAll(/^(names): (.*)/gm)].map(match => match.slice(1)),
     { words } = readLesson(/** @type {Header} */ ({ script: { lesson } }), []);
-  const blocks = scenario.replace(/^[ #].*/gm, '').trim().split(/\n{2,}/);
+  // A demo's expected output follows a line of dashes.
+  const [story] = scenario.split('\n---\n'),
+    blocks = story.replace(/^[ #|].*/gm, '').trim().split(/\n{2,}/);
   return blocks.slice(2).map(text => words(text.replaceAll('\n', ' ')));
 }
