@@ -7,6 +7,8 @@ import { turnLength } from '../../web/stage/turns.js';
 import { clickAtRandom, openLink } from './headless.js';
 
 const [site, ...figures] = process.argv.slice(2);
+// Node.js 20 can deadlock if its event loop runs empty while V8 is compiling in the background.
+setInterval(() => {}, 1000);
 
 function describe({ error, film: { header, run } }) {
   if (error) throw new Error(error);
@@ -29,3 +31,4 @@ for (const figure of new Set(figures)) {
     describe(player);
   }
 }
+process.stdout.write('', () => process.exit());
