@@ -6,7 +6,11 @@ const { serve } = require("../shared/server");
 /** @type {any} The type declarations of current releases don't describe this one. */
 const Redis = require("ioredis");
 
-const db = new Redis({ host: process.env.REDIS_HOST, port: Number(process.env.REDIS_PORT), db: 1 });
+const db = new Redis({
+  host: process.env.REDIS_HOST,
+  port: Number(process.env.REDIS_PORT),
+  db: 1,
+});
 db.on("error", logError);
 
 serve(async (order) => {
