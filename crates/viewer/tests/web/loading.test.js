@@ -63,9 +63,9 @@ test('a build shows its progress, blocks nothing, and can be retried', async () 
   writeFileSync(join(folder, 'cargo'), SLOW_CARGO, { mode: 0o755 });
   await open('/guide/counters');
   await waitForText('12 of 38 crates');
-  // This demo's node is linked into the binary, so the server runs it during the build.
-  await open('/stage.html#piece=demo/stale-read');
-  assert.ok(await page.run(`${find('.stage')} !== null`));
+  // Another node gets as far as Cargo while the first build is still running.
+  const isBuilding = `document.body.innerText.includes('12 of 38 crates')`;
+  await page.open(`${site.address}/stage.html#piece=demo/stale-read`, isBuilding);
   await open('/guide/counters');
   await waitForText('12 of 38 crates');
   writeFileSync(join(folder, 'cargo.stop'), '');
