@@ -33,12 +33,21 @@ after(async () => {
   rmSync(prefix, { recursive: true });
 });
 
+async function playRecording() {
+  await page.until(find('.recorded .state svg'));
+  const [before, after] = await page.run(`(figure => {
+    const before = figure.innerText;
+    figure.querySelector('.play, [aria-label=Moves] button:not([aria-disabled=true], [hidden])').click();
+    return [before, figure.innerText]; })(${find('.recorded')})`);
+  assert.notEqual(after, before);
+}
+
 for (const [, chapter] of read('SUMMARY').matchAll(/\]\(([\w-]+)\.md\)/g)) {
   const [, name] = /\]\(figures\/([\w-]+)\.svg\)/.exec(read(chapter)) ?? [];
   if (!name) continue;
   test(`${chapter}: ${name} plays`, async () => {
     await page.open(`${site.address}/guide/${chapter}`);
-    if (name.startsWith('recorded-')) return page.until(find('.recorded .wire svg'));
+    if (name.startsWith('recorded-')) return playRecording();
     const piece = await (await fetch(`${site.address}/api/v1/stage/figure/${name}`)).json();
     assert.ok(piece.modules, 'the site has no WebAssembly for this version of the figure');
     await scrollToFigure(page, name);
