@@ -204,6 +204,13 @@ impl Drop for Reader {
     }
 }
 
+/// The anchor that a heading gets.
+pub(crate) fn anchor(heading: &str) -> String {
+    let letters = heading.to_lowercase();
+    let kept = letters.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
+    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

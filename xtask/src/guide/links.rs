@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{FOLDER, Wrong};
-use crate::manual;
+use crate::manual::{self, anchor};
 use crate::tree::Tree;
 
 const SUMMARY: &str = "SUMMARY.md";
@@ -146,13 +146,6 @@ fn is_in_the_manual(tree: &Tree, path: &str, fragment: &str) -> bool {
 pub(super) fn terms(glossary: &str) -> Vec<String> {
     let entries = glossary.split("\n### ").skip(1).filter(|entry| !entry.contains("](../../docs/"));
     entries.filter_map(|entry| entry.lines().next()).map(str::to_owned).collect()
-}
-
-/// The anchor that a heading gets.
-pub(super) fn anchor(heading: &str) -> String {
-    let letters = heading.to_lowercase();
-    let kept = letters.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
-    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
 /// The lines of a Markdown text that are not in a listing, with their numbers.

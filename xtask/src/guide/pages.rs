@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
 
-use super::links::{Chapters, GLOSSARY, anchor};
+use super::links::{Chapters, GLOSSARY};
 use crate::concordance;
+use crate::manual::anchor;
 use crate::tree::Tree;
 
 const EXPLAIN: &str = "crates/judges/src/explain/";

@@ -5,6 +5,7 @@ use std::fs;
 use anyhow::{Context, Result};
 
 use super::manifest::{Finding, Origin, Project, Status};
+use crate::manual::anchor;
 use crate::tree::Tree;
 
 const PAGE: &str = "docs/reference/bugs-found.md";
@@ -118,11 +119,6 @@ fn passes(projects: &[Entry<'_>]) -> String {
 
 fn link(text: &str, directory: &str) -> String {
     format!("[{text}](../../demos/projects/{directory}/)")
-}
-
-pub(crate) fn anchor(heading: &str) -> String {
-    let is_punctuation = |it: char| !it.is_alphanumeric() && !" -_".contains(it);
-    heading.to_lowercase().replace(is_punctuation, "").replace(' ', "-")
 }
 
 #[cfg(test)]

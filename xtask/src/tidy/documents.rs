@@ -9,7 +9,7 @@ use anyhow::Result;
 use super::manifest::entries;
 use super::{Complaint, ratchet};
 use crate::listing;
-use crate::manual::{self, INDEX, INTERNALS};
+use crate::manual::{self, INDEX, INTERNALS, anchor};
 use crate::tree::Tree;
 
 /// The beginnings of paths in home folders. They are split, so that this file passes its own check.
@@ -205,13 +205,6 @@ pub(super) fn listings(tree: &Tree) -> Result<Vec<Complaint>> {
 fn terms(text: &str) -> Vec<(usize, &str)> {
     let lines = text.lines().enumerate();
     lines.filter_map(|(i, line)| Some((i + 1, line.strip_prefix("### ")?))).collect()
-}
-
-/// The anchor that a heading gets.
-fn anchor(heading: &str) -> String {
-    let letters = heading.to_lowercase();
-    let kept = letters.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
-    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
 /// The targets of the links and pictures of a Markdown text, each with its line.

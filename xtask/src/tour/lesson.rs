@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
 
 use crate::guide;
-use crate::projects::page::anchor;
+use crate::manual::anchor;
 use crate::tree::Tree;
 
 /// A page of the tour.

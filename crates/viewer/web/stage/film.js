@@ -281,6 +281,9 @@ export function timers(film, node, time) {
     .sort((a, b) => a.rest - b.rest);
 }
 
+/** The contents of a message. @type {(film: Film, flight: Flight) => string} */
+export const body = ({ run }, { message }) => run.trace.bodies.get(message) ?? '';
+
 /** The messages that are drawn at this time. @type {(film: Film, time: number) => Flight[]} */
 export const flying = ({ flights }, time) =>
   flights.filter(({ sent, gone, isHidden }) => sent <= time && time < gone && !isHidden);

@@ -1,5 +1,5 @@
 /** Three workers in a ring. Each chunk has a coloured square for every worker that it includes. */
-import { flying, isGone, progress } from '../film.js';
+import { body, flying, isGone, progress } from '../film.js';
 import { apart, arc, arrow, centred, cross, server } from './marks.js';
 
 /** A chunk's number, and the nodes in its sum, such as `n1+n3`. @typedef {string[]} Chunk */
@@ -57,9 +57,6 @@ function ring({ film, width, args: [table] }) {
     },
   };
 }
-
-/** @type {(film: Film, flight: Flight) => string} */
-const body = ({ run }, { message }) => run.trace.bodies.get(message) ?? '';
 
 /** @type {(film: Film, flight: Flight) => Chunk | undefined} */
 const carried = (film, flight) => /chunk: #(\d+) (.*)/.exec(body(film, flight))?.slice(1);

@@ -3,7 +3,7 @@
  * them. A trace has no word counts, so the script supplies a sample for each map task.
  */
 import { fitted } from '../../text.js';
-import { flying, nameOf, progress } from '../film.js';
+import { body, flying, nameOf, progress } from '../film.js';
 import { listed } from '../lesson.js';
 import { people } from './captions.js';
 import { arrow, centred, message, pill, server, stack } from './marks.js';
@@ -81,9 +81,6 @@ function wordCount(setting) {
     },
   };
 }
-
-/** @type {(film: Film, flight: Flight) => string} */
-const body = ({ run }, flight) => run.trace.bodies.get(flight.message) ?? '';
 
 /** @type {(film: Film) => Assignment[]} */
 function assignments(film) {

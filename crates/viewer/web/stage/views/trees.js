@@ -1,6 +1,6 @@
 /** Two trees: Merkle trees, with the checksums that differ, and the tree of the bits of ids. */
 import { fitted } from '../../text.js';
-import { flying, linesOf, nameOf } from '../film.js';
+import { body, flying, linesOf, nameOf } from '../film.js';
 import { captioned } from './captions.js';
 import { NARROW, centred, lookOf, pill, server } from './marks.js';
 
@@ -89,10 +89,10 @@ function trees({ film, width, args: [root, below, ...levels] }) {
  * @type {(film: Film, node: number, time: number) => string[]}
  */
 const beingCompared = (film, node, time) =>
-  flying(film, time).flatMap(({ from, message }) => {
-    const body = film.run.trace.bodies.get(message) ?? '',
-      [, depth, index] = /^Compare.*depth: (\d), index: (\d+)/.exec(body)?.map(Number) ?? [];
-    if (from !== node || depth === undefined) return [];
+  flying(film, time).flatMap(flight => {
+    const found = /^Compare.*depth: (\d), index: (\d+)/.exec(body(film, flight)),
+      [, depth, index] = found?.map(Number) ?? [];
+    if (flight.from !== node || depth === undefined) return [];
     const upwards = Array.from({ length: depth }, (_, up) => ((index >> (2 * up)) % 4) + 1);
     return upwards.reverse().join('.');
   });
