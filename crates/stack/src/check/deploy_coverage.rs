@@ -125,17 +125,25 @@ fn is_dead_end(
             && (it.kind.from != kind.from || it.class == CallClass::Read)
             && !SIZE_READS.contains(&&*it.kind.signature.verb)
     };
-    // A call's resource is only the first table of a join.
+    // The recorded reads leave out joined tables, and checks that only run after the deploy.
     let covers = |check: &Check| {
-        let mut words = check.source.split(|it: char| !it.is_alphanumeric() && it != '_');
+        let may_be_unseen = matches!(resource, Resource::Table(_)) || check.after.is_some();
         !matches!(check.rule, Rule::Passes)
-            || check.is_query && words.any(|it| it == resource.name())
+            || may_be_unseen && names(&check.source, resource.name())
     };
     !system.checks.iter().any(covers)
         && !recipe.checked.contains(resource.name())
         && matches!(resource, Resource::Table(_) | Resource::Key(_))
         && old_name.rsplit(' ').next() != Some(resource.name())
         && !record.calls.iter().any(is_other_use)
+}
+
+/// Whether a query or command contains a name, other than as part of a longer word.
+fn names(source: &str, name: &str) -> bool {
+    let is_word = |it: char| it.is_alphanumeric() || it == '_';
+    source.match_indices(name).any(|(start, _)| {
+        !source[..start].ends_with(is_word) && !source[start + name.len()..].starts_with(is_word)
+    })
 }
 
 /// Updates a recipe with what also happens in a control run without the deploy.
@@ -164,6 +172,13 @@ mod tests {
     use super::*;
     use crate::config::parse;
     use crate::testing::{WALLET, recipe, record_of};
+
+    #[test]
+    fn a_check_has_to_name_the_whole_table() {
+        let source = "select deadline from billing.archive join old_orders";
+        let named = ["billing.archive", "archive", "dead", "orders"].map(|it| names(source, it));
+        assert_eq!(named, [true, true, false, false]);
+    }
 
     #[test]
     fn a_write_to_a_new_key_needs_a_reader_or_a_check() {

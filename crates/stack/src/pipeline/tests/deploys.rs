@@ -189,7 +189,7 @@ fn a_redirect_that_only_opens_a_session_does_not_replace_a_write() {
                     io.request("db", if is_new { write } else { "POST /rows/123" });
                 }
                 (_, Input::Response(_)) => {
-                    io.respond(waiting.get_mut(&io.host).unwrap().remove(0), 303)
+                    io.respond(waiting.get_mut(&io.host).unwrap().remove(0), 303);
                 }
                 _ => {}
             })
