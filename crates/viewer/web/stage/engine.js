@@ -32,7 +32,7 @@ const served = {
   list: () => json('api/v1/stage'),
   piece: async id => ({ id, ...(await json(`api/v1/stage/${encodeURI(id)}`)) }),
   film: (piece, bug, play) => (piece.modules ? inPage.film : onServer)(piece, bug, play),
-  later: (piece, bug, play) => (piece.modules ? inPage.later : onServer)(piece, bug, play),
+  later: (piece, bug, play) => inPage.later(piece, bug, play),
   chapter: name => `/guide/${name}`,
   findings: () => json('api/v1/findings'),
 };

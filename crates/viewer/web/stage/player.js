@@ -44,6 +44,8 @@ export class Player {
   waiting = 0;
   /** Whether the film is only a first look, for which the judges are still at work. */
   isJudging = false;
+  /** A film whose check failed to run, so it must not count as a pass. @type {Film | undefined} */
+  #unchecked;
   /** @type {(() => void)[]} */
   listeners = [];
   /** Changes happen one after another. */
@@ -145,6 +147,7 @@ export class Player {
       { time, isJudging } = this;
     return (
       !isJudging &&
+      this.film !== this.#unchecked &&
       time >= header.end &&
       Boolean(header.load || time > (header.calm_from ?? Infinity))
     );
@@ -358,7 +361,7 @@ export class Player {
         planted = bug === undefined ? this.bug : bug;
       if (!this.engine) throw new Error('this run is a recording');
       // Under a load, the judges may need seconds. The picture does not wait for them.
-      const isJudging = Boolean(this.film.header.load && this.engine.later),
+      const isJudging = Boolean(this.film.header.load && this.piece.modules && this.engine.later),
         first = isJudging ? { ...play, unjudged: true } : play;
       const film = readFilm(await this.engine.film(this.piece, planted, first));
       Object.assign(this, { play, film, bug: planted, error: '', isJudging });
@@ -397,9 +400,16 @@ export class Player {
   /** Replaces a first look by the film with its verdict. @param {Play} play */
   async #judge(play) {
     if (play !== this.play) return;
-    const bytes = await this.engine?.later?.(this.piece, this.bug, play);
-    if (!bytes || play !== this.play) return;
-    Object.assign(this, { film: readFilm(bytes), isJudging: false });
+    try {
+      const bytes = await this.engine?.later?.(this.piece, this.bug, play);
+      if (!bytes || play !== this.play) return;
+      this.film = readFilm(bytes);
+    } catch (why) {
+      if (play !== this.play) return;
+      this.#unchecked = this.film;
+      this.error = refusal(why);
+    }
+    this.isJudging = false;
     this.changed();
   }
 }

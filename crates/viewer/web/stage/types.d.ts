@@ -38,7 +38,7 @@ interface Engine {
   list: () => Promise<[id: string, title: string][]>;
   piece: (id: string) => Promise<Piece>;
   film: (piece: Piece, bug: string | null, play: Play) => Promise<ArrayBuffer>;
-  /** A film that is made beside the page, if the engine can. A newer order leaves it undone. */
+  /** Makes a film in a worker, for a piece that has modules. A newer order cancels it. */
   later?: (piece: Piece, bug: string | null, play: Play) => Promise<ArrayBuffer | null>;
   /** The address of the page on each finding, from the root of the site. */
   findings: () => Promise<Record<string, string>>;
