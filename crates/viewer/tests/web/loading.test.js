@@ -53,7 +53,7 @@ test("the tour's figures play without Rust, and a win is shared as a file", asyn
 
 test('without Rust, another figure tells its story and says what it needs', async () => {
   await open('/guide/counters');
-  await waitForText('install Rust');
+  await waitForText('install Rust from https://rustup.rs');
   assert.ok(await page.run(`${PLACEHOLDER}.querySelectorAll('ol li').length > 1`));
   assert.doesNotMatch(await page.run(`${PLACEHOLDER}.innerText`), /Error|rustc|Break it/);
 });

@@ -337,10 +337,10 @@ for (const [at, [chapter, device]] of visits.entries()) {
   });
 }
 
-/** Opens the Raft game, and stops its clock. */
+/** Opens the Raft game with no stars, and stops its clock. */
 async function game(options, link = 'stage.html#piece=figure/raft-game') {
   await open(link);
-  await page.run(`${STAGE(0)}.player.speed = 0`);
+  await page.run(`localStorage.clear(), ${STAGE(0)}.player.speed = 0, ${STAGE(0)}.player.changed()`);
   return new Reader(page, STAGE(0), options);
 }
 
@@ -352,7 +352,10 @@ test('the game can be won from the keyboard with hints, and a link replays the w
   // The steps start by taking back the crash, which doesn't help.
   for (const name of ['5.', 'Cut S2–S3', 'Crash S1', 'Hint', 'Show me']) await reader.press(name);
   assert.equal(await page.run('document.querySelector(".suggested").ariaLabel'), 'Cut S1–S2');
+  await page.run(`window.said = '', ${STAGE(0)}.player.listeners.push(() =>
+    window.said += document.querySelector('.task').textContent)`);
   for (let step = 0; step < 9; step++) await reader.press('Do it for me');
+  assert.equal(await page.run(`window.said.includes('off the suggested path')`), false);
   assert.match(await reader.text('.task'), /^Broken in 10 moves! Two different writes/);
   assert.deepEqual(await violations(), []);
   assert.deepEqual(await stars(), ['beaten']);
@@ -362,6 +365,7 @@ test('the game can be won from the keyboard with hints, and a link replays the w
   assert.match(await friend.text('.task'), /^Broken in 10 moves! Two different writes/);
   const shapes = await page.run('document.querySelector(".screen").picture.shapes');
   assert.ok(shapes.some(it => it.text === 'B: committed, then LOST'));
+  assert.deepEqual(await stars(), []);
 });
 
 test('a win off the suggested path is explained, and earns one star if it is over par', async () => {
@@ -391,8 +395,24 @@ test('a mystery round keeps its rule secret until the reader names it', async ()
   await reader.press('1.');
   assert.match(await reader.text('.task'), /Yes, it was rule 1\. One server voted for both/);
   assert.match(await page.run(`${player}.link()`), /set\.one-vote=0/);
-  for (const name of ['Start over', 'Mystery round', 'Crash S1', 'Reveal']) await reader.press(name);
+  for (const name of ['Start over', 'Mystery round', 'Reveal']) await reader.press(name);
+  assert.match(await reader.text('.task'), /^It was rule 2\./);
   assert.match(await reader.text('[aria-checked=false]'), /^2\./);
+});
+
+test('a failed background check is an error, and a native run is checked only once', async () => {
+  const player = await openLink(SITE, 'piece=figure/retry-storm'), { engine, piece } = player;
+  player.engine = {
+    film: (_, bug, play) => engine.film(piece, bug, play),
+    later: () => Promise.reject(new Error('out of memory')),
+  };
+  await player.change(() => ({}));
+  await new Promise(resolve => player.listeners.push(resolve));
+  player.seek(Infinity);
+  assert.deepEqual([player.error, player.isJudging, player.isJudged], ['Error: out of memory', false, false]);
+  player.piece = { ...piece, modules: undefined };
+  await player.change(() => ({}));
+  assert.deepEqual([player.error, player.isJudging, player.isJudged], ['', false, true]);
 });
 
 test('the Raft lesson has a moving figure on its first screen', async () => {

@@ -52,6 +52,8 @@ const ACTIONS = {
 export async function winChallenge(reader) {
   const rules = await reader.page.run(`${reader.stage}.player.film.header.sliders`),
     tasks = await tasksOf(reader);
+  // Stars from an earlier test would hide a missing one.
+  await reader.page.run('localStorage.clear()');
   await reader.scrollTo('.frame');
   for (const [nth, { label, usual }] of rules.entries()) {
     if (usual) await reader.press(label);

@@ -78,8 +78,39 @@ for (const start of [chromium, firefox]) describe(start.name, () => {
     assert.ok(!shared.includes(folder) && Buffer.byteLength(shared) <= 2e6);
     await openAlone(shared);
     await page.until(`${DIALOG}?.textContent.includes('Broken in 3 moves!')`);
+    assert.doesNotMatch(await page.run(`${DIALOG}.innerText`), /Share this win|incomplete/);
+    await press(page, DIALOG, 'Your turn');
+    await page.until(`${DIALOG}.innerText.includes('Turn off a rule')`);
     await press(page, DIALOG, 'Learn');
     await page.until(`!${DIALOG}.open`);
+  });
+
+  if (start === chromium) it("shows the game's switches, and keeps its stars and place", async () => {
+    const game = figure('raft-game'), rules = `${game}?.querySelector('.rules').getBoundingClientRect()`;
+    await open('raft.html#the-game-break-raft');
+    await page.until(`${rules}.top > 0 && ${rules}.bottom < 400`);
+    await winGame(page, 4);
+    const top = await page.run(`${rules}.top`);
+    await page.follow(() => page.send('Page.reload'));
+    await page.until(`Math.abs(${rules}.top - ${top}) < 50`);
+    assert.ok(await page.run(`${game}.querySelector('.rules > :nth-child(4)').matches('.at-par')`));
+  });
+
+  it('says when a link is incomplete', async () => {
+    for (const [link, text] of [
+      ['raft-g', 'include that figure'],
+      ['raft-game&move=200000000+crash+n1', 'part of the link may be missing'],
+    ]) {
+      await open(`raft.html#piece=figure/${link}`);
+      await page.until(`/may be incomplete.*${text}/.test(${DIALOG}?.textContent)`);
+    }
+  });
+
+  it('tells the reader of a lone page how to get splitbrain', async () => {
+    await openAlone(read('raft.html'));
+    await press(page, MAIN, 'A timeout proves nothing');
+    await press(page, find('body > .note'), 'How to get splitbrain');
+    await page.until(`location.hash === '#full-guide'`);
   });
 
   it('runs the Lamport chat, explains a term and opens the playground', async () => {

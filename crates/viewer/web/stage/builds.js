@@ -16,7 +16,8 @@ const PAUSE_MIN = 50,
 const updates = new EventTarget();
 
 export class NoRust extends Error {
-  message = 'To play this figure, install Rust or one of the prebuilt splitbrain packages.';
+  message =
+    'To play this figure, install Rust from https://rustup.rs and restart splitbrain view.';
 }
 
 /** Resolves once the node can run. @type {(id: string, bug: string | null) => Promise<void>} */

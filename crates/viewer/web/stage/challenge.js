@@ -12,6 +12,7 @@ import { Gestures } from './gestures.js';
 import { screen } from './screen.js';
 import { shareLink } from './share.js';
 import { progress } from './solution.js';
+import { Stars } from './stars.js';
 import { counted, lastMove } from './telling.js';
 
 /** How much help the reader has asked for. */
@@ -20,11 +21,11 @@ const NO_HELP = 0,
   STEPS = 2;
 
 class Challenge {
-  /** The stars earned for each rule: one for a win, two for par. @type {Map<number, number>} */
-  stars = new Map();
   /** The rules that the reader has guessed in this mystery round. @type {number[]} */
   guesses = [];
   #lastSecret = -1;
+  /** The run in which the reader gave up on a mystery round. @type {Play | undefined} */
+  #givenUp;
   /** The moves of the latest win, and the rules that were off. */
   win = { moves: '', off: /** @type {number[]} */ ([]) };
 
@@ -35,6 +36,15 @@ class Challenge {
     this.rules = this.player.film.header.sliders ?? [];
     this.isGame = this.rules.length > 1;
     this.help = this.isGame ? NO_HELP : STEPS;
+    this.stars = new Stars(this.player.piece.id, this.rules);
+    /** The moves and the missing rules of the link that opened the game. */
+    this.shared = { moves: this.player.play.moves.join(), off: this.off };
+  }
+
+  /** Whether the game shows the moves of a link, which have no labels. */
+  get isReplay() {
+    const isShared = this.player.play.moves.join() === this.shared.moves;
+    return this.isGame && isShared && this.coach.gestures.made.includes('');
   }
 
   /** The indexes of the rules that are off. */
@@ -101,11 +111,12 @@ class Challenge {
   /** @param {number} nth */
   guess(nth) {
     this.guesses.push(nth);
-    if (this.off.includes(nth)) this.reveal();
-    else this.player.changed();
+    if (this.off.includes(nth)) this.player.isSecret = false;
+    this.player.changed();
   }
 
   reveal() {
+    this.#givenUp = this.player.play;
     this.player.isSecret = false;
     this.player.changed();
   }
@@ -113,6 +124,7 @@ class Challenge {
   async hint() {
     const { task, coach } = this;
     if (!task) return;
+    this.#givenUp = undefined;
     if (this.help === STEPS) return coach.step(task);
     if (++this.help === STEPS) await coach.backtrack(task);
     this.player.changed();
@@ -131,19 +143,21 @@ class Challenge {
       if (player.isSecret) return ['bad', `${harm} ${this.#askForRule()}`];
       // The moves of a shared link have no labels, and they earn no stars.
       if (isGame && this.par && !made.includes('')) {
-        const earned = this.score <= this.par && this.help !== STEPS ? 2 : 1;
-        this.stars.set(off[0], Math.max(earned, this.stars.get(off[0]) ?? 0));
+        this.stars.earn(off[0], this.score <= this.par && this.help !== STEPS ? 2 : 1);
       }
       const opening = this.guesses.length ? `Yes, it was rule ${off[0] + 1}.` : harm;
       return ['bad', [opening, this.#explanation(), this.#whatNext()].filter(Boolean).join(' ')];
     }
     if (player.isSecret) return ['', MYSTERY];
+    if (task && player.play === this.#givenUp)
+      return ['', `It was rule ${off[0] + 1}. ${task.text}`];
     if (this.hasWon && !film.finding) {
       const [breaking, fixing] = film.lesson.tasks;
       const why = !isGame && progress(breaking, made) === 'done' ? fixing.then : '';
       return ['done', why || 'The rule holds. Can you find a way around it?'];
     }
     if (player.isPlaying && made.includes('')) return ['', `Replay: ${lastMove(player)}.`];
+    if (this.isReplay && !film.finding && !player.waiting) return ['', NO_WIN];
     if (advice) return ['', advice];
     if (task) return ['', this.help === CLUE ? task.text : HOW_TO_PLAY];
     if (isGame && !made.length) return ['', WELCOME];
@@ -168,15 +182,20 @@ class Challenge {
   #whatNext() {
     const { stars, rules, player } = this;
     if (!this.isGame) return player.film.lesson.tasks[1].text;
+    if (this.isReplay) return 'Press Your turn to try it yourself.';
     if (this.off.length > 1) return 'Can you do it with only one rule off?';
-    if (stars.size === rules.length) return "That's every rule! Start over for a mystery round.";
+    if (rules.every((_, nth) => stars.of(nth)))
+      return "That's every rule! Start over for a mystery round.";
     return 'Now turn the rule back on, or pick another.';
   }
 }
 
 const WELCOME =
-  'Turn off a rule and break the cluster to earn a star. Match par without being shown the ' +
-  'steps to earn two. In a mystery round, you have to find out which rule is off.';
+  'Turn off a rule and break the cluster to earn a star. For two, match par in a round where ' +
+  "you don't ask for the steps. In a mystery round, you have to find out which rule is off.";
+const NO_WIN =
+  "The moves in this link don't break the cluster. If you expected a win, part of the link may " +
+  'be missing. Press Your turn to play.';
 const MYSTERY =
   'One rule is secretly off. Watch for a server doing something that it should refuse to do, ' +
   'and use that to break the cluster. Then name the rule.';
@@ -190,7 +209,8 @@ export function challenge(player) {
   const state = new Challenge(new Coach(gestures, () => picture.picture?.places ?? []));
   // The message comes first, because it decides which targets the picture highlights.
   const text = message(state),
-    picture = screen(player, gestures);
+    picture = screen(player, gestures),
+    rules = onlyWhen(player, switches(state), () => !player.isSecret);
   return h(
     'div',
     { className: 'frame challenge' },
@@ -200,9 +220,8 @@ export function challenge(player) {
       state.isGame ? [player.piece.title, scoreboard(state)] : `Your turn: ${player.piece.title}`,
     ),
     state.isGame && h('p', { className: 'goal' }, player.narration[0].text),
-    text,
-    picture,
-    onlyWhen(player, switches(state), () => !player.isSecret),
+    // A game starts with a switch, and an exercise ends with one.
+    state.isGame ? [rules, text, picture] : [text, picture, rules],
     state.isGame &&
       onlyWhen(player, suspects(state), () => player.isSecret && Boolean(player.finding)),
     h('div', { className: 'bar' }, buttons(state)),
@@ -224,12 +243,18 @@ function switches(state) {
   const all = state.rules.map(({ label }, nth) => {
     const it = toggle(player, label, () => !state.off.includes(nth), on => state.flip(nth, on));
     player.listeners.push(() => {
-      it.classList.toggle('beaten', state.stars.has(nth));
-      it.classList.toggle('at-par', state.stars.get(nth) === 2);
+      it.classList.toggle('beaten', state.stars.of(nth) > 0);
+      it.classList.toggle('at-par', state.stars.of(nth) === 2);
       it.classList.toggle('suggested', !state.isGame && Boolean(player.finding));
     });
-    return it;
+    // A replay only shows the rules that it turned off, which leaves room for it on a phone.
+    return onlyWhen(player, it, () => !state.isReplay || state.shared.off.includes(nth));
   });
+  if (state.isGame) {
+    const play = optionalButton(player, 'Your turn', () => state.restart(), () => state.isReplay);
+    player.listeners.push(() => play.classList.toggle('suggested', state.isReplay && state.isOver));
+    all.push(play);
+  }
   return h('div', { className: 'rules', role: 'group', 'aria-label': 'Rules' }, all);
 }
 
@@ -263,13 +288,13 @@ function message(state) {
 /** @type {(state: Challenge) => HTMLElement[]} */
 function buttons(state) {
   const { player, isGame } = state;
-  const canHint = () => Boolean(state.task) && !state.isOver,
+  const canHint = () => Boolean(state.task) && !state.isOver && !state.isReplay,
     isWon = () => isGame && Boolean(player.finding),
-    canShare = () => isWon() && !player.isSecret,
+    canShare = () => isWon() && !player.isSecret && !state.isReplay,
     hasMoves = () => player.play.moves.length > 0;
   const hint = () => ['Hint', 'Show me the steps', 'Do it for me'][state.help];
   const canRestart = () => !canHint() && hasMoves(),
-    canReveal = () => player.isSecret && hasMoves() && !isWon(),
+    canReveal = () => player.isSecret && !isWon(),
     isFresh = () => isGame && !hasMoves() && !player.isSecret;
   const startOver = () => state.restart(player.isSecret ? player.play.set : {});
   const restart = optionalButton(player, 'Start over', startOver, canRestart);

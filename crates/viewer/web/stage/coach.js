@@ -20,7 +20,7 @@ export class Coach {
     gestures.suggested = [];
     if (!task) return (this.#advice = '');
     // A step's text describes the result of the previous one, so it waits for the turn to end.
-    if (isPlaying || waiting) return this.#advice;
+    if (isPlaying || waiting || gestures.pending) return this.#advice;
     const at = progress(task, gestures.made);
     if (typeof at === 'string')
       return (this.#advice = "You're off the suggested path. Keep exploring, or press Undo.");

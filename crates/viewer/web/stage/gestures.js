@@ -13,6 +13,8 @@ export class Gestures {
   resumes = true;
   /** The labels of the targets that a hint points to. @type {string[]} */
   suggested = [];
+  /** The number of moves in progress, whose labels aren't in `made` yet. */
+  pending = 0;
   /** The labels of the gestures made at each time. @type {Map<number, string[]>} */
   #labels = new Map();
 
@@ -52,7 +54,9 @@ export class Gestures {
   async make(all) {
     const { player } = this;
     if (!all.length || all[0].select) return all[0]?.select?.();
+    this.pending++;
     await player.move(...all.flatMap(it => it.moves));
+    this.pending--;
     if (player.error) return;
     const [at = 0] = player.play.moves.at(-1) ?? [];
     this.#labels.set(at, all.map(it => it.label));

@@ -1,5 +1,6 @@
 /** Turns each Rust listing that is followed by a JavaScript one into a pair of tabs. */
 import { h } from '../dom.js';
+import { remembered } from './storage.js';
 
 const LANGUAGES = ['Rust', 'JavaScript'],
   STORAGE_KEY = 'splitbrain-language';
@@ -24,7 +25,7 @@ export function addLanguageTabs() {
         const { top } = button.getBoundingClientRect();
         show(name);
         scrollBy(0, button.getBoundingClientRect().top - top);
-        remembered(name);
+        remembered(STORAGE_KEY, name);
       };
       tabs.push({ name, button, listing: nth ? second : first });
       return button;
@@ -32,16 +33,5 @@ export function addLanguageTabs() {
     const props = { className: 'languages', role: 'group', 'aria-label': 'Language' };
     first.before(h('div', props, buttons));
   }
-  show(LANGUAGES.find(it => it === remembered()) ?? LANGUAGES[0]);
-}
-
-/** Reads or updates the saved choice. @type {(choice?: string) => string | null} */
-function remembered(choice) {
-  try {
-    if (choice) localStorage.setItem(STORAGE_KEY, choice);
-    return localStorage.getItem(STORAGE_KEY);
-  } catch {
-    // The tabs still work in a browser that blocks storage.
-    return null;
-  }
+  show(LANGUAGES.find(it => it === remembered(STORAGE_KEY)) ?? LANGUAGES[0]);
 }

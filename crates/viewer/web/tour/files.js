@@ -13,7 +13,7 @@ export async function fetch(url) {
   if (protocol === 'data:') return window.fetch(url);
   if (path === document.documentElement.dataset.tour) return new Response(ORIGINAL);
   const base64 = document.getElementById(path)?.textContent;
-  if (!base64) throw new Error('this figure is only available in the full guide');
+  if (!base64) throw new Error("this page doesn't include that figure");
   const text = atob(base64),
     bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);

@@ -17,7 +17,9 @@ export function enableLinks() {
     if (note.contains(target)) return;
     if (!link?.dataset.note) return fill(note);
     event.preventDefault();
-    fill(note, marked(link.dataset.note));
+    const needsInstall = link.dataset.note.includes('`splitbrain view '),
+      install = h('a', { href: '#full-guide', onclick: () => fill(note) }, 'How to get splitbrain');
+    fill(note, marked(link.dataset.note), needsInstall && [' ', install]);
     place(note, link.getBoundingClientRect());
   });
   // A page on disk can't read its neighbours, but it can load the picture that sits beside them.

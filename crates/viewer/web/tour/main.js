@@ -2,6 +2,8 @@
 import '../stage/figures.js';
 import { enableLinks } from './links.js';
 import { enablePlayground } from './playground.js';
+import { keepPosition } from './position.js';
 
 enableLinks();
 enablePlayground();
+keepPosition();

@@ -8,6 +8,8 @@ import { staged } from '../stage/shell.js';
 import { stage } from '../stage/stage.js';
 import { isChallenge } from '../stage/turns.js';
 
+const DAMAGED = 'This link may be incomplete';
+
 export function enablePlayground() {
   const dialog = document.body.appendChild(h('dialog', { 'aria-labelledby': 'dialog-title' }));
   dialog.addEventListener('close', () => {
@@ -23,10 +25,12 @@ export function enablePlayground() {
 async function show(dialog, fragment) {
   const link = new URLSearchParams(fragment.slice(1));
   if (!link.has('piece')) return dialog.close();
+  const heading = h('h2', { id: 'dialog-title' });
   /** @type {(title: string, exit: string, content: HTMLElement) => void} */
   const open = (title, exit, content) => {
     const close = h('button', { type: 'button', onclick: () => dialog.close() }, exit);
-    fill(dialog, h('header', null, h('h2', { id: 'dialog-title' }, title), close), content);
+    fill(heading, title);
+    fill(dialog, h('header', null, heading, close), content);
     if (!dialog.open) dialog.showModal();
   };
   try {
@@ -34,11 +38,13 @@ async function show(dialog, fragment) {
     if (isChallenge(player.film)) {
       open('I broke Raft. Can you?', 'Learn how Raft works', stage(player));
       if (player.play.moves.length) await player.replay();
+      if (!player.film.finding) fill(heading, DAMAGED);
     } else {
       const frame = playgroundFrame(player, { isFolded: false });
       open('Playground', 'Back to the lesson', staged(player, frame));
     }
   } catch (error) {
-    open('Playground', 'Back to the lesson', h('p', null, refusal(error)));
+    const advice = h('p', null, 'Check that you copied all of it, or ask for it again.');
+    open(DAMAGED, 'Back to the lesson', h('div', null, advice, h('p', null, refusal(error))));
   }
 }
