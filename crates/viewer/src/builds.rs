@@ -73,7 +73,11 @@ impl Builds {
 impl Build {
     /// Runs a splitbrain command that may have to compile the node, and tracks its progress.
     pub(crate) fn run(&self, command: &mut Command) -> Result<()> {
-        let on_line = |line: &str| self.report(Status::Building { crates: crates(line) });
+        let on_line = |line: &str| {
+            if !line.is_empty() {
+                self.report(Status::Building { crates: crates(line) });
+            }
+        };
         let lines = Lines { errors: &on_line, ..UNHEARD };
         command.env("SPLITBRAIN_BUILD_PROGRESS", "1");
         let ended = process::run(command, &AtomicBool::new(false), Patience::default(), lines)?;

@@ -94,6 +94,11 @@ pub(crate) fn named(name: &str) -> Option<&'static Page> {
 
 /// The address that this name opens. Unlike [`named`], it follows the manual's redirects.
 pub(crate) fn resolve(name: &str) -> Option<String> {
+    let name = match name {
+        "tour" => "big-picture",
+        "clocks" => "time",
+        _ => name.trim_start_matches("/manual/").trim_start_matches("/guide/"),
+    };
     let current = named(name).map(|page| page.address.as_str());
     current.or_else(|| manual::moved::resolve(name)).map(String::from)
 }

@@ -6,6 +6,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 
 use crate::pieces::Piece;
@@ -14,6 +15,11 @@ use crate::site::is_plain;
 
 /// Where packages put the site, relative to the binary's directory or to that directory's parent.
 const SITE: &str = "share/splitbrain/site";
+
+/// The path and content of the file that says which library a site was built with.
+pub(crate) fn version_file() -> (&'static str, String) {
+    ("stage/version.txt", format!("{:016x}", splitbrain_sources::library_fingerprint()))
+}
 
 /// The names of a piece's modules, if they were all built for this version of the piece.
 pub(crate) fn modules(program: &Path, id: &str, piece: &Piece) -> Option<Value> {
@@ -43,7 +49,7 @@ pub(crate) fn tour_page(name: &str) -> Option<Answer> {
 fn read(program: &Path, name: &str) -> Option<Vec<u8>> {
     match installed(program, name) {
         Some(file) => fs::read(file).ok(),
-        None => decode_base64(embedded(name)?),
+        None => BASE64_STANDARD.decode(embedded(name)?).ok(),
     }
 }
 
@@ -51,7 +57,12 @@ fn installed(program: &Path, name: &str) -> Option<PathBuf> {
     // npm, pipx and uv start the binary through a symbolic link.
     let program = program.canonicalize().ok()?;
     let prefixes = program.ancestors().skip(1).take(2);
-    prefixes.map(|prefix| prefix.join(SITE).join("stage").join(name)).find(|file| file.is_file())
+    let (file, version) = version_file();
+    // Someone may have upgraded the binary, but not the site.
+    let is_current =
+        |site: &PathBuf| fs::read_to_string(site.join(file)).is_ok_and(|it| it == version);
+    let site = prefixes.map(|prefix| prefix.join(SITE)).find(is_current)?;
+    Some(site.join("stage").join(name)).filter(|file| file.is_file())
 }
 
 /// Finds a file's Base64 text in the tour. xtask/src/tour/page.rs writes one file per line.
@@ -60,24 +71,4 @@ fn embedded(name: &str) -> Option<&'static str> {
     let pages = splitbrain_sources::files().filter(|(path, _)| path.starts_with("tour/"));
     let line = pages.flat_map(|(_, page)| page.lines()).find(|line| line.starts_with(&start))?;
     line.split_once('>')?.1.strip_suffix("</script>")
-}
-
-fn decode_base64(text: &str) -> Option<Vec<u8>> {
-    let (mut bytes, mut buffer, mut bits) = (Vec::new(), 0_u16, 0);
-    for digit in text.trim_end_matches('=').bytes() {
-        let value = match digit {
-            b'A'..=b'Z' => digit - b'A',
-            b'a'..=b'z' => digit - b'a' + 26,
-            b'0'..=b'9' => digit - b'0' + 52,
-            b'+' => 62,
-            b'/' => 63,
-            _ => return None,
-        };
-        (buffer, bits) = ((buffer << 6) | u16::from(value), bits + 6);
-        if bits >= 8 {
-            bits -= 8;
-            bytes.push((buffer >> bits).to_le_bytes()[0]);
-        }
-    }
-    Some(bytes)
 }

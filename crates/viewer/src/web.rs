@@ -8,9 +8,9 @@ use std::path::Path;
 
 use serde_json::json;
 
-use crate::references;
 use crate::server::Answer;
 use crate::site::Site;
+use crate::{prebuilt, references};
 
 /// The folder of the files.
 const WEB: &str = "crates/viewer/web/";
@@ -37,8 +37,12 @@ pub fn files_of_a_site() -> impl Iterator<Item = (String, Cow<'static, str>)> {
     let mut findings = references::findings();
     findings.values_mut().for_each(|it| *it = it.trim_start_matches('/').replace('#', ".html#"));
     let findings = json!(findings).to_string();
-    let others =
-        [("stage.html", page), ("icon.svg", ICON.into()), ("stage/findings.json", findings)];
+    let others = [
+        ("stage.html", page),
+        ("icon.svg", ICON.into()),
+        ("stage/findings.json", findings),
+        prebuilt::version_file(),
+    ];
     scripts.chain(others.map(|(path, text)| (path.into(), text.into())))
 }
 

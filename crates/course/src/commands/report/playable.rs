@@ -12,6 +12,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 use splitbrain_builder::workspace;
 
@@ -57,9 +58,9 @@ pub(super) fn stage(portfolio: &Portfolio<'_>, name: &str, desk: &Path) -> Resul
     let scripts = Vec::from_iter(recorded.iter().map(|it| &it.script));
     let mut data = json!({ "node": name, "scripts": scripts });
     match module(lab, &store, name, &desk.join("page")) {
-        Ok(module) => data["module"] = base64(&module).into(),
+        Ok(module) => data["module"] = BASE64_STANDARD.encode(&module).into(),
         Err(why) => {
-            data["films"] = recorded.iter().map(|it| base64(&it.film)).collect();
+            data["films"] = recorded.iter().map(|it| BASE64_STANDARD.encode(&it.film)).collect();
             let why = format!("{why:#}");
             _ = writeln!(warnings, "The demo can only play recorded runs: {}", why.trim_end());
         }
@@ -153,7 +154,7 @@ fn modules() -> BTreeMap<String, String> {
         let source = Vec::from_iter(pieces).join("'");
         all.insert(
             format!("web/{file}"),
-            format!("data:text/javascript;base64,{}", base64(source.as_bytes())),
+            format!("data:text/javascript;base64,{}", BASE64_STANDARD.encode(source.as_bytes())),
         );
     }
     all
@@ -174,25 +175,9 @@ fn beside(file: &str, address: &str) -> Option<String> {
     Some(parts.join("/"))
 }
 
-fn base64(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let four = |three: &[u8]| {
-        let bits = (0..3).fold(0, |bits, at| bits << 8 | usize::from(*three.get(at).unwrap_or(&0)));
-        [0, 1, 2, 3].map(|at| {
-            if at > three.len() { '=' } else { DIGITS[bits >> (18 - 6 * at) & 63].into() }
-        })
-    };
-    bytes.chunks(3).flat_map(four).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn bytes_become_base64() {
-        assert_eq!([&b"f"[..], b"fo", b"foobar"].map(base64), ["Zg==", "Zm8=", "Zm9vYmFy"]);
-    }
 
     #[test]
     fn the_page_has_each_script_that_another_one_imports() {
