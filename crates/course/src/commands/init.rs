@@ -50,7 +50,14 @@ fn path_command() -> Option<String> {
     let path = env::var_os("PATH").unwrap_or_default();
     let found = env::split_paths(&path).find_map(|it| it.join("splitbrain").canonicalize().ok());
     let directory = shell_word(own.parent()?);
-    (found != Some(own)).then(|| format!("  export PATH={directory}:\"$PATH\"\n"))
+    // npx and uvx only change the `PATH` for one command.
+    let is_temporary = ["npm_execpath", "UV"].iter().any(|name| env::var_os(name).is_some());
+    match found {
+        // A later installation should take precedence.
+        None => Some(format!("  export PATH=\"$PATH\":{directory}\n")),
+        Some(found) if found == own && !is_temporary => None,
+        Some(_) => Some(format!("  export PATH={directory}:\"$PATH\"\n")),
+    }
 }
 
 fn shell_word(path: &Path) -> String {
