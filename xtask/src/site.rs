@@ -40,6 +40,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     if let Some(advice) = missing(tree).or_else(|| is_checked.then(|| web::missing(tree))?) {
         bail!(advice);
     }
+    require_target(tree)?;
     let is_empty = fs::read_dir(&site).map_or(true, |mut files| files.next().is_none());
     ensure!(is_empty || site.join(MARK).is_file(), "{} has other files", site.display());
     let url = preview::base_url(options.iter().find_map(|option| option.strip_prefix("--url=")))?;
@@ -69,10 +70,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 /// Writes the scripts, the pieces and the WebAssembly for these figures, or for all figures if none
 /// are named. Returns the size of the largest module.
 pub(crate) fn build_playground(tree: &Tree, site: &Path, figures: &[String]) -> Result<usize> {
-    ensure!(tree.has_target(TARGET), "install the target: rustup target add {TARGET}");
+    require_target(tree)?;
     let mut writer = Command::new(tree.splitbrain()?.with_file_name("examples/splitbrain-site"));
     succeed(writer.current_dir(&tree.root).arg(site).arg(MODULES).args(figures))?;
     modules(tree, site)
+}
+
+fn require_target(tree: &Tree) -> Result<()> {
+    ensure!(tree.has_target(TARGET), "install the target: rustup target add {TARGET}");
+    Ok(())
 }
 
 /// The figures of these chapters, and those that the tests of the site open.

@@ -114,7 +114,8 @@ const GROUPS: [(&str, Steps, &str, &str); 9] = [
 
 const PARALLEL_GROUPS: [&str; 5] = ["node", "page", "planted", "projects", "releases"];
 const SHOP_PATHS: &str = "demos/shop/ guide/listings/ crates/cli/tests/machines/shops";
-const LISTING_PATHS: &str = "guide/listings/ guide/recordings/ demos/shop/";
+const LISTING_PATHS: &str = "guide/listings/ guide/recordings/ demos/shop/ \
+                             guide/src/idempotent-endpoint.md guide/src/queues.md";
 const PROTOCOL_PATHS: &str = "demos/protocols/ crates/stack/src/protocol \
                               crates/stack/src/config/presets xtask/src/protocols";
 const LAYOUT_PATHS: &str = "crates/builder/ crates/linked/ crates/sources/ xtask/src/layouts";
