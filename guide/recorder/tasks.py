@@ -87,6 +87,8 @@ class Scene:
             task = next((it for it in self.waiting if it.is_ready()), None)
             if not task:
                 return
+            # A timeout can release two tasks between two polls. The earlier one goes first.
+            task = next(it for it in self.waiting if it is task or it.is_ready())
             self.waiting.remove(task)
             service.caller = task
             task.turn.release()
