@@ -24,6 +24,8 @@ const TEXTS: [&str; 5] = ["course", "demos/shop", "guide/src", "nodes", "scenari
 /// The manual. Nothing is compiled from it, so it is in no hash: a new sentence must not cost a
 /// user a cache, or change a lab folder.
 const MANUAL: &str = "docs";
+/// The generated tour, whose WebAssembly `view` reuses. Like the manual, it is in no hash.
+const TOUR: &str = "tour";
 const LEFT_OUT: [&str; 12] = [
     ".splitbrain",
     "__pycache__",
@@ -63,7 +65,7 @@ fn main() -> io::Result<()> {
     add_folders(packages(&TOPICS), &mut list)?;
     add_folders([packages(&OTHERS), TEXTS.map(String::from).into()].concat(), &mut list)?;
     let hash = list.hash;
-    add_folders(vec![MANUAL.into()], &mut list)?;
+    add_folders(vec![MANUAL.into(), TOUR.into()], &mut list)?;
     let files = list.files;
     let library = [&LIBRARY[..], &TOPICS].concat();
     let text = format!(
@@ -105,8 +107,14 @@ fn add_folder(folder: &Path, list: &mut Listed) -> io::Result<()> {
         let name = entry.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         let is_in = |folder: &&str| entry.starts_with(Path::new(ROOT).join(folder));
         if entry.is_file() {
-            let is_shown = name.ends_with(".md") || name.ends_with(".svg");
-            if !FILES_LEFT_OUT.contains(&name) && (is_shown || !is_in(&MANUAL)) {
+            let is_embedded = if is_in(&MANUAL) {
+                name.ends_with(".md") || name.ends_with(".svg")
+            } else if is_in(&TOUR) {
+                name.ends_with(".html")
+            } else {
+                !FILES_LEFT_OUT.contains(&name)
+            };
+            if is_embedded {
                 add(&entry, list)?;
             }
         } else if !LEFT_OUT.contains(&name) || name == "wrong" && MISTAKES.iter().any(is_in) {
