@@ -219,7 +219,7 @@ export function challenge(player) {
       { className: 'title' },
       state.isGame ? [player.piece.title, scoreboard(state)] : `Your turn: ${player.piece.title}`,
     ),
-    state.isGame && h('p', { className: 'goal' }, player.narration[0].text),
+    state.isGame && h('p', { className: 'goal' }, player.narration[0]?.text),
     // A game starts with a switch, and an exercise ends with one.
     state.isGame ? [rules, text, picture] : [text, picture, rules],
     state.isGame &&
