@@ -2,8 +2,8 @@
  * The three ways to spread a run from left to right: `story`, the events that explain a finding;
  * `order`, every step next to the one before; `time`, to scale.
  */
-import { LOST, lowerBound } from './links.js';
-import { columns, lightened, told } from './story.js';
+import { isConversation, LOST, lowerBound } from './links.js';
+import { columns, lightened, NAMED, told } from './story.js';
 import {
   CRASH, DELIVER, FAULT_BEGIN, FAULT_END, INVOKE, PAUSE, RESUME, START, SYNCED, TIMER_FIRE,
 } from './trace.js';
@@ -101,6 +101,8 @@ export function storyAxis(run, finding, numbered, most) {
   if (!items.length) return null;
   let all = columns(run, items, numbered);
   while (all.size > most && all.items.length > 6) {
+    // A numbered call keeps its column anyway, and makes no sense without its arrow.
+    if (isConversation(run.trace) && all.items.every(({ rank }) => rank === NAMED)) break;
     all = columns(run, lightened(all.items), numbered);
   }
   const { events, places, size } = all;

@@ -12,7 +12,7 @@ import { addInside, addLanes, addMarks, hatch } from './lanes.js';
 import { layout, SECOND_LINE } from './layout.js';
 import { addMessages } from './messages.js';
 import { Places } from './places.js';
-import { Sheet } from './sheet.js';
+import { numberRadius, Sheet } from './sheet.js';
 import { textWidth } from './text.js';
 import { CLIENT } from './trace.js';
 import { instant, visible, when } from './words.js';
@@ -135,7 +135,8 @@ function addNumbers(scene) {
   const mark = own => {
     const text = together(own.map(({ at }) => at + 1).sort((a, b) => a - b));
     const from = own[0].x, to = own[own.length - 1].x;
-    const half = own.length > 1 ? Math.max(textWidth(text, 12, true), to - from) / 2 + 6 : 9;
+    const half = own.length > 1 ? Math.max(textWidth(text, 12, true), to - from) / 2 + 6
+      : numberRadius(text);
     return { own, text, half, x: Math.min(Math.max((from + to) / 2, left + half), right - half) };
   };
   /** @type {ReturnType<typeof mark>[]} */

@@ -8,6 +8,9 @@ import { textWidth } from './text.js';
 const LAYERS = /** @type {const} */ (['back', 'lines', 'bars', 'front', 'text', 'gutter']);
 /** @typedef {typeof LAYERS[number]} Layer */
 
+/** Half the width of a number's badge. @type {(number: number | string) => number} */
+export const numberRadius = number => 5 + 4 * String(number).length;
+
 export class Sheet {
   /** @type {Record<Layer, Shape[]>} */
   layers = { back: [], lines: [], bars: [], front: [], text: [], gutter: [] };
@@ -62,7 +65,7 @@ export class Sheet {
    * A number of the story, or several. `half` is half the width of the mark.
    * @type {(x: number, y: number, number: number | string, half?: number) => void}
    */
-  number(x, y, number, half = 9) {
+  number(x, y, number, half = numberRadius(number)) {
     const style = { fill: 'ink', stroke: 'page', width: 1.5 };
     if (half > 9) this.rect('text', x - half, y - 9, half * 2, 18, { ...style, r: 9 });
     else this.disc('text', x, y, 9, style);

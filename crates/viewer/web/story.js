@@ -15,7 +15,8 @@ import {
 } from './trace.js';
 
 /** The reasons for showing an item, the most important first. */
-const NAMED = 0, CAUSE = 1, CHANGE = 2, MISSED = 3, BEFORE = 4, NEVER = 9;
+export const NAMED = 0;
+const CAUSE = 1, CHANGE = 2, MISSED = 3, BEFORE = 4, NEVER = 9;
 /** The maximum numbers of causes of a named event, and of earlier messages. */
 const CAUSES = 6, CONTEXT = 8;
 /** The maximum number of messages to choose from, the latest first. */

@@ -8,7 +8,7 @@ import {
   AGREE, COMPLETE, CRASH, DELIVER, DROP, DUPLICATE, FAULT_BEGIN, FAULT_END, INVOKE, NOTE, PAUSE,
   REACHED, RESUME, ROLE, SEND, START, SYNC, SYNCED, TIMER_FIRE, TIMER_SET, VIOLATED,
 } from './trace.js';
-import { isLie, LOST } from './links.js';
+import { isConversation, isLie, LOST } from './links.js';
 
 const HIDDEN = new RegExp('[\\0-\\x1f\\x7f-\\x9f\\xad\\u0300-\\u036f\\u0483-\\u0489\\u0591-\\u05bd'
   + '\\u0610-\\u061c\\u064b-\\u065f\\u115f\\u1160\\u17b4\\u17b5\\u180b-\\u180f\\u1ab0-\\u1aff'
@@ -77,12 +77,16 @@ export const reason = ({ trace: { events } }, drop) => REASONS[events.extra[drop
  * The request and the answer in one short text: `read x → 7`.
  * @type {(run: Run, operation: number) => string}
  */
-export function exchange({ trace: { operations } }, operation) {
+export function exchange({ trace, flights }, operation) {
+  const { operations } = trace;
   if (operation >= operations.count) return '?';
   const request = visible(operations.request.get(operation), 60);
   const answer = visible(operations.answer.get(operation), 60);
   switch (operations.end[operation]) {
-    case 0: return answer ? `${request} → ${answer}` : `${request} ✓`;
+    case 0:
+      if (answer) return `${request} → ${answer}`;
+      // A tick would look like a passed check, even on a charge that took effect twice.
+      return flights.count && isConversation(trace) ? `${request} → acknowledged` : `${request} ✓`;
     case 1: return answer ? `${request} ✗ ${answer}` : `${request} ✗`;
     default: return `${request} → ?`;
   }

@@ -16,7 +16,7 @@ mod places;
 mod story;
 
 use serde_json::Value;
-use splitbrain_core::{EventId, Time, Trace};
+use splitbrain_core::{EventId, EventKind, Time, Trace};
 use splitbrain_judges::show::sheet::{self, Layer, Pen, Sheet};
 use splitbrain_judges::show::theme::Look;
 use splitbrain_judges::show::visible::{self, clock, plural};
@@ -67,6 +67,7 @@ struct Run<'a> {
     troubles: Vec<Trouble<'a>>,
     /// The types of messages with their styles, the most frequent first.
     tones: Vec<(&'a str, Look)>,
+    is_conversation: bool,
 }
 
 /// A fault that does not show on the lane of its node.
@@ -116,6 +117,7 @@ impl<'a> Run<'a> {
             lines,
             troubles: troubles.filter(has_bar).collect(),
             tones: messages::tones(&scene.threads),
+            is_conversation: is_conversation(about, evidence.trace, &scene),
             scene,
         }
     }
@@ -185,6 +187,23 @@ fn draw(run: &Run<'_>, caption: Caption) -> String {
     sheet::svg(&sheets, [WIDTH, y + EDGE], &title)
 }
 
+/// Whether the run records real services, whose clients send more than the operations themselves.
+fn is_conversation(about: &About, trace: &Trace, Scene { threads, .. }: &Scene<'_>) -> bool {
+    let first = threads.flights.iter().find(|it| threads.is_client(it.from));
+    let Some(first) = first else { return false };
+    let operation = match threads.cause(first.send).map(|it| trace.events[it.index()].kind) {
+        Some(EventKind::Invoke { operation }) => trace.operations.get(operation.index()),
+        _ => None,
+    };
+    about.story.iter().any(|line| line.event.index() < trace.events.len())
+        && operation.is_none_or(|it| it.request != trace.message(first.message).1)
+}
+
+/// Half the width of a number's badge.
+fn badge_radius(number: &str) -> f64 {
+    (5 + 4 * number.len()) as f64
+}
+
 /// Writes the finding and its story. Returns the height.
 fn add_caption(run: &Run<'_>, sheet: &mut Sheet) -> f64 {
     let mut y = EDGE + 8.0;
@@ -205,7 +224,8 @@ fn add_caption(run: &Run<'_>, sheet: &mut Sheet) -> f64 {
     }
     for (number, line) in (1_u32..).zip(&run.lines) {
         let muted = Pen { size: 13, ..Pen::MUTED };
-        sheet.number([EDGE + 9.0, y], &number.to_string(), 9.0);
+        let number = number.to_string();
+        sheet.number([EDGE + 9.0, y], &number, badge_radius(&number));
         sheet.text(Layer::Text, [EDGE + 28.0, y], &run.when(line.event), muted);
         let file =
             shown(line.source.as_ref().and_then(|it| it.rsplit('/').next()).unwrap_or(""), 60);

@@ -5,7 +5,7 @@ use splitbrain_judges::show::sheet::{Layer, Paint, Pen, Sheet};
 
 use super::layout::{RIGHT, Row, TOP};
 use super::places::{Inside, Near, Places};
-use super::{Band, EDGE};
+use super::{Band, EDGE, badge_radius};
 
 /// Numbers of the story that stand together, with the places of the first and the last event.
 struct Mark {
@@ -28,7 +28,8 @@ impl Mark {
     /// The middle of the mark, and half its width.
     fn place(&self, left: f64) -> (f64, f64) {
         let wide = Pen::BOLD.width(&self.text()).max(self.to - self.from);
-        let half = if self.numbers.len() > 1 { wide / 2.0 + 6.0 } else { 9.0 };
+        let half =
+            if self.numbers.len() > 1 { wide / 2.0 + 6.0 } else { badge_radius(&self.text()) };
         (((self.from + self.to) / 2.0).max(left + half).min(RIGHT - half), half)
     }
 }

@@ -1,6 +1,6 @@
 //! The lanes: roles, crashes, pauses and notes of nodes, and the operations of clients.
 
-use splitbrain_core::{EventId, EventKind, OperationId, SharedSort};
+use splitbrain_core::{End, EventId, EventKind, OperationId, SharedSort};
 use splitbrain_judges::show::sheet::{Layer, Paint, Pen};
 use splitbrain_judges::show::theme::{OTHER_ROLES, ROLES};
 use splitbrain_judges::show::visible::plural;
@@ -134,7 +134,13 @@ impl Band<'_> {
             let area = [from, row.y - row.half, width, row.half * 2.0];
             self.sheet.operation(area, operation.end, is_wrong);
             self.places.take(area);
-            let text = exchange(operation, |text| shown(text, 60));
+            let text = match operation.end {
+                // A tick would look like a passed check.
+                End::Ok if self.run.is_conversation && operation.answer.is_empty() => {
+                    format!("{} → acknowledged", shown(&operation.request, 60))
+                }
+                _ => exchange(operation, |text| shown(text, 60)),
+            };
             bars.push(Bar { text, invoked, place: [from, row.y, width], is_wrong });
         }
     }

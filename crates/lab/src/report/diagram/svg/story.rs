@@ -72,6 +72,8 @@ impl<'a> Columns<'a> {
             let all = Self::new(run, items);
             let least = all.items.iter().map(|item| item.rank).max();
             match all.items.iter().position(|item| Some(item.rank) == least) {
+                // A numbered call keeps its column anyway, and makes no sense without its arrow.
+                _ if run.is_conversation && least == Some(NAMED) => return all,
                 Some(lightest) if all.size > most && all.items.len() > 6 => {
                     items = all.items;
                     items.remove(lightest);
