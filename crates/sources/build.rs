@@ -68,8 +68,9 @@ fn main() -> io::Result<()> {
     add_folders(vec![MANUAL.into(), TOUR.into()], &mut list)?;
     let files = list.files;
     let library = [&LIBRARY[..], &TOPICS].concat();
+    // The optimizer would copy a `const` into every place that uses it, at over 20 MB each.
     let text = format!(
-        "const FILES: &[(&str, &str)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n\
+        "static FILES: &[(&str, &str)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n\
          const LINKED: u64 = {linked:#x};\nconst LIBRARY: &[&str] = &{library:?};\n"
     );
     fs::write(out_dir()?.join("files.rs"), text)
