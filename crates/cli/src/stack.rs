@@ -7,7 +7,7 @@ use splitbrain_builder::Program;
 use splitbrain_core::quantity;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_stack::campaign::{self, Request};
-use splitbrain_stack::{Budget, Fault, FaultKind, Options};
+use splitbrain_stack::{Budget, Fault, FaultKind, Options, Races};
 
 use crate::compiled;
 use crate::nodes::QUEUE;
@@ -59,18 +59,35 @@ fn run_campaign(asked: &Campaign) -> Result<u8> {
 fn options(asked: &Stack) -> Result<Options> {
     Ok(match asked {
         Stack::Campaign(_) => unreachable!("a campaign has its own options"),
-        Stack::Sim { common, runs, seeds, seed, time, calm, threads, shrink } => {
+        Stack::Sim {
+            common,
+            runs,
+            seeds,
+            seed,
+            time,
+            calm,
+            only_races,
+            no_races,
+            threads,
+            shrink,
+        } => {
+            let seed = only_races.then_some(0).or(*seed);
             let seeds =
                 runs.as_ref().or(seeds.as_ref()).cloned().or(seed.map(|seed| seed..seed + 1));
             let is_default = seeds.is_none() && time.is_none();
             let seeds = seeds.unwrap_or(if time.is_some() { 0..u64::MAX } else { SEEDS });
             let usual = usual(common, Budget { seeds, time: *time, is_default })?;
             // Seed 0 is the fault-free run, so it cannot be expected to inject anything.
-            let is_calm = *calm || *seed == Some(0) && usual.kinds.is_none();
+            let is_calm = *calm || seed == Some(0) && usual.kinds.is_none();
             Options {
                 kinds: is_calm.then(Vec::new).or(usual.kinds),
                 threads: threads.map_or_else(splitbrain_runner::cores, usize::from),
                 shrink: *shrink,
+                races: match (only_races, no_races) {
+                    (true, _) => Races::Only,
+                    (_, true) => Races::Off,
+                    _ => Races::Auto,
+                },
                 suggests: !common.short_runs,
                 ..usual
             }
@@ -126,6 +143,7 @@ fn usual(
         shrink: 0,
         json: *json,
         keep_going: *keep_going,
+        races: Races::Auto,
         suggests: false,
         short_runs: *short_runs,
         progress: *progress,

@@ -166,7 +166,7 @@ impl Supervisor {
         if !kernel.threads.attach(pid.cast_signed())? {
             bail!("failed to start the program under ptrace: {}", kernel.stdio.error_output()?);
         }
-        kernel.stdio.is_input_complete = self.program.is_some();
+        kernel.stdio.is_input_complete = self.program.as_ref().is_some_and(|it| !it.is_interactive);
         kernel.stdio.write(stdin);
         Ok(())
     }

@@ -64,6 +64,8 @@ pub struct Setup {
 /// Replaces [`Setup::command`] for later boots.
 #[derive(Serialize, Deserialize)]
 pub struct Program {
+    /// Whether its stdin stays open for [`Input::Stdin`].
+    pub is_interactive: bool,
     pub command: Vec<OsString>,
     pub variables: Vec<(String, String)>,
     /// The working directory.

@@ -17,7 +17,7 @@ mod simulated;
 mod sockets;
 
 pub(crate) use disks::Disks;
-pub(crate) use interface::{Backend, Event, Launch, Packet, Signal};
+pub(crate) use interface::{Backend, Event, Launch, Packet, RawRequest, Signal};
 pub(crate) use ports::PortMap;
 pub(crate) use real::Real;
 pub(crate) use simulated::Simulated;

@@ -16,5 +16,6 @@ mod tests;
 mod tls;
 
 pub(crate) use certificates::Certificates;
+pub(crate) use generated::id as generated_id;
 pub(crate) use hosts::BuiltinHosts;
 pub(crate) use stub::ensure_reachable_in_real_time;

@@ -19,6 +19,7 @@ pub(crate) mod hidden_errors;
 pub(crate) mod lost_connections;
 mod model;
 mod once;
+pub(crate) mod race;
 pub(crate) mod recovery;
 pub(crate) mod requests;
 pub(crate) mod series;

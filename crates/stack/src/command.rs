@@ -100,13 +100,18 @@ fn save_all(
     setup_logs: &LogFiles,
     session: &Session,
 ) -> Option<PathBuf> {
-    let mut others = verdict.others.take();
+    // The run that is saved last is the one that `view` opens.
+    for (race, run) in verdict.races.iter_mut().rev() {
+        race.time = verdict.time;
+        *run = save(race, setup_logs, session);
+    }
+    let (mut others, races) = (verdict.others.take(), std::mem::take(&mut verdict.races));
     let mut runs = vec![save(verdict, setup_logs, session)];
     for other in others.iter_mut().flatten() {
         other.time = verdict.time;
         runs.push(save(other, setup_logs, session));
     }
-    verdict.others = others;
+    (verdict.others, verdict.races) = (others, races);
     let groups = verdict.findings.groups.iter_mut().filter(|it| it.accepted.is_none());
     groups.zip(&runs).for_each(|(group, run)| group.run.clone_from(run));
     runs.swap_remove(0)

@@ -18,6 +18,7 @@ mod operator;
 mod presets;
 mod programs;
 mod queries;
+mod races;
 mod read;
 mod regions;
 mod replication;
@@ -28,7 +29,7 @@ mod template;
 mod tests;
 mod topology;
 
-pub(crate) use builtin::{Builtin, Received, Request, RequestList, Stub};
+pub(crate) use builtin::{Builtin, Cookies, GENERATED_IDS, Received, Request, RequestList, Stub};
 pub(crate) use context::read_limited;
 pub(crate) use installed::Installed;
 pub(crate) use login::Login;
@@ -36,7 +37,7 @@ pub(crate) use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
 };
 pub(crate) use presets::Dialect;
-pub(crate) use queries::{Layout, query_program};
+pub(crate) use queries::{Layout, query_program, session_command};
 pub use read::config_error;
 #[cfg(test)]
 pub(crate) use read::parse;

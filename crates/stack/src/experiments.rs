@@ -1,13 +1,15 @@
 //! Decides what a run's result means by comparing it with further runs.
 //!
 //! `control` asks whether the same thing happens without faults, `clients` asks why a client
-//! failed, and `follow_ups` asks whether the rest of a run covered up some damage.
+//! failed, and `follow_ups` asks whether the rest of a run covered up some damage. `races` asks
+//! whether requests behave differently when they overlap.
 
 mod clients;
 mod control;
 #[cfg(test)]
 mod control_tests;
 mod follow_ups;
+pub(crate) mod races;
 
 pub(crate) use clients::explain_failures;
 pub(crate) use follow_ups::FollowUps;

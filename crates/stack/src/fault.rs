@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_runner::nearest;
 
 use crate::ids::{FaultId, PointId, ProgramId};
+use crate::pair::RaceRun;
 use crate::patterns::Patterns;
 use crate::time::MS;
 
@@ -356,6 +357,8 @@ pub(crate) struct Recipe {
     /// The findings that are already known, and must not hide others.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) muted: BTreeSet<FindingKind>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) races: RaceRun,
     /// In a saved recipe, the simulated date and the revision of the simulated machines.
     #[serde(default)]
     pub(crate) date: Option<u32>,

@@ -21,6 +21,8 @@ pub(crate) struct Group<'a> {
     pub(crate) kind: FindingKind,
     /// The faults behind each failure. The last fault is the one that does the damage.
     pub(crate) causes: Vec<Vec<Fault>>,
+    /// For a race, the request that it is at.
+    pub(crate) request: Option<String>,
     pub(crate) accepted: Option<&'a Accepted>,
     /// The seed and the message of the first failure, and the directory of its saved run.
     pub(crate) seed: u64,
@@ -30,7 +32,7 @@ pub(crate) struct Group<'a> {
 
 impl Group<'_> {
     pub(crate) fn location(&self) -> Option<&str> {
-        self.causes[0].last().map(Fault::location)
+        self.causes[0].last().map(Fault::location).or(self.request.as_deref())
     }
 
     /// The names of the faults that did the damage.
@@ -51,7 +53,15 @@ pub(crate) fn accepted<'a>(
     kind: &FindingKind,
     cause: &[Fault],
 ) -> Option<&'a Accepted> {
-    let location = cause.last().map(Fault::location);
+    accepted_at(system, kind, cause.last().map(Fault::location))
+}
+
+/// The entry that accepts a finding at this call, machine or request.
+pub(crate) fn accepted_at<'a>(
+    system: &'a System,
+    kind: &FindingKind,
+    location: Option<&str>,
+) -> Option<&'a Accepted> {
     system.accepted.iter().find(|entry| {
         entry.kind.id == kind.id
             && (entry.kind.check.is_none() || entry.kind.check == kind.check)
@@ -79,7 +89,11 @@ pub(crate) fn title(FindingKind { id, check }: &FindingKind) -> String {
 /// A finding and its cause, in the terms that `[accepted]` uses.
 pub(crate) fn describe(kind: &FindingKind, faults: &BTreeSet<String>, at: Option<&str>) -> String {
     let faults = Vec::from_iter(faults.iter().cloned()).join(" or ");
-    let cause = at.map_or("without faults".into(), |it| format!("after {faults} at {it:?}"));
+    let cause = match at {
+        None => "without faults".into(),
+        Some(request) if faults.is_empty() => format!("at {request:?}"),
+        Some(call) => format!("after {faults} at {call:?}"),
+    };
     format!("{}, {cause}", title(kind))
 }
 
@@ -151,6 +165,7 @@ mod tests {
                     accepted: accepted(&system, &kind, &cause),
                     kind: kind.clone(),
                     causes: vec![cause],
+                    request: None,
                     seed: 0,
                     message: String::new(),
                     run: None,

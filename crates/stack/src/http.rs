@@ -10,7 +10,7 @@ mod route;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use content::{Body, Content, expand, expand_url, placeholders};
+pub(crate) use content::{Body, Content, Lookup, expand, expand_url, placeholders};
 pub(crate) use framing::{Framing, HEADERS_MAX, is_bodiless};
 pub(crate) use message::{Message, Reader};
 pub(crate) use route::Route;

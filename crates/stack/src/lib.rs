@@ -9,8 +9,8 @@
 //! one, the same recipe always gives the same record.
 //!
 //! To follow a test from start to finish, read `config`, `fault`, `backend`, `protocol`, `record`,
-//! `run`, `check`, `search`, `experiments`, `obligations`, `report` and `pipeline`. Nothing here
-//! is a public API.
+//! `run`, `check`, `races`, `search`, `experiments`, `obligations`, `report` and `pipeline`.
+//! Nothing here is a public API.
 
 #![doc(hidden)]
 #![expect(
@@ -36,10 +36,12 @@ mod job_trail;
 mod logs;
 mod obligations;
 mod options;
+mod pair;
 mod patterns;
 mod pipeline;
 mod progress;
 mod protocol;
+mod races;
 mod record;
 mod replay;
 mod replay_command;
@@ -60,7 +62,7 @@ pub use command::test;
 pub use config::config_error;
 pub use fault::{Fault, FaultKind};
 pub use init::{draft_from, init};
-pub use options::{Budget, Options};
+pub use options::{Budget, Options, Races};
 pub use protocol::decode_any;
 pub use replay_command::{replay, replay_report};
 pub use scenario::run_scenario;

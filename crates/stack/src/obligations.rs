@@ -25,6 +25,9 @@ pub(crate) enum Subject {
     Program(ProgramId),
     /// A named request of this client.
     Request(ProgramId, String),
+    /// The webhooks of this stub.
+    Webhook(ProgramId),
+    Races,
     DeployStep(usize),
     Check(CheckId),
     Fault(FaultKind),

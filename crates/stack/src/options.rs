@@ -28,6 +28,7 @@ pub struct Options {
     pub shrink: u32,
     /// Whether every run is short, with a few faults and no episodes.
     pub short_runs: bool,
+    pub races: Races,
     pub keep_going: bool,
     /// Whether to suggest checks if the test passes.
     pub suggests: bool,
@@ -35,6 +36,16 @@ pub struct Options {
     /// Whether another program reads the progress.
     pub progress: bool,
     pub junit: Option<PathBuf>,
+}
+
+/// Whether a test looks for race conditions.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub enum Races {
+    /// The trials run unless the options select particular seeds or faults.
+    #[default]
+    Auto,
+    Only,
+    Off,
 }
 
 #[derive(Default)]
@@ -126,6 +137,15 @@ impl Options {
     pub(crate) fn deploys(&self, system: &System) -> bool {
         !system.deploy.is_empty()
             && self.kinds.as_ref().is_none_or(|it| it.contains(&FaultKind::Deploy))
+    }
+
+    pub(crate) fn has_race_trials(&self) -> bool {
+        let is_whole_test = self.budget.seeds.start == 0
+            && self.budget.seeds.end > 1
+            && self.kinds.as_ref().is_none_or(Vec::is_empty)
+            && !self.short_runs
+            && !self.is_real;
+        self.races == Races::Only || self.races == Races::Auto && is_whole_test
     }
 
     pub(crate) fn only_deploys(&self) -> bool {

@@ -3,6 +3,7 @@
 //! No faults are injected into a system that doesn't work without them. The shrinker doesn't
 //! wait for late work, so its result is confirmed by a run that does.
 
+mod races;
 #[cfg(test)]
 mod tests;
 
@@ -40,6 +41,7 @@ pub(crate) enum Progress<'a> {
     },
     /// The finding, and the number of the shrinker's run.
     Shrinking(&'a str, u32),
+    Races,
     Suggesting,
     /// A warning that cannot wait for the verdict.
     Warning(&'a str),
@@ -59,6 +61,8 @@ struct Results<'s> {
     findings: Findings<'s>,
     /// The smallest run for each group that fails the test.
     examples: Vec<Example>,
+    /// The runs of the races that are not among the examples.
+    races: Vec<RunResult>,
     samples: Samples,
     follow_ups: FollowUps,
     /// The first run that made the test inconclusive.
@@ -73,30 +77,33 @@ impl<'s> Pipeline<'_, 's> {
             summary,
             findings: Findings::default(),
             examples: Vec::new(),
+            races: Vec::new(),
             samples: Samples::default(),
             follow_ups: FollowUps::default(),
             doubtful: None,
         };
         let last = self.search(fixed, &mut results);
-        let Results { summary, findings, examples, samples, doubtful, .. } = results;
+        let Results { summary, findings, examples, races, samples, doubtful, .. } = results;
         let mut verdict = summary.verdict(self.options, !examples.is_empty());
         let seeds = &self.options.budget.seeds;
         verdict.is_complete = last.is_ok() && (examples.is_empty() || self.options.keep_going);
         match last.map(|it| doubtful.or(it)) {
-            Err(Halt::Cancelled) if examples.is_empty() => return Ok(summary.interrupted()),
+            Err(Halt::Cancelled) if examples.is_empty() => verdict = summary.interrupted(),
             Err(halt) if examples.is_empty() => return Err(halt),
             Err(Halt::Error(why, _)) => {
                 verdict.warnings.push(("remark", format!("the search stopped early: {why}")));
             }
             Ok(Some(last))
                 if examples.is_empty()
-                    && (verdict.validity() != Validity::Valid || seeds.end - seeds.start == 1) =>
+                    && (verdict.validity() != Validity::Valid
+                        || seeds.end - seeds.start == 1 && races.is_empty()) =>
             {
                 verdict.attach(last);
             }
             _ => {}
         }
         verdict.set_findings(findings, examples, self.options.keep_going);
+        verdict.set_races(races);
         if verdict.validity() == Validity::Valid {
             verdict.suggestions =
                 samples.suggest(self.system, self.options.shrink, &|recipe, is_quick| {
@@ -115,6 +122,9 @@ impl<'s> Pipeline<'_, 's> {
     ) -> Result<Option<RunResult>, Halt> {
         let Self { system, options, execute, is_out_of_time, progress } = *self;
         let Some(mut first) = self.baseline(results)? else { return Ok(None) };
+        if !self.find_races(&first, results)? {
+            return Ok(None);
+        }
         if results.summary.should_stop() || options.budget.seeds == (0..1) {
             return Ok(Some(first));
         }
@@ -123,7 +133,8 @@ impl<'s> Pipeline<'_, 's> {
         }
         let mut sweep = Sweep::new(system, options, &mut first, fixed);
         loop {
-            let Results { summary, findings, examples, samples, follow_ups, doubtful } = results;
+            let Results { summary, findings, examples, samples, follow_ups, doubtful, .. } =
+                results;
             let execute = &|recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
                 let execute = &|it: &Recipe, experiment| {
                     execute(it, Mode { experiment, ..Mode::default() }, is_obsolete)
@@ -266,7 +277,8 @@ impl<'s> Pipeline<'_, 's> {
             results.findings.muted.insert(original.kind(system));
         }
         let (accepted, message) = (accepted(system, &kind, &cause), result.redacted_message());
-        let group = Group { kind, causes: vec![cause], accepted, seed, message, run: None };
+        let group =
+            Group { kind, causes: vec![cause], request: None, accepted, seed, message, run: None };
         if results.findings.add(group) {
             results.examples.push(Example { result, original_size, differs, others });
         }

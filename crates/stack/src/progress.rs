@@ -63,6 +63,7 @@ impl<'a> StatusLine<'a> {
                 self.set(&format!("  {id}: shrinking, run {run}; Ctrl-C shows the best result"));
                 "shrinking".into()
             }
+            Progress::Races => return self.set("  looking for race conditions"),
             Progress::Suggesting => {
                 return self.set("  passed; looking for checks to suggest (Ctrl-C skips this)");
             }

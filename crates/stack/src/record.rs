@@ -9,6 +9,7 @@ use std::ops::Range;
 
 pub(crate) use entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
+    TrialEvent,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -167,6 +168,12 @@ impl Call {
     /// What the caller got, such as `500` or `no response`.
     pub(crate) fn result_text(&self) -> &str {
         self.response.as_ref().filter(|_| self.is_delivered).map_or(NO_RESPONSE, |it| &it.text)
+    }
+
+    /// The body of its HTTP response, if that is JSON and short enough to have been kept.
+    pub(crate) fn response_json(&self) -> Option<Value> {
+        let response = self.response.as_ref().filter(|_| self.is_http1())?;
+        serde_json::from_str(response.text.split_once(' ')?.1).ok()
     }
 
     pub(crate) fn is_served(&self) -> bool {

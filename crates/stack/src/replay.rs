@@ -7,13 +7,14 @@ use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::listed;
 
-use crate::check::baseline;
 use crate::check::series::{self, Attempt, Source};
+use crate::check::{Failure, baseline};
 use crate::config::System;
-use crate::experiments::{Lab, explain_failures};
-use crate::fault::{FaultKind, Recipe};
-use crate::findings::accepted;
+use crate::experiments::{Lab, explain_failures, races};
+use crate::fault::{FaultKind, Probe, Recipe};
+use crate::findings::{accepted, accepted_at};
 use crate::obligations::Subject;
+use crate::pair::RaceRun;
 use crate::report::{Summary, Verdict};
 use crate::run::{Halt, RunResult, SetupResult};
 use crate::search::culprits;
@@ -27,6 +28,12 @@ const OTHER_SEEDS: u64 = 3;
 /// Runs a saved recipe. It has been compared with a control run before, but a fix may have
 /// removed the call that now seems to be stuck.
 pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
+    if recipe.races == RaceRun::Observed {
+        let result = explain_failures(lab, &Recipe { probe: Probe::Snapshot, ..recipe.clone() })?;
+        let races =
+            if result.failure.is_none() { races::observed(lab, &result)? } else { Vec::new() };
+        return Ok(races.into_iter().next().unwrap_or(result));
+    }
     let result = explain_failures(lab, recipe)?;
     let names = result.failure.iter().flat_map(|it| &it.unrecovered).flat_map(|it| &it.names);
     let made = BTreeSet::from_iter(result.record.calls.iter().map(|it| it.kind.name(lab.system)));
@@ -56,6 +63,7 @@ pub(crate) fn widen<'a>(
     });
     let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
     wide.request_limits.clear();
+    wide.races = RaceRun::None;
     // The search looked past these findings, but a fix may cause them anew.
     wide.muted.clear();
     let calm = run(lab, Recipe { seed: 0, stalls: false, ..wide.without_faults() })?;
@@ -67,6 +75,9 @@ pub(crate) fn widen<'a>(
         validation.problems.extend(regression(system, saved, &calm));
     }
     summary.add_baseline(&calm, validation);
+    if saved.races != RaceRun::None {
+        return retest_races(system, lab, summary, &exact, calm);
+    }
     // The fix may have changed which calls the services make.
     baseline::expect(system, &calm.record, &mut wide);
     let (mut tried, mut has_fired) = (vec!["as saved", "without faults"], false);
@@ -94,6 +105,36 @@ pub(crate) fn widen<'a>(
     }
     verdict.rows.insert(0, ("replayed", listed(&tried)));
     verdict.attach(doubtful.unwrap_or(exact));
+    Ok(verdict)
+}
+
+/// A fix may only have moved a race to another pair, so all trials run again.
+fn retest_races<'a>(
+    system: &'a System,
+    lab: Lab<'_>,
+    mut summary: Summary<'a>,
+    exact: &RunResult,
+    calm: RunResult,
+) -> Result<Verdict<'a>, Halt> {
+    let (mut trials, mut found) = (races::explore(lab, &calm)?, Vec::new());
+    let mut is_tested = !trials.is_inconclusive;
+    if let RaceRun::OnePair(saved) = &exact.recipe.races {
+        trials.suspects.retain(|it| it.0.requests == saved.requests);
+        is_tested &= exact.trials.pairs > 0 && !exact.trials.is_inconclusive;
+    }
+    races::reproduce(lab, &calm, &mut trials, &mut |it| found.push(it))?;
+    let counts = |it: &Failure| accepted_at(system, &it.kind(system), it.race_at()).is_none();
+    if let Some(result) = found.into_iter().find(|it| it.failure.as_ref().is_some_and(counts)) {
+        return Ok(failed(system, result, "in another race trial"));
+    }
+    summary.trials = Some(trials);
+    let mut verdict = summary.replay_verdict(&exact.recipe);
+    if !is_tested {
+        let reason = "the race was not tested, because its requests have changed or now fail; run 'splitbrain sim' again";
+        verdict.obligations.doubt(Subject::Races, reason.into());
+        verdict.attach(calm);
+    }
+    verdict.rows.insert(0, ("replayed", "as saved, without faults and in all race trials".into()));
     Ok(verdict)
 }
 

@@ -51,12 +51,12 @@ pub(crate) struct Values {
 }
 
 /// Prints a JSON array for each column: its table's name and its own, the same two as they are
-/// written in a query, and its type.
-pub(crate) const fn columns_query(dialect: Dialect) -> &'static str {
-    match dialect {
+/// written in a query, and its type. `more` adds further values, and starts with a comma.
+pub(crate) fn columns_query(dialect: Dialect, more: &str) -> String {
+    let query = match dialect {
         Dialect::Postgres => {
             "select json_build_array(relname, attname, c.oid::regclass, quote_ident(attname), \
-             atttypid::regtype) from pg_class c join pg_attribute on attrelid = c.oid \
+             atttypid::regtype$MORE) from pg_class c join pg_attribute on attrelid = c.oid \
              where relkind in ('r', 'p') and not relispartition and relpersistence <> 't' \
              and relnamespace not in ('pg_catalog'::regnamespace, 'information_schema'::regnamespace) \
              and attnum > 0 and not attisdropped order by attnum"
@@ -64,17 +64,18 @@ pub(crate) const fn columns_query(dialect: Dialect) -> &'static str {
         Dialect::Mysql => {
             "select json_array(table_name, column_name, \
              concat('`', replace(table_name, '`', '``'), '`'), \
-             concat('`', replace(column_name, '`', '``'), '`'), cast(data_type as char)) \
+             concat('`', replace(column_name, '`', '``'), '`'), cast(data_type as char)$MORE) \
              from information_schema.columns where table_schema = database() and table_name not in \
              (select table_name from information_schema.views where table_schema = database()) \
              order by ordinal_position"
         }
         Dialect::Sqlite => {
             "select json_array(t.name, c.name, printf('\"%w\"', t.name), printf('\"%w\"', c.name), \
-             c.type) from sqlite_master t, pragma_table_info(t.name) c where t.type = 'table' \
+             c.type$MORE) from sqlite_master t, pragma_table_info(t.name) c where t.type = 'table' \
              and t.name not like 'sqlite_%' and t.rootpage > 0 order by c.cid"
         }
-    }
+    };
+    query.replace("$MORE", more)
 }
 
 /// The lowercase words of a name such as `order_id` or `orderId`.

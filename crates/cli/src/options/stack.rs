@@ -39,6 +39,12 @@ pub(crate) enum Stack {
         /// The same as --faults none
         #[arg(long, conflicts_with = "faults")]
         calm: bool,
+        /// Only look for race conditions, without injecting faults
+        #[arg(long, conflicts_with_all = ["runs", "seeds", "seed", "faults", "no_races"])]
+        only_races: bool,
+        /// Do not look for race conditions
+        #[arg(long)]
+        no_races: bool,
         /// Number of threads; it does not affect the verdict
         #[arg(long, value_name = "N", value_parser = count(1..=1_024_u16))]
         threads: Option<u16>,

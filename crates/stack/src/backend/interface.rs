@@ -37,6 +37,9 @@ pub(crate) trait Backend {
     /// Tells the sender that its packet has reached the built-in program on this side.
     fn acknowledge(&mut self, _: ConnectionId, _: Side, _: &Packet) {}
 
+    /// Only a simulated host can be interactive.
+    fn write_stdin(&mut self, _: HostId, _: Vec<u8>) {}
+
     /// The next event, if there is one until this time.
     fn wait(&mut self, until: u64) -> Option<Event>;
 
@@ -74,7 +77,18 @@ pub(crate) struct Launch {
     pub(crate) variables: Vec<(String, String)>,
     pub(crate) directory: PathBuf,
     pub(crate) stdin: Vec<u8>,
+    /// Whether its stdin stays open for [`Backend::write_stdin`].
+    pub(crate) is_interactive: bool,
     pub(crate) seed: u64,
+}
+
+/// A request that is ready to be sent.
+#[derive(Clone)]
+pub(crate) struct RawRequest {
+    pub(crate) from: HostId,
+    pub(crate) to: Target,
+    pub(crate) method: String,
+    pub(crate) bytes: Vec<u8>,
 }
 
 /// The signals after `Resume` only affect simulated hosts. Repeating one of them is harmless.
@@ -125,11 +139,27 @@ pub(crate) enum Event {
     Warning(HostId, String),
     /// A built-in program found a mistake in `system.toml`, unless a fault explains what it saw.
     Misconfigured(String),
+    /// A stub wants to send this request.
+    Webhook(RawRequest),
+    /// The rejection that a request list got on this connection is the one that it expects.
+    Expected(ConnectionId),
+    /// A request list got a status that it does not expect.
+    Unexpected {
+        host: HostId,
+        message: String,
+        may_be_fault: bool,
+    },
     /// The backend cannot go on: the id of the finding, and the reason.
     Failed(HostId, &'static str, String),
 }
 
 impl Event {
+    /// The start of a connection from [`Backend::open`].
+    pub(crate) fn connect(connection: ConnectionId, from: HostId, to: Target) -> Self {
+        let offset = u16::try_from(connection.0 % 0x7000).expect("the remainder is small");
+        Self::Connect { connection, from, to, syn: Packet::Syn { client_port: 0x8000 + offset } }
+    }
+
     /// Whether it says that the host is listening or has exited. Killing the host makes that stale.
     pub(super) fn is_status_of(&self, host: HostId) -> bool {
         matches!(self, Self::Exited(id, ..) | Self::Listening(id) if *id == host)

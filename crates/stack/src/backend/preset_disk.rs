@@ -57,9 +57,14 @@ fn key(setup: &Setup, server: &Path, launch: &Launch) -> u64 {
 
 /// Returns the machine once the command has succeeded on it.
 fn run(setup: &Setup, launch: Launch) -> Option<Machine> {
-    let Launch { command, variables, directory, stdin, seed } = launch;
+    let Launch { command, variables, directory, stdin, is_interactive, seed } = launch;
     let mut machine = Machine::new(setup).ok()?;
-    machine.ask(&Order::from(What::Install(Program { command, variables, folder: directory })));
+    machine.ask(&Order::from(What::Install(Program {
+        command,
+        variables,
+        folder: directory,
+        is_interactive,
+    })));
     let (mut now, mut synced, mut input) = (0, 0, Input::Boot { seed, stdin });
     while now < TIMEOUT {
         let report = machine.ask(&Order { synced, ..What::Run { now, wall: now, input }.into() });

@@ -273,7 +273,7 @@ impl Backend for Simulated<'_> {
             self.hosts[host].machine = Some(machine);
             self.ask(host, What::SetDiskFull(self.hosts[host].is_disk_full));
         }
-        let Launch { command, mut variables, directory, stdin, seed } = launch;
+        let Launch { command, mut variables, directory, stdin, is_interactive, seed } = launch;
         if self.caches_bytecode() {
             // The user's own variables come later, and replace these.
             variables.insert(0, ("PYTHONPYCACHEPREFIX".into(), wire::BYTECODE.into()));
@@ -281,7 +281,10 @@ impl Backend for Simulated<'_> {
                 variables.insert(0, ("PYTHONDONTWRITEBYTECODE".into(), String::new()));
             }
         }
-        self.ask(host, What::Install(wire::Program { command, variables, folder: directory }));
+        self.ask(
+            host,
+            What::Install(wire::Program { command, variables, folder: directory, is_interactive }),
+        );
         self.run(host, Input::Boot { seed, stdin });
         Ok(())
     }
@@ -331,6 +334,10 @@ impl Backend for Simulated<'_> {
 
     fn acknowledge(&mut self, connection: ConnectionId, side: Side, packet: &Packet) {
         self.receive(connection, side, packet.clone());
+    }
+
+    fn write_stdin(&mut self, host: HostId, bytes: Vec<u8>) {
+        self.run(host, Input::Stdin(bytes));
     }
 
     fn wait(&mut self, until: u64) -> Option<Event> {

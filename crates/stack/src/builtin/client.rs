@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::generated;
 use crate::backend::{Backend, Event, Launch, Packet};
-use crate::config::{Request, RequestList, System};
-use crate::http::{Message, Reader, expand, expand_url};
+use crate::config::{Cookies, Request, RequestList, System};
+use crate::http::{Message, Reader, expand};
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::record::Step;
 use crate::time::{MS, SECOND, duration};
@@ -30,11 +30,13 @@ pub(super) struct Client<'a> {
     /// The values of ordinary and captured placeholders.
     values: BTreeMap<&'a str, Value>,
     ever_captured: BTreeSet<&'a str>,
-    cookies: BTreeMap<(&'a str, String), String>,
+    cookies: Cookies,
     /// The positions of the `once` requests that are done.
     done: BTreeSet<usize>,
     retries: u16,
     may_have_effect: bool,
+    /// The last pass in which an attempt failed or was denied.
+    disturbed_pass: Option<u64>,
     attempt: Option<Attempt>,
 }
 
@@ -66,6 +68,7 @@ impl<'a> Client<'a> {
             done: BTreeSet::new(),
             retries: 0,
             may_have_effect: false,
+            disturbed_pass: None,
             attempt: None,
         }
     }
@@ -81,9 +84,7 @@ impl<'a> Client<'a> {
         }
         let to = self.system.target(&request.machine).expect("the parser checks names");
         let connection = backend.open(self.host, to);
-        let offset = u16::try_from(connection.0 % 0x7000).expect("the remainder is small");
-        let syn = Packet::Syn { client_port: 0x8000 + offset };
-        self.events.push_back(Event::Connect { connection, from: self.host, to, syn });
+        self.events.push_back(Event::connect(connection, self.host, to));
         let reader = Reader::for_response(&request.method);
         self.attempt = Some(Attempt { connection, is_sent: false, reader });
         self.deadline = Some(now + request.timeout);
@@ -126,9 +127,7 @@ impl<'a> Client<'a> {
             self.events.push_back(Event::Stderr(self.host, format!("{why}\n").into()));
             Message::default()
         });
-        for (name, value) in response.cookies() {
-            self.cookies.insert((&request.machine, name.into()), value.into());
-        }
+        request.keep_cookies(&response, &mut self.cookies);
         let is_success = (200..400).contains(&response.status);
         let is_unknown = !(200..500).contains(&response.status) || response.status == 408;
         let is_transient = is_unknown || response.status == 429;
@@ -137,10 +136,16 @@ impl<'a> Client<'a> {
         let retry_after = retry_after.unwrap_or(0).min(RETRY_AFTER_MAX_SECONDS) * SECOND;
         let pause = if is_transient { request.backoff.max(retry_after) } else { 0 };
         self.deadline = Some(now + pause.max(MS));
+        let is_denied =
+            [401, 403].contains(&response.status) && !request.expected.contains(&response.status);
+        if is_transient || is_denied {
+            self.disturbed_pass = Some(self.pass);
+        }
         if is_transient && self.retries < request.retries {
             self.retries += 1;
             return;
         }
+        self.check_status(connection, response.status);
         self.report(match (is_success, self.may_have_effect) {
             (true, _) => Step::Ok,
             (false, true) => Step::Info,
@@ -151,7 +156,7 @@ impl<'a> Client<'a> {
             self.done.insert(self.position);
         }
         // The session may have expired, or a crash may have lost it.
-        if [401, 403].contains(&response.status) {
+        if is_denied {
             self.done.clear();
         }
         self.advance();
@@ -197,22 +202,25 @@ impl<'a> Client<'a> {
     }
 
     fn render(&self) -> Vec<u8> {
-        let Request { method, machine, path, content, .. } = self.request();
-        let lookup = &|name: &str| self.value(name);
-        // Frameworks that validate the Host header usually allow localhost.
-        let host = expand(&format!("localhost:{{{machine}.port}}"), lookup);
-        let cookies =
-            self.cookies.iter().filter(|(key, value)| key.0 == machine && !value.is_empty());
-        let cookies = Vec::from_iter(cookies.map(|((_, name), value)| format!("{name}={value}")));
-        let defaults = [
-            ("Host", &*host),
-            ("User-Agent", "splitbrain"),
-            ("Accept", "*/*"),
-            ("Connection", "close"),
-            ("Cookie", &cookies.join("; ")),
-        ];
-        let (headers, body) = content.render(&defaults, lookup);
-        format!("{method} {} HTTP/1.1\r\n{headers}\r\n{body}", expand_url(path, lookup)).into()
+        let (request, lookup) = (self.request(), &|name: &str| self.value(name));
+        let port = expand(&format!("{{{}.port}}", request.machine), lookup);
+        request.render(&port, &self.cookies, lookup)
+    }
+
+    /// Compares a response with the request's `expect`.
+    fn check_status(&mut self, connection: ConnectionId, status: u16) {
+        let request @ Request { method, path, expected, .. } = self.request();
+        if status >= 400 && expected.contains(&status) {
+            self.events.push_back(Event::Expected(connection));
+        } else if status != 0 && !request.allows(status) {
+            let expected = Vec::from_iter(expected.iter().map(u16::to_string)).join(" or ");
+            let (host, name) = (self.host, self.system.name(self.host));
+            let message =
+                format!("{name} expected {expected} from {method} {path}, but got {status}");
+            // A failed request can also leave data behind that affects the next pass.
+            let may_be_fault = self.disturbed_pass.is_some_and(|it| it + 1 >= self.pass);
+            self.events.push_back(Event::Unexpected { host, message, may_be_fault });
+        }
     }
 
     fn report(&mut self, step: Step) {

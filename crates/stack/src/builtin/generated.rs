@@ -10,7 +10,7 @@ use crate::ids::HostId;
 const NUMBERS_PER_HOST: u64 = 10_000_000;
 
 /// A host's nth ID in the format that the placeholder asks for, or `None` for other placeholders.
-pub(super) fn id(system: &System, host: HostId, nth: u64, placeholder: &str) -> Option<Value> {
+pub(crate) fn id(system: &System, host: HostId, nth: u64, placeholder: &str) -> Option<Value> {
     let number = (host.0 as u64 + 1) * NUMBERS_PER_HOST + nth;
     Some(match placeholder {
         "unique" => format!("{}-{nth}", system.name(host)).into(),

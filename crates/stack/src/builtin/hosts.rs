@@ -270,6 +270,14 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.open(from, to)
     }
 
+    fn acknowledge(&mut self, connection: ConnectionId, side: Side, packet: &Packet) {
+        self.inner.acknowledge(connection, side, packet);
+    }
+
+    fn write_stdin(&mut self, host: HostId, bytes: Vec<u8>) {
+        self.inner.write_stdin(host, bytes);
+    }
+
     fn share_files(&mut self, host: HostId) -> Result<()> {
         self.inner.share_files(host)
     }

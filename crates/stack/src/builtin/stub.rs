@@ -6,8 +6,8 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::generated;
-use crate::backend::{Event, Packet};
-use crate::config::{Received, Stub, System, Target};
+use crate::backend::{Event, Packet, RawRequest};
+use crate::config::{Cookies, Received, Request, Stub, System, Target};
 use crate::http::{Message, Reader, is_bodiless};
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::record::bare;
@@ -158,7 +158,28 @@ impl<'a> StubServer<'a> {
             None => generated::id(self.system, self.host, self.last_id, name),
         };
         let (headers, body) = canned.content.render(&[], &|it| lookup(it).unwrap_or_default());
+        if let Some(webhook) = &canned.webhook {
+            let response = Message { body: body.clone().into(), ..Message::default() };
+            let lookup = |name: &str| {
+                name.strip_prefix("response.").map_or_else(|| lookup(name), |it| response.field(it))
+            };
+            let event = self.webhook(webhook, &lookup);
+            self.events.push_back(event);
+        }
         Response { status: canned.status, headers, body, is_replayed: false }
+    }
+
+    fn webhook(&self, request: &Request, lookup: &dyn Fn(&str) -> Option<Value>) -> Event {
+        let (system, from) = (self.system, self.host);
+        if let Some(name) = request.uses.iter().find(|it| lookup(it).is_none()) {
+            let stub = system.name(from);
+            let why = format!("the webhook of {stub} uses {{{name}}}, but there is no such field");
+            return Event::Misconfigured(why);
+        }
+        let to = system.target(&request.machine).expect("the parser checks names");
+        let port = system.programs[system.program_of(to)].default_port().to_string();
+        let bytes = request.render(&port, &Cookies::new(), &|it| lookup(it).unwrap_or_default());
+        Event::Webhook(RawRequest { from, to, method: request.method.clone(), bytes })
     }
 
     fn has_route(&self, request: &Message) -> bool {

@@ -106,6 +106,14 @@ impl<'a> SystemJob<'a> {
             "warning" => Some(text),
             label => Some(format!("{label}: {text}")),
         });
+        let races = std::mem::take(&mut verdict.races);
+        let warnings = warnings.chain(races.iter().filter_map(|(race, _)| {
+            let finding = &race.failure()?.1.finding;
+            Some(format!(
+                "{}: {}; 'splitbrain sim --only-races' shows it",
+                finding.id, finding.sentence
+            ))
+        }));
         Ok(Some(CycleResult {
             identity: self.identity.clone(),
             seeds: seeds.clone(),

@@ -90,6 +90,17 @@ pub(crate) fn of_call(system: &System, record: &Record, id: CallId) -> Vec<Strin
     notes
 }
 
+/// The shortest explanation for a failed request: a dependency's error, or else a logged one.
+pub(crate) fn of_error(system: &System, record: &Record, id: CallId) -> Option<String> {
+    let call = &record.calls[id];
+    let mut meanwhile =
+        record.calls.iter().skip(id.0 + 1).take_while(|it| Some(it.sent) <= call.ended);
+    match meanwhile.find(|it| it.from == call.to && it.is_error()) {
+        Some(inner) => Some(format!("{} returned {}", system.name(inner.to), inner.result_text())),
+        None => of_call(system, record, id).pop(),
+    }
+}
+
 /// Whether a host runs a server whose logs are worth quoting, which a preset's are not.
 fn is_own(system: &System, host: HostId) -> bool {
     system.role(host) == Role::Machine && system.program(host).preset.is_none()

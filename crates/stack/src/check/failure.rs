@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::Finding;
 
+use super::race::{RACE_DATA, RACE_RETRY, Race};
 use crate::config::{Role, System};
 use crate::fault::FindingKind;
 use crate::ids::{CallId, CheckId, HostId, OperationId};
@@ -34,6 +35,7 @@ pub(crate) struct Failure {
     pub(crate) unrecovered: Option<Unrecovered>,
     /// Whether a check failed after something did not recover.
     pub(crate) follows_outage: bool,
+    pub(crate) race: Option<Box<Race>>,
 }
 
 /// The calls and operations that did not recover.
@@ -63,6 +65,7 @@ impl Failure {
             notes: Vec::new(),
             unrecovered: None,
             follows_outage: false,
+            race: None,
         }
     }
 
@@ -101,6 +104,19 @@ impl Failure {
     /// Whether it comes from one of the built-in checks on a deploy.
     pub(crate) fn is_about_deploy(&self) -> bool {
         [DEPLOY_BLOCKED, DEPLOY_ERRORS, DEPLOY_FAILED].contains(&self.id())
+    }
+
+    /// If it is a race, the name of request A.
+    pub(crate) fn race_at(&self) -> Option<&str> {
+        Some(&self.race.as_ref()?.at)
+    }
+
+    pub(crate) fn is_race_in_data(&self) -> bool {
+        [RACE_DATA, RACE_RETRY].contains(&self.id())
+    }
+
+    pub(crate) fn fails_test(&self, system: &System) -> bool {
+        !self.is_race_in_data() || system.races.is_strict
     }
 
     pub(crate) fn id(&self) -> &str {

@@ -1,6 +1,8 @@
 //! The programs that `system.toml` describes completely, so that splitbrain runs them itself.
 
-use crate::http::{Content, Route};
+use std::collections::BTreeMap;
+
+use crate::http::{Content, Lookup, Message, Route, expand_url};
 use crate::ids::HostId;
 
 /// The placeholders that generate a new ID for each pass through a request list, or each response.
@@ -20,7 +22,7 @@ pub(crate) struct RequestList {
     pub(crate) arguments: Vec<String>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Default, Debug)]
 pub(crate) struct Request {
     pub(crate) method: String,
     pub(crate) machine: String,
@@ -36,6 +38,39 @@ pub(crate) struct Request {
     pub(crate) retries: u16,
     pub(crate) timeout: u64,
     pub(crate) backoff: u64,
+    /// The statuses that it may get. If there are none, any status is allowed.
+    pub(crate) expected: Vec<u16>,
+}
+
+/// A user's cookies, by machine and name.
+pub(crate) type Cookies = BTreeMap<(String, String), String>;
+
+impl Request {
+    pub(crate) fn render(&self, port: &str, cookies: &Cookies, lookup: Lookup<'_>) -> Vec<u8> {
+        let Self { method, machine, path, content, .. } = self;
+        let cookies = cookies.iter().filter(|(key, value)| key.0 == *machine && !value.is_empty());
+        let cookies = Vec::from_iter(cookies.map(|((_, name), value)| format!("{name}={value}")));
+        let defaults = [
+            // Frameworks that validate the Host header usually allow localhost.
+            ("Host", &*format!("localhost:{port}")),
+            ("User-Agent", "splitbrain"),
+            ("Accept", "*/*"),
+            ("Connection", "close"),
+            ("Cookie", &cookies.join("; ")),
+        ];
+        let (headers, body) = content.render(&defaults, lookup);
+        format!("{method} {} HTTP/1.1\r\n{headers}\r\n{body}", expand_url(path, lookup)).into()
+    }
+
+    pub(crate) fn keep_cookies(&self, response: &Message, cookies: &mut Cookies) {
+        for (name, value) in response.cookies() {
+            cookies.insert((self.machine.clone(), name.into()), value.into());
+        }
+    }
+
+    pub(crate) fn allows(&self, status: u16) -> bool {
+        self.expected.is_empty() || self.expected.contains(&status)
+    }
 }
 
 #[derive(Debug)]
@@ -51,6 +86,13 @@ pub(crate) struct CannedResponse {
     pub(crate) route: Route,
     pub(crate) status: u16,
     pub(crate) content: Content,
+    pub(crate) webhook: Option<Request>,
+}
+
+impl Stub {
+    pub(crate) fn webhooks(&self) -> impl Iterator<Item = &Request> {
+        self.responses.iter().filter_map(|it| it.webhook.as_ref())
+    }
 }
 
 /// A check's query, which prints one field of each matching request that a stub has accepted.

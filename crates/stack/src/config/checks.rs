@@ -36,6 +36,7 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         observes: None,
         host: None,
         is_query: fields.get("sql").is_some(),
+        database: None,
         during: fields.read("during", Entry::boolean)?.unwrap_or(false),
         within: fields.read("within", Entry::time)?,
         before: fields.read("before", |it| step_named(system, it))?,
@@ -76,8 +77,8 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         (Some(sql), _) => {
             let layout =
                 if matches!(check.rule, Rule::Passes) { Layout::Rows } else { Layout::Values };
-            query_program(system, database(system, sql, fields.get("on"))?, sql.text()?, layout)
-                .expect("the machine has a database")
+            let on = *check.database.insert(database(system, sql, fields.get("on"))?);
+            query_program(system, on, sql.text()?, layout).expect("the machine has a database")
         }
         (None, Some(line)) => Program { command: Command::Shell(line), ..Program::default() },
         (None, None) => return Err(entry.error(format!("{} needs run, sql or model", entry.key))),

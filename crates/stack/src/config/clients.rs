@@ -1,5 +1,7 @@
 //! Reads an entry of `[clients]`, which is either a command or a list of HTTP requests.
 
+use toml::Spanned;
+
 use super::builtin::{Builtin, GENERATED_IDS, Request, RequestList};
 use super::content::{self, unknown_placeholder};
 use super::fields::{Entry, Fields, Parsed};
@@ -85,7 +87,8 @@ fn request(
     entry: Entry<'_>,
     pending: &[&str],
 ) -> Parsed<Request> {
-    let keys = [&METHODS[..], &content::KEYS, &["name", "id", "once", "capture"], &RETRY_KEYS];
+    let keys =
+        [&METHODS[..], &content::KEYS, &["name", "id", "once", "capture", "expect"], &RETRY_KEYS];
     let fields = entry.table()?.only("a request", &keys.concat())?;
     let [url] = Vec::from_iter(METHODS.iter().filter_map(|it| fields.get(it)))[..] else {
         return Err(
@@ -124,7 +127,22 @@ fn request(
         retries,
         timeout,
         backoff: setting("backoff").map_or(Ok(100 * MS), Entry::time)?,
+        expected: fields.read("expect", statuses)?.unwrap_or_default(),
     })
+}
+
+/// Reads the request that a stub sends after one of its responses.
+pub(super) fn webhook(system: &System, entry: Entry<'_>) -> Parsed<Request> {
+    entry.table()?.only("a webhook", &[&METHODS[..], &content::KEYS].concat())?;
+    request(system, &Fields::default(), entry, &[])
+}
+
+fn statuses(entry: Entry<'_>) -> Parsed<Vec<u16>> {
+    let list = entry.value.as_array().filter(|it| !it.is_empty());
+    let values = list.map_or(vec![entry.value], |all| all.iter().map(Spanned::get_ref).collect());
+    let status = |value| Entry { value, ..entry }.integer().filter(|it| (200..500).contains(it));
+    let statuses = values.into_iter().map(status).collect::<Option<_>>();
+    statuses.ok_or_else(|| entry.expected("a status from 200 to 499, or a list such as [201, 409]"))
 }
 
 /// Splits `{app}/orders` into the machine's name and the path.

@@ -11,6 +11,7 @@ use super::builtin::{Builtin, Stub};
 use super::context::Context;
 use super::login::Login;
 use super::presets::Preset;
+use super::races::Races;
 use super::template::{Field, Own, Placeholder, Template};
 use super::topology::{Regions, Replication};
 use crate::fault::{FaultKind, FindingKind};
@@ -35,6 +36,7 @@ pub(crate) struct System {
     pub(crate) pool_size: u32,
     pub(crate) accepted: Vec<Accepted>,
     pub(crate) deploy: Vec<DeployStep>,
+    pub(crate) races: Races,
     pub(crate) suggests: bool,
     pub(crate) ignored_suggestions: Vec<String>,
     pub(crate) regions: Regions,
@@ -192,6 +194,8 @@ pub(crate) struct Check {
     /// The host of its command or query.
     pub(crate) host: Option<HostId>,
     pub(crate) is_query: bool,
+    /// The machine that its query runs on.
+    pub(crate) database: Option<ProgramId>,
     pub(crate) during: bool,
     pub(crate) within: Option<u64>,
     /// It applies only until the deploy step `before` starts, and once the step `after` has ended.

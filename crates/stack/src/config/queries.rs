@@ -6,15 +6,21 @@ use super::presets::{Dialect, words};
 use super::template::Template;
 use crate::ids::ProgramId;
 
-/// Arguments: the host, port, user, password, database and query, and the layout option.
-const MYSQL: &str = r#"client=$(command -v mariadb || command -v mysql) || {
+const FIND_MYSQL: &str = r#"client=$(command -v mariadb || command -v mysql) || {
     echo 'an `sql` check needs the mysql or mariadb client, but neither is installed' >&2; exit 127
 }
 case $("$client" --no-defaults --version) in
     *MariaDB*) login=--skip-ssl ;;
     *) login=--loose-get-server-public-key ;;
 esac
-rows=$(MYSQL_PWD=$4 "$client" --no-defaults $login --batch --raw \
+"#;
+
+/// Arguments: the host, port, user, password and database.
+const MYSQL_SESSION: &str = r#"MYSQL_PWD=$4 exec "$client" --no-defaults $login --batch --raw -N \
+    --default-character-set=utf8mb4 --unbuffered --force -h "$1" -P "$2" -u "$3" -D "$5""#;
+
+/// The same arguments, followed by the query and the layout option.
+const MYSQL: &str = r#"rows=$(MYSQL_PWD=$4 "$client" --no-defaults $login --batch --raw \
     --default-character-set=utf8mb4 -h "$1" -P "$2" -u "$3" -D "$5" -e "$6" "$7") || exit"#;
 
 /// Arguments: the data directory, the file in it, the query, and the layout option.
@@ -44,7 +50,7 @@ pub(crate) fn query_program(
     layout: Layout,
 ) -> Option<Program> {
     let (machine, sql) = (&system.programs[database], Template::plain(sql));
-    let (name, login) = (&machine.name, &machine.login);
+    let name = &machine.name;
     let script = |client: &str, filter: &str| {
         let script = format!("{client}\nprintf '%s\\n' \"$rows\" | LC_ALL=C {filter}");
         Vec::from(["/bin/sh", "-c", &script, "sql"].map(Template::plain))
@@ -61,9 +67,8 @@ pub(crate) fn query_program(
                 Layout::Rows => ("-E", r"sed -E 's/^\*+ [0-9]+\. row \*+$//; s/^ *//; s/: /=/'"),
                 Layout::Values => ("-N", r"tr '\t' '|'"),
             };
-            command = script(MYSQL, filter);
-            command.extend(words(&format!("{{{name}.host}} {{{name}.port}}")));
-            command.extend([&*login.user, &login.password, &login.database].map(Template::plain));
+            command = script(&[FIND_MYSQL, MYSQL].concat(), filter);
+            command.extend(mysql_arguments(machine));
             command.extend([sql, Template::plain(option)]);
         }
         Dialect::Sqlite => {
@@ -87,6 +92,23 @@ pub(crate) fn query_program(
         disk_of,
         ..Program::default()
     })
+}
+
+/// The command that runs the queries from its stdin on a database server, and prints their values.
+pub(crate) fn session_command(machine: &Program) -> Command {
+    if machine.dialect() == Some(Dialect::Postgres) {
+        return Command::Words(words(&format!("psql {{{}}} -X -q -A -t", machine.name)));
+    }
+    let script = ["/bin/sh", "-c", &[FIND_MYSQL, MYSQL_SESSION].concat(), "sql"];
+    Command::Words(
+        script.map(Template::plain).into_iter().chain(mysql_arguments(machine)).collect(),
+    )
+}
+
+fn mysql_arguments(Program { name, login, .. }: &Program) -> Vec<Template> {
+    let mut arguments = words(&format!("{{{name}.host}} {{{name}.port}}"));
+    arguments.extend([&*login.user, &login.password, &login.database].map(Template::plain));
+    arguments
 }
 
 /// The machine that an `sql` check queries.

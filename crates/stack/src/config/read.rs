@@ -13,6 +13,7 @@ use super::login::{self, Login};
 use super::model::{Command, Program, Role, System};
 use super::presets::{PRESETS, Preset};
 use super::programs::{add, add_command, plain};
+use super::races::Races;
 use super::template::{OWN, Own, Placeholder};
 use super::{accepted, checks, clients, deploy, operator, regions, replication, secrets, stubs};
 use crate::fault::FaultKind;
@@ -88,7 +89,7 @@ fn system(file: Fields<'_>) -> Parsed<System> {
         "the file",
         &[
             "machines", "env", "stubs", "setup", "clients", "checks", "deploy", "accepted",
-            "regions", "test",
+            "regions", "races", "test",
         ],
     )?;
     let test = file.table("test")?;
@@ -148,6 +149,7 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         recovery: time("recovery", 30)?,
         long_polls: test.read("long-polls", Entry::texts)?.unwrap_or_default(),
         private_files: test.read("private-files", Entry::boolean)?.unwrap_or(false),
+        races: Races::read(file.table("races")?)?,
         suggests: test.read("suggest", Entry::boolean)?.unwrap_or(true),
         ignored_suggestions: test.read("ignore-suggestions", Entry::texts)?.unwrap_or_default(),
         date: test.read("date", Entry::date)?,
@@ -303,6 +305,11 @@ fn preset_of<'a>(
 
 /// Resolves placeholders, which determine the startup order and which machines must listen.
 fn connect(system: &mut System) -> Parsed<()> {
+    let webhooks = system.stubs().flat_map(|it| it.1.webhooks());
+    for target in Vec::from_iter(webhooks.filter_map(|it| system.target(&it.machine))) {
+        let receiver = system.program_of(target);
+        system.programs[receiver].listens = true;
+    }
     let machine = |system: &System, name: &str| {
         let host = system.hosts_of(system.target(name)?)[0];
         (system.role(host) == Role::Machine).then_some(system.hosts[host].program)

@@ -3,6 +3,7 @@
 use rustls::pki_types::DnsName;
 
 use super::builtin::{Builtin, CannedResponse, GENERATED_IDS, Received, Stub};
+use super::clients;
 use super::content::{self, unknown_placeholder};
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::{Program, System};
@@ -27,7 +28,10 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Program> {
     let stub = Stub {
         hostnames: fields.read("host", |it| hostnames(system, it))?.unwrap_or_default(),
         idempotency_key: key.flatten().map(String::from),
-        responses: routes.into_iter().map(|it| response(&fields, it)).collect::<Parsed<_>>()?,
+        responses: routes
+            .into_iter()
+            .map(|it| response(system, &fields, it))
+            .collect::<Parsed<_>>()?,
     };
     let all = || FaultKind::ALL.into_iter().filter(|it| it.is_network()).collect();
     Ok(Program {
@@ -62,9 +66,11 @@ fn hostnames(system: &System, entry: Entry<'_>) -> Parsed<Vec<String>> {
     Ok(names)
 }
 
-fn response(stub: &Fields<'_>, entry: Entry<'_>) -> Parsed<CannedResponse> {
+fn response(system: &System, stub: &Fields<'_>, entry: Entry<'_>) -> Parsed<CannedResponse> {
     let route = Route::parse(entry.key).map_err(|why| entry.error(why))?;
-    let fields = entry.table()?.only("a response", &[&["status"], &content::KEYS[..]].concat())?;
+    let fields = entry
+        .table()?
+        .only("a response", &[&["status", "webhook"], &content::KEYS[..]].concat())?;
     let status = fields.read("status", |it| {
         let status = it.number(599).ok().filter(|status| *status >= 200);
         status.ok_or_else(|| it.error("status must be a number from 200 to 599"))
@@ -75,7 +81,13 @@ fn response(stub: &Fields<'_>, entry: Entry<'_>) -> Parsed<CannedResponse> {
         let known = GENERATED_IDS.into_iter().chain(["request.FIELD"]);
         return Err(entry.error(unknown_placeholder(name, known)));
     }
-    Ok(CannedResponse { route, status: status.unwrap_or(200), content })
+    let webhook = fields.read("webhook", |it| clients::webhook(system, it))?;
+    let mut uses = webhook.iter().flat_map(|it| &it.uses);
+    if let Some(name) = uses.find(|it| !is_known(it) && !it.starts_with("response.")) {
+        let known = GENERATED_IDS.into_iter().chain(["request.FIELD", "response.FIELD"]);
+        return Err(entry.error(unknown_placeholder(name, known)));
+    }
+    Ok(CannedResponse { route, status: status.unwrap_or(200), content, webhook })
 }
 
 /// Reads the `received`, `field` and `on` keys of a check.

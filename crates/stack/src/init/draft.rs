@@ -82,6 +82,9 @@ pub(super) fn of(project: &Project) -> Result<Option<Draft>> {
         }),
     ));
     rows.extend(skipped.iter().map(|(name, reason)| (name.clone(), format!("left out: {reason}"))));
+    document.table("races");
+    document.comment("Fail if overlapping requests leave different data than they do in sequence.");
+    document.set("strict", true);
     document.table("test");
     document.comment("In sim, discard what each run writes to this directory and HOME.");
     document.set("private-files", true);

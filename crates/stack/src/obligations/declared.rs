@@ -17,6 +17,7 @@ impl Obligations {
             deploy,
             // These depend on the command line too: see `Summary::require_faults`.
             extra_faults: _,
+            races: _,
             replication: _,
             regions: _,
             // An accepted finding need not occur.
@@ -86,6 +87,13 @@ impl Obligations {
             }
         };
         self.require(Subject::Program(id), reason);
+        if let Some(Builtin::Stub(stub)) = &program.builtin
+            && stub.webhooks().next().is_some()
+        {
+            let reason =
+                format!("no webhook from {name} got a 2xx response; check its URL and body");
+            self.require(Subject::Webhook(id), reason);
+        }
         for (request, _) in program.named_requests() {
             let reason = format!("the request {request:?} from {name} never succeeded");
             self.require(Subject::Request(id, request.clone()), reason);

@@ -38,6 +38,11 @@ impl Evidence {
             self.requests.add(system, record);
         }
         self.add_stubs(record.called_stubs(system));
+        for (stub, _) in system.stubs() {
+            let accepted =
+                record.calls.iter().find(|it| it.from == stub && it.code().starts_with('2'));
+            self.met.extend(accepted.map(|it| Subject::Webhook(it.kind.from)));
+        }
         self.add_clients(system, record, all);
         let machines = system.programs.iter_enumerated().filter(|(_, program)| {
             record.has_begun && program.role == Role::Machine && program.builtin.is_none()

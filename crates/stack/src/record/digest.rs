@@ -74,6 +74,7 @@ fn hash_entry(Entry { at, host, kind }: &Entry, system: &System, hasher: &mut Fi
             };
             (15_isize, phrase).hash(hasher);
         }
+        EntryKind::Trial(event) => (17_isize, event).hash(hasher),
         EntryKind::Promoted(old) => {
             let old = system.name(*old);
             let phrase = format!("{name} is promoted; new connections to {old} now reach it");

@@ -40,6 +40,29 @@ pub(crate) enum EntryKind {
     Deploy(DeployEvent),
     /// The host has replaced this primary in a failover.
     Promoted(HostId),
+    Trial(TrialEvent),
+}
+
+impl EntryKind {
+    /// The call whose request or response it is about.
+    pub(crate) const fn call(&self) -> Option<CallId> {
+        match *self {
+            Self::RequestSent(call)
+            | Self::RequestReceived(call)
+            | Self::ResponseSent(call)
+            | Self::ResponseReceived(call)
+            | Self::Dropped(call) => Some(call),
+            _ => None,
+        }
+    }
+}
+
+/// What a race trial did, apart from choosing the order of calls.
+#[derive(Clone, Copy, Hash)]
+pub(crate) enum TrialEvent {
+    /// The call that the host has just sent is lost.
+    Cut,
+    Lag,
 }
 
 /// What a fault did. Unless a variant names another host, it affects the host of its entry.

@@ -4,6 +4,7 @@ use splitbrain_check::show::visible::{listed, plural};
 
 use super::entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
+    TrialEvent,
 };
 use crate::config::System;
 use crate::time::duration;
@@ -32,6 +33,8 @@ impl Entry {
             EntryKind::Promoted(old) => {
                 format!("is promoted; new connections to {} now reach it", system.name(*old))
             }
+            EntryKind::Trial(TrialEvent::Cut) => "loses its connection before that arrives".into(),
+            EntryKind::Trial(TrialEvent::Lag) => "falls behind its primary".into(),
             _ => return None,
         };
         Some(format!("{name} {predicate}"))

@@ -12,13 +12,14 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use serde_json::Value;
-use splitbrain_check::show::visible::wrapped;
+use splitbrain_check::show::visible::{shown, wrapped};
 use splitbrain_runner::read_text;
 
 use super::rows::{Formatter, Item, Row, RowKind, lines};
 use super::timeline::timeline;
 use super::verdict::Verdict;
 use crate::check::Failure;
+use crate::check::race::Contrast;
 use crate::config::{Check, Rule, System};
 use crate::fault::Recipe;
 use crate::ids::CallId;
@@ -127,6 +128,22 @@ impl Report<'_> {
     }
 
     fn expected(&self) -> String {
+        if let Some(race) = self.failure.race.as_ref().filter(|_| self.failure.check.is_none()) {
+            let lines = race.differences.iter().flat_map(Contrast::lines);
+            let lines = Vec::from_iter(
+                lines.map(|(label, text)| format!("{label:<12}{}", shown(&text, 400))),
+            );
+            return format!(
+                "The result should be the same as when the requests run one after the other. The likely pattern is {}. To fix it, {}.\n\n{}",
+                race.pattern.name,
+                race.pattern.fix,
+                if lines.is_empty() {
+                    String::new()
+                } else {
+                    block("text", &self.redact(&lines.join("\n")))
+                },
+            );
+        }
         let Some(Check { name, rule, source, is_query, .. }) =
             self.failure.check.map(|it| &self.system.checks[it])
         else {
@@ -180,7 +197,9 @@ impl Report<'_> {
              braces stands for its address.\n\n{}",
             block("toml", &self.redact(&self.config)),
         );
-        if self.result.fired.is_empty() {
+        if self.failure.race.is_some() {
+            text += "Then make A and B run in the order of the timeline, for example with a breakpoint or a short sleep.";
+        } else if self.result.fired.is_empty() {
             text += "No network fault or crash is needed.";
         } else {
             text += "Then cause these events at the points shown in the timeline:\n\n";

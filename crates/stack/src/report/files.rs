@@ -5,17 +5,19 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
+use splitbrain_check::show::visible::wrapped;
 use splitbrain_core::{OperationId, Time};
 use splitbrain_lab::trace_file::{self, About, Timing};
 use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs, write_err};
 
 use super::bug_report;
 use super::rows::{Formatter, Item, lines};
-use super::screen::Screen;
+use super::screen::{Screen, labelled};
 use super::timeline::timeline;
 use super::trace::trace;
 use super::verdict::Verdict;
 use crate::check;
+use crate::check::race::Contrast;
 use crate::config::System;
 use crate::fault::Recipe;
 use crate::logs::LogFiles;
@@ -59,7 +61,12 @@ pub(crate) fn listing(
         .map(|it| it.1 + "\n");
     let more =
         rows.len().checked_sub(most).filter(|it| *it > 0).map(|it| format!("  and {it} more\n"));
-    all.chain(more).collect()
+    let race = result.failure.as_ref().and_then(|it| it.race.as_ref());
+    let differences = race.into_iter().flat_map(|it| &it.differences).flat_map(Contrast::lines);
+    let differences = differences.flat_map(|(label, text)| {
+        labelled(label, 12, wrapped(&text, columns.unwrap_or(COLUMNS) - 14, 4))
+    });
+    all.chain(more).chain(differences.map(|it| it + "\n")).collect()
 }
 
 /// Creates and fills a run's directory under `parent`. If that fails, it only warns the user.
@@ -116,7 +123,7 @@ pub(crate) fn save(directory: &Path, verdict: &Verdict<'_>, result: &RunResult) 
         let parties = Some(row.parties.trim())
             .filter(|it| !it.is_empty())
             .map(|it| format!("{}: ", it.trim_end_matches(':')));
-        let sentence = parties.unwrap_or_default() + &row.words(COLUMNS / 2);
+        let sentence = parties.unwrap_or_default() + &row.labelled_words(COLUMNS / 2);
         let (at, event) = (Time::from_nanos(row.at), *events.get(&row.entry)?);
         Some(StoryLine { at, sentence, source: None, event, says: String::new() })
     }));

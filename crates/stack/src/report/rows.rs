@@ -9,6 +9,7 @@ use splitbrain_check::show::visible::{shown, width};
 use splitbrain_core::End;
 
 use super::connections;
+use crate::check::race::Race;
 use crate::config::{Role, System};
 use crate::fault::{FaultTarget, Trigger};
 use crate::ids::{CallId, ConnectionId, FaultId};
@@ -32,6 +33,10 @@ pub(super) struct Row {
     pub(super) parties: String,
     pub(super) text: String,
     pub(super) response: String,
+    /// The letter of the request that it belongs to, if the rows involve several.
+    pub(super) label: Option<char>,
+    /// For a statement, the request that issued it.
+    request: Option<CallId>,
     times: u64,
 }
 
@@ -99,12 +104,52 @@ impl<'a> Formatter<'a> {
             row.times += u64::from(is_same);
             is_same
         });
+        self.add_labels(&mut rows);
         rows
+    }
+
+    /// A race has the sides A and B. In any other run, requests get letters as they appear.
+    fn add_labels(&self, rows: &mut [Row]) {
+        let (record, mut positions) = (&self.result.record, BTreeMap::new());
+        let has_statements = rows.iter().any(|it| it.request.is_some());
+        for row in rows.iter_mut() {
+            let Some(call) = record.entries[row.entry].kind.call() else { continue };
+            let next = positions.len();
+            let position = match self.race() {
+                Some(race) => race.sides.get(&call).copied(),
+                None => self.request_of(call).map(|it| *positions.entry(it).or_insert(next)),
+            };
+            row.label = position.and_then(|it| ('A'..='Z').nth(it % 26));
+        }
+        if self.race().is_none() && (positions.len() < 2 || !has_statements) {
+            rows.iter_mut().for_each(|it| it.label = None);
+        }
+    }
+
+    fn race(&self) -> Option<&Race> {
+        self.result.failure.as_ref()?.race.as_deref()
+    }
+
+    /// The client request or webhook that led to a call.
+    fn request_of(&self, call: CallId) -> Option<CallId> {
+        let record = &self.result.record;
+        let caller = self.system.program(record.calls[record.root(call)].from);
+        (caller.role == Role::Client || caller.builtin.is_some()).then(|| record.root(call))
     }
 
     fn row(&self, entry: usize, kind: RowKind, parties: String, text: String) -> Row {
         let at = self.result.record.entries[entry].at - self.result.record.begin;
-        Row { entry, at, kind, parties, text, response: String::new(), times: 1 }
+        Row {
+            entry,
+            at,
+            kind,
+            parties,
+            text,
+            response: String::new(),
+            label: None,
+            request: None,
+            times: 1,
+        }
     }
 
     fn response(&self, call: CallId) -> String {
@@ -162,7 +207,10 @@ impl<'a> Formatter<'a> {
             Part::Request => ('→', request, String::new()),
         };
         let parties = format!("{indent}{from} {arrow} {to}{connection}");
-        Row { response, ..self.row(entry, RowKind::Call, parties, text) }
+        let request = self.request_of(at).filter(|it| *it != at);
+        // Rows with different labels are never merged.
+        let label = self.race().and_then(|it| ('A'..).nth(*it.sides.get(&at)?));
+        Row { response, label, request, ..self.row(entry, RowKind::Call, parties, text) }
     }
 
     /// How many faults like this one fired before it, and how many after it.
@@ -268,6 +316,11 @@ fn truncated(text: &str, room: usize) -> String {
 }
 
 impl Row {
+    /// Like `words`, but followed by the request's letter.
+    pub(super) fn labelled_words(&self, columns: usize) -> String {
+        self.words(columns) + &self.label.map(|it| format!(" ({it})")).unwrap_or_default()
+    }
+
     /// The row's request and response, shortened to this width.
     pub(super) fn words(&self, columns: usize) -> String {
         let is_needless = self.response.eq_ignore_ascii_case("ok") || self.response.is_empty();
@@ -288,13 +341,19 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
     const PARTIES_MAX: usize = 30;
     let time = |row: &Row| format!("{}ms", row.at / MS);
     let times = rows.iter().map(|row| time(row).len()).max().unwrap_or(0) + 1;
+    let has_labels = rows.iter().any(|it| it.label.is_some());
     let line = |row: &Row| {
         let parties = match row.kind {
             RowKind::Fault => "✗".into(),
             RowKind::Deploy => "▸".into(),
             _ => shown(&row.parties, PARTIES_MAX) + " ",
         };
-        let head = format!("{:>times$} {parties} ", time(row));
+        let label = match row.label {
+            Some(letter) => format!("{letter} "),
+            None if has_labels && matches!(row.kind, RowKind::Call | RowKind::Log) => "  ".into(),
+            None => String::new(),
+        };
+        let head = format!("{:>times$} {label}{parties} ", time(row));
         (row.kind, head.clone() + &row.words(columns.saturating_sub(width(&head))))
     };
     rows.iter().map(line).collect()

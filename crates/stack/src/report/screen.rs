@@ -10,6 +10,7 @@ use super::rows::{Formatter, RowKind, lines};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
 use crate::check::Failure;
+use crate::check::race::{Contrast, Race};
 use crate::findings::{describe, title};
 use crate::run::RunResult;
 use crate::suggest::Suggestion;
@@ -82,7 +83,45 @@ impl<'a> Screen<'a> {
         for suggestion in &self.verdict.suggestions {
             text += &format!("\n{}", self.suggestion(suggestion).join("\n"));
         }
+        text + &self.races()
+    }
+
+    /// The first race in full, unless the test has failed, and one line for each of the others.
+    fn races(&self) -> String {
+        let (mut text, mut list) = (String::new(), Vec::new());
+        for (verdict, run) in &self.verdict.races {
+            let Some((_, failure)) = verdict.failure() else { continue };
+            if text.is_empty() && self.verdict.failure().is_none() {
+                text = format!(
+                    "\n{}",
+                    Screen { verdict, run: run.as_deref().and_then(run_number), ..*self }.text()
+                );
+            } else {
+                let line = format!("{}: {}", failure.id(), failure.finding.sentence);
+                list.extend(self.labelled(&replay_label(run.as_deref()), &line));
+            }
+        }
+        if !list.is_empty() {
+            text += &format!("\n{}\n{}\n", self.paint(FAULT, "! also found"), list.join("\n"));
+        }
+        if !text.is_empty() && self.verdict.validity() == Validity::Valid {
+            text += &self
+                .paint(FAULT, "  To make races fail the test, set strict = true under [races].");
+            text += "\n";
+        }
         text
+    }
+
+    /// The results of both runs, one above the other, followed by the pattern and its fix.
+    fn race(&self, Race { pattern, differences, .. }: &Race) -> Vec<String> {
+        let mut all = Vec::new();
+        for (label, text) in differences.iter().take(1).flat_map(Contrast::lines) {
+            all.extend(labelled(label, LABEL, vec![shown(&text, self.columns - 2 - LABEL)]));
+        }
+        all.extend(
+            self.labelled("pattern", &format!("{}. To fix it, {}", pattern.name, pattern.fix)),
+        );
+        all
     }
 
     /// The check is neither indented nor wrapped, so that it can be pasted.
@@ -121,6 +160,11 @@ impl<'a> Screen<'a> {
         let (verdict, runs) = (self.verdict, plural(self.verdict.runs, "run"));
         let (mark, colour, what) = match (verdict.failure(), verdict.validity()) {
             (Some((_, failure)), _) => ("✗", BAD, failure.id().to_owned()),
+            (None, Validity::Valid) if !verdict.races.is_empty() => (
+                "!",
+                FAULT,
+                format!("{runs} passed, but found {}", plural(verdict.races.len() as u64, "race")),
+            ),
             (None, Validity::Valid) => ("✓", GOOD, format!("{runs} passed")),
             (None, _) => ("?", FAULT, format!("inconclusive after {runs}")),
         };
@@ -155,17 +199,7 @@ impl<'a> Screen<'a> {
         let others = Some(Vec::from_iter(others)).filter(|it| !it.is_empty());
         footer.extend(others.iter().flat_map(|it| self.labelled("also found", &it.join(", "))));
         footer.extend(self.warnings());
-        footer.push(self.paint(DIM, &format!("  {}", shown(&self.size(result), self.columns - 2))));
-        if let Some(run) = self.run {
-            let fix = if self.verdict.is_real { "" } else { ", or test a fix" };
-            footer.push(
-                self.command(&format!("replay {run}"), &format!("list all calls and logs{fix}")),
-            );
-            footer.push(self.command(&format!("view {run}"), "open the diagram in a browser"));
-        }
-        footer.push(
-            self.command(&format!("explain {}", failure.id()), "common causes and the usual fix"),
-        );
+        footer.extend(self.next_steps(result, failure));
         let room = LINES.saturating_sub(3 + all.len() + footer.len()).max(TIMELINE_MIN);
         let rows = timeline(&Formatter::new(self.verdict.system, result), failure, room);
         all.push(String::new());
@@ -176,6 +210,29 @@ impl<'a> Screen<'a> {
         }));
         all.extend((!rows.is_empty()).then(String::new));
         all.extend(footer);
+        all
+    }
+
+    fn next_steps(&self, result: &RunResult, failure: &Failure) -> Vec<String> {
+        let size =
+            || vec![self.paint(DIM, &format!("  {}", shown(&self.size(result), self.columns - 2)))];
+        let mut all = failure.race.as_ref().map_or_else(size, |it| self.race(it));
+        if let Some(run) = self.run {
+            let fix = if self.verdict.is_real { "" } else { ", or test a fix" };
+            all.push(
+                self.command(&format!("replay {run}"), &format!("list all calls and logs{fix}")),
+            );
+            let view = || self.command(&format!("view {run}"), "open the diagram in a browser");
+            all.extend(failure.race.is_none().then(view));
+        }
+        all.push(match &failure.race {
+            Some(race) => self.command(
+                &format!("view {}", race.pattern.lesson),
+                "read the lesson on this pattern",
+            ),
+            None => self
+                .command(&format!("explain {}", failure.id()), "common causes and the usual fix"),
+        });
         all
     }
 

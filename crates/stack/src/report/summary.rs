@@ -17,6 +17,7 @@ use crate::check::vacuous::Usage;
 use crate::config::System;
 use crate::fault::FaultKind;
 use crate::obligations::Evidence;
+use crate::races::trial::Trials;
 use crate::record::{Call, EntryKind};
 use crate::run::{RunResult, SetupResult, Warning};
 use crate::search::Coverage;
@@ -32,6 +33,7 @@ pub(crate) struct Summary<'a> {
     is_real: bool,
     pub(crate) coverage: Coverage,
     pub(crate) possible_faults: BTreeSet<FaultKind>,
+    pub(crate) trials: Option<Trials>,
     baseline: Validation,
     evidence: Evidence,
     totals: Totals,
@@ -83,7 +85,16 @@ impl<'a> Summary<'a> {
         let (coverage, possible_faults, totals) = Default::default();
         let mut evidence = Evidence::default();
         evidence.add_stubs(setup.called_stubs.iter().copied());
-        Self { system, is_real, coverage, possible_faults, baseline, evidence, totals }
+        Self {
+            system,
+            is_real,
+            coverage,
+            possible_faults,
+            trials: None,
+            baseline,
+            evidence,
+            totals,
+        }
     }
 
     pub(crate) fn add_baseline(&mut self, result: &RunResult, validation: Validation) {
@@ -142,6 +153,8 @@ impl<'a> Summary<'a> {
     fn facts(&self) -> Verdict<'a> {
         let mut warnings =
             Vec::from_iter(self.baseline.warnings.iter().map(|it| ("remark", it.clone())));
+        warnings
+            .extend(self.trials.iter().flat_map(|it| &it.notes).map(|it| ("remark", it.clone())));
         for (warning, Occurrences { runs, seed, text }) in &self.totals.warnings {
             let example = format!("in {}, such as seed {seed}: {text}", plural(*runs, "run"));
             warnings.push(match warning {
@@ -204,6 +217,10 @@ impl<'a> Summary<'a> {
         let mut rows = vec![("requests", if requests.is_empty() { "none".into() } else { fates })];
         rows.extend((!checks.is_empty()).then(|| ("checks", checks.join(", "))));
         rows.push(("faults", if faults.is_empty() { "none".into() } else { faults.join(", ") }));
+        rows.extend(self.trials.iter().filter(|it| it.pairs > 0).map(|it| {
+            let (schedules, pairs) = (plural(it.schedules, "overlap"), plural(it.pairs, "pair"));
+            ("races", format!("{schedules} of {pairs} of requests, compared with serial runs"))
+        }));
         rows.extend(self.totals.deploy.rows());
         rows.extend(outage.clone().map(|it| ("outage", it.1)));
         rows
@@ -220,7 +237,9 @@ impl<'a> Summary<'a> {
     fn not_tested(&self) -> Vec<String> {
         let mut gaps = self.untested_recovery();
         if self.system.checks.is_empty() {
-            gaps.push("your data: the file has no [checks]".into());
+            let is_compared = self.trials.as_ref().is_some_and(|it| it.pairs > 0);
+            let when = if is_compared { " under faults" } else { "" };
+            gaps.push(format!("your data{when}: the file has no [checks]"));
         }
         let unsuccessful = self.totals.unsuccessful.iter().filter_map(|(kind, got)| {
             Some(format!("{kind}, which never succeeded; it got {}", got.as_ref()?))
@@ -231,6 +250,7 @@ impl<'a> Summary<'a> {
             gaps.push(format!("individual calls on {links}: the protocol is unknown or encrypted"));
         }
         gaps.extend(self.totals.deploy.gaps(self.system, self.is_real));
+        gaps.extend(self.trials.iter().flat_map(|it| it.not_tested.iter().cloned()));
         gaps.extend(self.coverage.gap());
         gaps
     }

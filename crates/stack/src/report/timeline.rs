@@ -34,6 +34,13 @@ struct Scores<'a> {
 
 /// Returns at most `most` rows.
 pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize) -> Vec<Row> {
+    if let Some(race) = &failure.race {
+        let entries = formatter.result.record.entries.iter().enumerate();
+        let events =
+            entries.filter(|it| matches!(it.1.kind, EntryKind::Trial(_) | EntryKind::Exited(_)));
+        let calls = race.calls.iter().copied().map(Item::Call);
+        return fitting(formatter, events.map(|it| Item::Entry(it.0)).chain(calls), most);
+    }
     let mut scores =
         Scores { formatter, calls: &formatter.result.record.calls, all: BTreeMap::new() };
     let mentioned = failure.mentioned(formatter.system, &formatter.result.record);
@@ -47,6 +54,9 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
     {
         scores.near(&hit, failure);
     }
+    if formatter.result.fired.is_empty() {
+        scores.other_side();
+    }
     scores.consequences(failure);
     scores.deploy();
     let mut items = Vec::from_iter(scores.all.into_iter().filter(|it| it.1 >= LEAST));
@@ -58,8 +68,13 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
         let EntryKind::Log(text, _) = &result.record.entries[*at].kind else { return true };
         !result.recipe.is_long() || lines.insert(text)
     });
+    fitting(formatter, items.into_iter().map(|it| it.0), most)
+}
+
+/// The rows for as many of the first items as fit.
+fn fitting(formatter: &Formatter<'_>, items: impl Iterator<Item = Item>, most: usize) -> Vec<Row> {
     let mut chosen = Vec::new();
-    for (item, _) in items.into_iter().take(8 * most) {
+    for item in items.take(8 * most) {
         chosen.push(item);
         if formatter.rows(chosen.iter().copied()).len() > most {
             chosen.pop();
@@ -246,6 +261,32 @@ impl Scores<'_> {
             near.extend(write.map(|it| (it, NEAR - 30)));
         }
         near.into_iter().for_each(|(call, score)| self.give(Item::Call(call), score));
+    }
+
+    /// Without a fault, the likely cause is another request that wrote to the same table or key
+    /// while one of the chosen requests was in progress.
+    fn other_side(&mut self) {
+        const NEARBY: usize = 200;
+        let (record, calls) = (&self.formatter.result.record, self.calls);
+        let chosen = self.all.iter().filter_map(|(item, score)| match item {
+            Item::Call(call) if *score >= NEAR && self.is_request(*call) => Some((*call, *score)),
+            _ => None,
+        });
+        let [(request, score)] = Vec::from_iter(chosen)[..] else { return };
+        let nearby = || calls.keys().skip(request.0.saturating_sub(NEARBY)).take(2 * NEARBY);
+        let own = nearby().filter(|it| *it != request && record.root(*it) == request);
+        let targets = BTreeSet::from_iter(own.map(|it| &calls[it].resource));
+        let writes = nearby().filter(|it| {
+            calls[*it].class > CallClass::Read && targets.contains(&calls[*it].resource)
+        });
+        let overlaps = |it: &CallId| {
+            *it != request
+                && Some(calls[*it].sent) <= calls[request].ended
+                && Some(calls[request].sent) <= calls[*it].ended
+        };
+        if let Some(other) = writes.map(|it| record.root(it)).find(overlaps) {
+            self.give(Item::Call(other), score - 1);
+        }
     }
 
     /// How much lower a call scores than its parent request.

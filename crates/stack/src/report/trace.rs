@@ -113,7 +113,7 @@ impl Builder<'_> {
             EntryKind::FaultEnded { fault, .. } => {
                 (EventKind::FaultEnd { injection: number(*fault) }, None)
             }
-            EntryKind::Deploy(_) | EntryKind::Promoted(_) => {
+            EntryKind::Deploy(_) | EntryKind::Promoted(_) | EntryKind::Trial(_) => {
                 (EventKind::Note { text: self.text(&entry.describe(self.system)?) }, self.fault)
             }
             EntryKind::Restarted => (EventKind::Start, None),

@@ -1,5 +1,6 @@
 //! The result of a test, from which all reports are made.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -45,6 +46,8 @@ pub(crate) struct Verdict<'a> {
     pub(crate) findings: Findings<'a>,
     /// With `--keep-going`, a verdict for each finding after the first.
     pub(crate) others: Option<Vec<Self>>,
+    /// The remaining races, each with the directory of its saved run.
+    pub(crate) races: Vec<(Self, Option<PathBuf>)>,
 }
 
 /// The smallest run that shows a finding.
@@ -98,6 +101,7 @@ impl<'a> Verdict<'a> {
             coverage: Coverage::default(),
             findings: Findings::default(),
             others: None,
+            races: Vec::new(),
             suggestions: Vec::new(),
             deploy: DeployTotals::default(),
         }
@@ -129,7 +133,9 @@ impl<'a> Verdict<'a> {
             if findings.groups.iter().any(|it| it.accepted.is_some_and(|it| it.name == *name)) {
                 self.warnings.push(("accepted", format!("{name} ({}): {reason}", kind.id)));
                 let gap = |it| format!("further faults like those already accepted at {it}");
-                self.not_tested.extend(at.iter().map(gap));
+                let is_request =
+                    |at: &String| findings.groups.iter().any(|it| it.request.as_ref() == Some(at));
+                self.not_tested.extend(at.iter().filter(|it| !is_request(it)).map(gap));
             } else if self.validity() == Validity::Valid {
                 let text = format!("{name} did not occur; remove it if the bug is fixed");
                 self.warnings.push(("accepted", text));
@@ -140,6 +146,14 @@ impl<'a> Verdict<'a> {
             self.not_tested.extend(muted.map(|it| format!("other causes of {it}")));
         }
         self.findings = findings;
+    }
+
+    pub(crate) fn set_races(&mut self, races: Vec<RunResult>) {
+        for result in races {
+            let mut verdict = Self { runs: self.runs, ..Self::new(self.system, self.is_real) };
+            verdict.attach(result);
+            self.races.push((verdict, None));
+        }
     }
 
     /// This verdict's failure, followed by the others that the test found.
@@ -155,10 +169,19 @@ impl<'a> Verdict<'a> {
     pub(crate) fn attach(&mut self, mut result: RunResult) {
         result.record.hide_secrets();
         if let Some(failure) = &mut result.failure {
-            failure.notes.splice(0..0, cause::of_failure(self.system, &result.record, failure));
-            let notes =
-                lost_connections::notes(self.system, &result.record, &result.recipe, failure);
-            failure.notes.splice(0..0, notes);
+            let record = &result.record;
+            if let Some(race) = &mut failure.race {
+                let texts =
+                    race.differences.iter_mut().flat_map(|it| [&mut it.actual, &mut it.serial]);
+                texts.for_each(|it| record.secrets.hide(it));
+                failure.notes.extend(
+                    failure.calls.iter().filter_map(|it| cause::of_error(self.system, record, *it)),
+                );
+            } else {
+                failure.notes.splice(0..0, cause::of_failure(self.system, record, failure));
+                let notes = lost_connections::notes(self.system, record, &result.recipe, failure);
+                failure.notes.splice(0..0, notes);
+            }
             failure.finding.sentence.extend(failure.count.as_ref().map(|it| format!(" ({it})")));
             for text in failure.notes.iter_mut().chain([&mut failure.finding.sentence]) {
                 result.record.secrets.hide(text);
@@ -175,6 +198,26 @@ impl<'a> Verdict<'a> {
 
     pub(crate) fn validity(&self) -> Validity {
         self.obligations.validity()
+    }
+
+    fn races_json(&self) -> Vec<Value> {
+        let runs = self.findings.unaccepted().map(|it| &it.run).chain([&None]);
+        let examples = [self].into_iter().chain(self.others.iter().flatten()).zip(runs);
+        let all = examples.chain(self.races.iter().map(|it| (&it.0, &it.1)));
+        let races = all.filter_map(|(verdict, run)| {
+            let failure = verdict.failure()?.1;
+            let race = failure.race.as_ref()?;
+            Some(json!({
+                "finding": failure.id(),
+                "at": race.at,
+                "message": failure.finding.sentence,
+                "pattern": race.pattern.name,
+                "differences": race.differences,
+                "fails": failure.fails_test(self.system),
+                "run": run.as_ref().map(|it| it.display().to_string()),
+            }))
+        });
+        races.collect()
     }
 
     pub(crate) fn json(&self) -> Value {
@@ -204,6 +247,7 @@ impl<'a> Verdict<'a> {
             "check": check,
             "seed": failure.map(|it| it.0.recipe.seed),
             "undecided": self.obligations.reasons(),
+            "races": self.races_json(),
             "requests": self.requests,
             "remarks": ([&self.rows[..], &self.warnings].concat()),
             "notes": failure.map_or(&[][..], |it| &it.1.notes),

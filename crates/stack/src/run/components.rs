@@ -6,15 +6,19 @@ mod clients;
 mod deploy;
 mod failover;
 mod faults;
+mod holds;
 mod pacing;
 pub(super) mod supervisor;
+mod webhooks;
 
 pub(super) use checks::Checks;
 pub(super) use clients::Clients;
 pub(super) use deploy::Deploy;
 pub(super) use failover::{FailoverStart, Failovers};
 pub(super) use faults::FaultInjector;
+pub(super) use holds::{Action, Holds, Trap};
 pub(super) use pacing::Pacer;
+pub(super) use webhooks::Webhooks;
 
 /// What the other components know about the faults.
 #[derive(Clone, Copy)]

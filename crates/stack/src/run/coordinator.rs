@@ -3,16 +3,18 @@
 //! The order in which the components are called is part of every run's digest.
 
 use super::components::{
-    Checks, Clients, Deploy, FailoverStart, Failovers, FaultInjector, Pacer, supervisor,
+    Checks, Clients, Deploy, FailoverStart, Failovers, FaultInjector, Holds, Pacer, Webhooks,
+    supervisor,
 };
 use super::result::Halt;
 use super::world::{Endpoint, Outgoing, Settings, Wakeup, World, WorldEvent};
 use crate::backend::{Backend, Event};
 use crate::behavior::Behavior;
-use crate::check::Failure;
+use crate::check::{CHECK, Failure};
 use crate::config::{Installed, Role, System};
 use crate::fault::{FaultKind, Recipe};
 use crate::ids::{CallId, CheckId, ConnectionId, FaultId, HostId, Side};
+use crate::pair::RaceRun;
 use crate::protocol::Flow;
 use crate::time::MS;
 
@@ -69,6 +71,8 @@ pub(super) struct Run<'a> {
     pub(super) clients: Clients<'a>,
     pub(super) pacer: Pacer,
     pub(super) checks: Checks<'a>,
+    pub(super) holds: Holds,
+    pub(super) webhooks: Webhooks<'a>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -88,7 +92,9 @@ impl<'a> Run<'a> {
     ) -> Self {
         let Environment { system, installed, is_real, on_fault, .. } = environment;
         let (seed, patterns) = (recipe.seed, &recipe.patterns);
-        let routes = system.checks.iter().filter_map(|it| it.observes.as_ref()).collect();
+        let routes = system.checks.iter().filter_map(|it| it.observes.as_ref());
+        // The extra requests of race trials must not count as operations.
+        let routes = routes.filter(|_| !recipe.races.has_trials()).collect();
         let settings = Settings { installed, is_real, seed, behavior, patterns, routes };
         let (mut clients, mut pacer) =
             (Clients::new(system, recipe), Pacer::new(recipe.never_suspends));
@@ -109,6 +115,8 @@ impl<'a> Run<'a> {
             clients,
             pacer,
             checks: Checks::new(system, recipe),
+            holds: Holds::new(recipe.races == RaceRun::TakesTurns),
+            webhooks: Webhooks::new(recipe),
         }
     }
 
@@ -197,12 +205,14 @@ impl<'a> Run<'a> {
         if self.failovers.finish_promotion(&mut self.world) {
             self.continue_failover();
         }
+        self.holds.pass_turn(&mut self.world);
         // Timers that are due at the same time fire in this order.
         let timers: [(_, fn(&mut Self)); _] = [
             (self.faults.next_timer(), Self::on_fault_timer),
             (self.world.next_timer(), |run| run.world.on_timer()),
             (self.pacer.next_timer(), Self::wake_clients),
             (self.failovers.next_timer(), Self::continue_failover),
+            (self.webhooks.next_timer(), |run| run.webhooks.on_timer(&mut run.world)),
         ];
         let timers = timers.into_iter().filter_map(|(time, handler)| Some((time?, handler)));
         let timer = timers.min_by_key(|it| it.0).filter(|it| it.0 <= deadline);
@@ -214,6 +224,7 @@ impl<'a> Run<'a> {
             }
             Wakeup::Arrival(to) => {
                 let calls = self.world.deliver(to).unwrap_or_default();
+                self.webhooks.on_arrival(&mut self.world, to.0);
                 _ = calls.into_iter().any(|call| self.trigger_after_one_way(to.0, call));
             }
             Wakeup::Deadline => timer.into_iter().for_each(|(_, handler)| handler(self)),
@@ -241,7 +252,9 @@ impl<'a> Run<'a> {
 
     fn on_event(&mut self, event: Event) {
         let Some(event) = self.world.handle(event) else { return };
-        let (world, faults) = (&mut self.world, self.faults.status());
+        let (world, mut faults) = (&mut self.world, self.faults.status());
+        // A service that a trial has crashed is restarted, as it would be after a fault.
+        faults.any_fired |= self.recipe.races.has_trials();
         match event {
             WorldEvent::Sending(outgoing) => self.on_sending(outgoing),
             WorldEvent::Exited(host, exit) => match self.system.role(host) {
@@ -249,6 +262,12 @@ impl<'a> Run<'a> {
                 Role::Client => self.clients.on_exit(world, host, &exit, faults),
                 Role::Setup | Role::Check | Role::Deploy => {}
             },
+            WorldEvent::Webhook(request) => self.webhooks.add(world, request),
+            WorldEvent::Unexpected { host, message, may_be_fault } => {
+                if !(may_be_fault && faults.any_fired || self.checks.is_muted(None, CHECK)) {
+                    world.halt(Failure::new(CHECK, message).at(host));
+                }
+            }
             WorldEvent::Misconfigured(_) if faults.any_fired => {}
             WorldEvent::Misconfigured(why) => world.halt(Halt::error(why)),
             WorldEvent::Failed(_, _, why) if self.phase == Phase::Start => {
@@ -266,6 +285,7 @@ impl<'a> Run<'a> {
         if self.clients.admit(&mut self.world, &outgoing, self.faults.status()) {
             let from = outgoing.from;
             let mut calls = self.world.transmit(outgoing).into_iter();
+            calls.as_slice().iter().for_each(|it| self.holds.on_sent(&mut self.world, from, *it));
             // A packet with several calls triggers at most one fault.
             _ = calls.any(|it| self.trigger(from, it) || self.trigger_after_one_way(from.0, it));
         }

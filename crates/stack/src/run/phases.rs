@@ -4,6 +4,7 @@ mod client_trials;
 mod episodes;
 mod final_checks;
 mod probe;
+mod races;
 mod recovery;
 mod rollout;
 pub(super) mod setup;
@@ -22,6 +23,7 @@ use crate::backend::Backend;
 use crate::check::{CHECK, Failure};
 use crate::config::Role;
 use crate::fault::{Probe, Recipe};
+use crate::races::trial::Trials;
 use crate::snapshot::Snapshot;
 
 pub(crate) fn run(
@@ -30,8 +32,12 @@ pub(crate) fn run(
     recipe: &Recipe,
 ) -> Result<RunResult, Halt> {
     let mut run = Run::new(environment, recipe, recipe.behavior(), backend);
-    let mut snapshots = Vec::new();
-    let outcome = run_phases(&mut run, &mut snapshots);
+    let (mut snapshots, mut trials) = (Vec::new(), Trials::default());
+    let outcome = if recipe.races.has_trials() {
+        races::run_trials(&mut run).map(|it| trials = it)
+    } else {
+        run_phases(&mut run, &mut snapshots)
+    };
     let is_complete = outcome.is_ok()
         && recipe.deploy().is_none()
         && run.clients.suspicions.is_empty()
@@ -52,6 +58,7 @@ pub(crate) fn run(
         recipe: schedule.pinned_recipe(),
         record,
         snapshots,
+        trials,
         failure: failures.next(),
         other_failures: failures.collect(),
         is_complete,
@@ -67,8 +74,7 @@ pub(crate) fn run(
 }
 
 fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Halt> {
-    let machines = run.system.programs.iter_enumerated().filter(|it| it.1.role == Role::Machine);
-    startup::bring_up(run, &Vec::from_iter(machines.map(|it| it.0)))?;
+    startup::bring_up_all(run)?;
     if run.recipe.probe == Probe::Learn {
         snapshots.push(probe::take_snapshot(run));
     }

@@ -9,6 +9,7 @@ use crate::config::System;
 use crate::fault::Recipe;
 use crate::ids::{CallId, CheckId, FaultId, HostId, ProgramId};
 use crate::logs::LogFiles;
+use crate::races::trial::Trials;
 use crate::record::{CallKind, Record};
 use crate::snapshot::Snapshot;
 
@@ -18,6 +19,7 @@ pub(crate) struct RunResult {
     pub(crate) record: Record,
     /// The snapshots that the recipe's probe asked for.
     pub(crate) snapshots: Vec<Snapshot>,
+    pub(crate) trials: Trials,
     pub(crate) failure: Option<Failure>,
     /// The run's further findings.
     pub(crate) other_failures: Vec<Failure>,

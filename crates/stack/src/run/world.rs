@@ -8,6 +8,7 @@ mod observed;
 mod output;
 mod printing;
 mod processes;
+mod requests;
 mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,12 +22,13 @@ pub(super) use network::{Endpoint, Impairment, TICK};
 use observed::ObservedOperations;
 use output::{Output, Stream};
 use processes::ProcessTimer;
+use requests::OwnRequests;
 use splitbrain_check::show::visible::{listed, shown};
 pub(super) use traffic::Outgoing;
 use typed_index_collections::TiVec;
 
 use super::result::{Halt, Warning};
-use crate::backend::{Backend, Event};
+use crate::backend::{Backend, Event, RawRequest};
 use crate::behavior::Behavior;
 use crate::config::{Installed, Role, System};
 use crate::http::Route;
@@ -44,6 +46,9 @@ pub(super) struct World<'a> {
     pub(super) network: Network,
     pub(super) calls: CallTracker<'a>,
     pub(super) observed: ObservedOperations<'a>,
+    pub(super) requests: OwnRequests,
+    /// While this is set, it collects the data on the clients' connections.
+    pub(super) transcript: Option<Vec<(Endpoint, Vec<u8>)>>,
     pub(super) output: TiVec<HostId, Output>,
     pub(super) record: Record,
     pub(super) warnings: BTreeMap<Warning, String>,
@@ -82,6 +87,13 @@ pub(super) enum WorldEvent {
     Exited(HostId, Exit),
     /// A built-in program saw something that suggests a mistake in `system.toml`.
     Misconfigured(String),
+    Webhook(RawRequest),
+    /// A request list got a status that it does not expect, which a fault may or may not explain.
+    Unexpected {
+        host: HostId,
+        message: String,
+        may_be_fault: bool,
+    },
     /// The backend cannot run this host: the finding's ID, and a message.
     Failed(HostId, &'static str, String),
 }
@@ -105,6 +117,8 @@ impl<'a> World<'a> {
             network,
             calls: CallTracker::new(system, settings.patterns, settings.behavior),
             observed: ObservedOperations::new(settings.routes.clone()),
+            requests: OwnRequests::default(),
+            transcript: None,
             output: system.hosts.iter().map(|_| Output::default()).collect(),
             record,
             warnings: BTreeMap::new(),
@@ -159,6 +173,9 @@ impl<'a> World<'a> {
 
     /// Lets time pass until something happens, or until the deadline.
     pub(super) fn wait(&mut self, deadline: u64) -> Wakeup {
+        if let Some(event) = self.requests.events.pop_front() {
+            return Wakeup::Event(event);
+        }
         let arrival = self.network.next_arrival(&self.hosts).filter(|it| it.0 <= deadline);
         let event = self.backend.wait(arrival.map_or(deadline, |it| it.0));
         self.record.now = self.now();
@@ -183,6 +200,11 @@ impl<'a> World<'a> {
                 return Some(WorldEvent::Exited(host, exit));
             }
             Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
+            Event::Webhook(request) => return Some(WorldEvent::Webhook(request)),
+            Event::Expected(connection) => self.calls.accept(&mut self.record, connection),
+            Event::Unexpected { host, message, may_be_fault } => {
+                return Some(WorldEvent::Unexpected { host, message, may_be_fault });
+            }
             Event::Failed(host, id, why) => {
                 let message = format!("{}: {}", self.system.name(host), shown(&why, 400));
                 return Some(WorldEvent::Failed(host, id, message));

@@ -22,7 +22,8 @@ pub(super) fn mermaid(system: &System, record: &Record, rows: &[Row]) -> String 
         format!("p{}", host.0)
     };
     for row in rows {
-        let (entry, label) = (&record.entries[row.entry], escape(&row.words(LABEL_COLUMNS)));
+        let (entry, label) =
+            (&record.entries[row.entry], escape(&row.labelled_words(LABEL_COLUMNS)));
         _ = match (&entry.kind, row.kind) {
             (EntryKind::RequestSent(call) | EntryKind::RequestReceived(call), _) => {
                 let call = &record.calls[*call];

@@ -8,7 +8,7 @@ use crate::config::System;
 use crate::fault::{FaultKind, Recipe};
 use crate::findings::other_findings;
 use crate::obligations::{Obligations, Subject};
-use crate::options::Options;
+use crate::options::{Options, Races};
 use crate::protocol::{CallClass, Outcome};
 use crate::report::verdict::Verdict;
 use crate::run::{RunResult, SetupResult, Warning};
@@ -45,7 +45,8 @@ impl<'a> Summary<'a> {
             self.require_faults(options, &mut verdict);
         }
         self.conclude(&mut verdict, has_failed);
-        if options.budget.seeds == (0..1) {
+        self.require_trials(options, &mut verdict.obligations);
+        if options.budget.seeds == (0..1) && options.races != Races::Only {
             let listed = verdict
                 .requests
                 .iter()
@@ -109,7 +110,10 @@ impl<'a> Summary<'a> {
         }) {
             obligations.meet(&Subject::Baseline);
         }
-        if recipe.faults.is_empty() && recipe.request_limits.is_empty() {
+        if recipe.faults.is_empty()
+            && recipe.request_limits.is_empty()
+            && !recipe.races.has_trials()
+        {
             validate(system, record)
                 .problems
                 .into_iter()
@@ -196,6 +200,25 @@ impl<'a> Summary<'a> {
                 );
                 obligations.doubt(Subject::Check(id), reason);
             }
+        }
+    }
+
+    /// A test that asks for race trials cannot pass without them.
+    fn require_trials(&self, options: &Options, obligations: &mut Obligations) {
+        let (Some(trials), is_only) = (&self.trials, options.races == Races::Only) else { return };
+        if trials.is_inconclusive && (is_only || self.system.races.is_strict)
+            || is_only && trials.pairs == 0
+        {
+            let reason = if trials.pairs == 0 {
+                "no writing request could be tried for races"
+            } else {
+                "the race trials did not finish"
+            };
+            obligations.doubt(Subject::Races, reason.into());
+            trials
+                .not_tested
+                .iter()
+                .for_each(|it| obligations.doubt(Subject::Races, format!("not tested: {it}")));
         }
     }
 

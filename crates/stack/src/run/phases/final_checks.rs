@@ -72,7 +72,7 @@ fn find_unattributed(run: &mut Run<'_>, at: CheckId, host: HostId) {
 }
 
 /// Runs a check until it passes, or its time is over.
-fn repeat(
+pub(super) fn repeat(
     run: &mut Run<'_>,
     at: CheckId,
     host: HostId,

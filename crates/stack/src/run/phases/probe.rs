@@ -30,7 +30,7 @@ pub(super) fn take_snapshot(run: &mut Run<'_>) -> Snapshot {
     for (id, program) in system.programs.iter_enumerated() {
         let is_replica = system.replication.is_replica(program.hosts[0]);
         if let Some(dialect) = program.dialect().filter(|_| !is_replica)
-            && let Some(columns) = query(run, id, columns_query(dialect), Layout::Values)
+            && let Some(columns) = query(run, id, &columns_query(dialect, ""), Layout::Values)
         {
             snapshot.read(id, dialect, &columns, |sql| query(run, id, sql, Layout::Values));
         }

@@ -1,9 +1,15 @@
 //! Starts machines in dependency order.
 
+use crate::config::Role;
 use crate::ids::ProgramId;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 use crate::run::startup_errors::{not_ready, startup_error};
+
+pub(super) fn bring_up_all(run: &mut Run<'_>) -> Result<(), Halt> {
+    let machines = run.system.programs.iter_enumerated().filter(|it| it.1.role == Role::Machine);
+    bring_up(run, &Vec::from_iter(machines.map(|it| it.0)))
+}
 
 /// Starts these machines, each after those that it needs, and waits until they are ready.
 pub(super) fn bring_up(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Halt> {

@@ -268,6 +268,13 @@ impl<'a> CallTracker<'a> {
         self.fail_connect(record, id, NO_RESPONSE);
     }
 
+    /// Counts the last response on a connection as a success, whatever its status.
+    pub(super) fn accept(&self, record: &mut Record, id: ConnectionId) {
+        if let Some(call) = self.connections[&id].last_response {
+            record.calls[call].response.iter_mut().for_each(|it| it.outcome = Outcome::Success);
+        }
+    }
+
     /// The caller sees its connection close.
     pub(super) fn on_disconnect(&mut self, record: &mut Record, id: ConnectionId) {
         let connection = self.connection(id);

@@ -30,6 +30,8 @@ pub(crate) struct Host {
     pub(crate) successor: Option<HostId>,
     /// Whether it has been shut down for good.
     pub(crate) is_retired: bool,
+    /// Whether its next program gets a stdin that stays open.
+    pub(crate) is_interactive: bool,
     /// Arguments to add the next time that it starts.
     pub(crate) extra_args: Vec<OsString>,
 }

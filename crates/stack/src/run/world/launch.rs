@@ -84,7 +84,14 @@ impl Launcher<'_> {
             Some(_) => self.backend.data(self.host),
             None => context.directory.as_ref().unwrap_or(&self.system.directory).clone(),
         };
-        Launch { command, variables, directory, stdin: Vec::new(), seed: self.key.at(boot) }
+        Launch {
+            command,
+            variables,
+            directory,
+            stdin: Vec::new(),
+            is_interactive: false,
+            seed: self.key.at(boot),
+        }
     }
 
     fn value(&self, placeholder: &Placeholder) -> String {

@@ -37,6 +37,8 @@ pub(crate) struct Network {
     connections: BTreeMap<ConnectionId, Connection>,
     /// The endpoints with packets on their way to them.
     busy: BTreeSet<Endpoint>,
+    /// The endpoints that receive nothing until they are removed from this set.
+    pub(crate) held: BTreeSet<Endpoint>,
     impairments: BTreeMap<FaultId, (BTreeSet<Link>, Impairment)>,
     connect_counts: BTreeMap<(HostId, Target), usize>,
     packet_counts: BTreeMap<Link, u64>,
@@ -214,6 +216,7 @@ impl Network {
         let arrivals = self.busy.iter().filter_map(|&(id, side)| {
             let link @ [_, to] = self.link_to((id, side));
             let is_blocked = hosts[to].is_powered_off
+                || self.held.contains(&(id, side))
                 || self.impairments_of(link).any(|it| it == Impairment::Partition);
             let connection = &self.connections[&id];
             let index = connection.next_index(hosts, side).filter(|_| !is_blocked)?;

@@ -1,5 +1,7 @@
 //! Starts, suspends and stops programs.
 
+use std::ffi::OsString;
+
 use splitbrain_core::DiskLoss;
 
 use super::World;
@@ -50,7 +52,8 @@ impl World<'_> {
             Some(command) => launcher.launch(command, boots),
             None => launcher.launch_version(self.hosts[host].version, boots),
         };
-        if program.role == Role::Check {
+        launch.is_interactive = std::mem::take(&mut self.hosts[host].is_interactive);
+        if program.role == Role::Check && !launch.is_interactive {
             launch.stdin.clone_from(&self.client_output);
         }
         launch.command.extend(self.hosts[host].extra_args.iter().cloned());
@@ -64,6 +67,14 @@ impl World<'_> {
         if let Err(why) = self.backend.start(host, launch) {
             self.halt(Halt::error(format!("failed to start {}: {why:#}", system.name(host))));
         }
+    }
+
+    /// The words of a host's command, with its placeholders filled in.
+    pub(crate) fn arguments(&self, host: HostId) -> Vec<OsString> {
+        let (system, installed) = (self.system, self.settings.installed);
+        let key = key(self.settings.seed, host);
+        let launcher = Launcher { system, installed, backend: self.backend, host, key };
+        launcher.launch_version(0, 1).command
     }
 
     pub(crate) fn terminate(&mut self, host: HostId) {

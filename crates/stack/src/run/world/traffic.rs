@@ -72,11 +72,18 @@ impl World<'_> {
         if let (Packet::Data(bytes), Role::Client) = (&packet, self.system.role(host)) {
             self.observed.on_sent(&mut self.record, id, bytes, &calls);
         }
+        if let (Packet::Data(bytes), Some(transcript)) = (&packet, &mut self.transcript)
+            && self.system.role(self.network.hosts(id)[Side::Caller]) == Role::Client
+        {
+            transcript.push(((id, side), bytes.clone()));
+        }
+        self.requests.on_sent(id, &calls);
         if self.network.is_severed(id) {
             self.record.log_dropped(host, calls);
             return Vec::new();
         }
-        let packet = InFlight { packet, calls: calls.clone(), waits_for_tick: is_client_request };
+        let waits_for_tick = is_client_request && !self.requests.has(id);
+        let packet = InFlight { packet, calls: calls.clone(), waits_for_tick };
         self.send((id, side.peer()), packet);
         calls
     }
@@ -125,7 +132,12 @@ impl World<'_> {
             }
             _ => {}
         }
-        self.backend.deliver(id, side, hosts[side], packet);
+        if side == Side::Caller && self.requests.has(id) {
+            self.backend.acknowledge(id, side, &packet);
+            self.requests.on_packet(id, &packet);
+        } else {
+            self.backend.deliver(id, side, hosts[side], packet);
+        }
         Some(calls)
     }
 

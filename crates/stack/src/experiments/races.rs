@@ -1,0 +1,106 @@
+//! Looks for races after the fault-free run, and gives each one a run of its own.
+
+use std::collections::BTreeSet;
+
+use splitbrain_check::show::visible::listed;
+
+use super::Lab;
+use crate::check::{CHECK, Failure, series};
+use crate::fault::{Probe, Recipe};
+use crate::pair::RaceRun;
+use crate::races::explain::situation;
+use crate::races::observed::Traffic;
+use crate::races::points::is_write;
+use crate::races::trial::Trials;
+use crate::record::Call;
+use crate::run::{Experiment, Halt, RunResult};
+use crate::time::MS;
+
+/// The control run is longer, because requests that take turns are slower.
+const CONTROL_LENGTH: u64 = 3;
+const NAMES_MAX: usize = 4;
+
+/// A copy of the fault-free run for each race that happened in it.
+pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>, Halt> {
+    let traffic = Traffic::new(lab.system, &first.record);
+    let symptoms = traffic.symptoms();
+    if symptoms.is_empty() {
+        return Ok(Vec::new());
+    }
+    let control_ms = Some(CONTROL_LENGTH * lab.system.time / MS);
+    let recipe = Recipe {
+        races: RaceRun::TakesTurns,
+        control_ms,
+        probe: Probe::Learn,
+        ..first.recipe.clone()
+    };
+    let control = (lab.execute)(&recipe, Experiment::None)?;
+    let (serial, mut seen) = (Traffic::new(lab.system, &control.record), BTreeSet::new());
+    let snapshots = first.snapshots.last().zip(control.snapshots.get(1)).map(Into::into);
+    let failures = symptoms.iter().filter_map(|it| traffic.confirm(it, &serial, snapshots));
+    let with_failure = |failure: Failure| {
+        let recipe = Recipe { races: RaceRun::Observed, ..first.recipe.clone() };
+        RunResult { recipe, failure: Some(failure), ..first.clone() }
+    };
+    Ok(failures
+        .filter(|it| seen.insert(it.race_at().map(String::from)))
+        .map(with_failure)
+        .collect())
+}
+
+/// Runs the trials of all pairs, unless no client of the fault-free run speaks HTTP to a service.
+pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
+    let system = lab.system;
+    let requests = series::requests(system, &first.record).filter(|it| it.has_succeeded());
+    let is_pairable = |it: &&Call| it.is_http1() && system.program(it.to).is_service();
+    let (pairable, others): (Vec<_>, Vec<_>) = requests.partition(is_pairable);
+    let mut trials = Trials::default();
+    if !pairable.is_empty() {
+        let recipe = Recipe { races: RaceRun::AllPairs, ..first.recipe.without_faults() };
+        let result = (lab.execute)(&recipe, Experiment::None)?;
+        trials = result.trials;
+        let gaps = std::mem::take(&mut trials.not_tested).into_iter();
+        trials.not_tested.extend(gaps.map(|mut text| {
+            result.record.secrets.hide(&mut text);
+            text
+        }));
+    }
+    let writes = pairable.iter().filter(|it| is_write(it)).map(|it| it.kind.signature.to_string());
+    let missed = BTreeSet::from_iter(writes.filter(|it| !trials.repeated.contains(it)));
+    let clients = others.iter().filter(|it| is_write(it)).map(|it| it.kind.link(system));
+    for (names, why) in [
+        (missed, "could not be repeated for a new user"),
+        (clients.collect(), "is not HTTP/1 traffic to a service"),
+    ] {
+        let more = (names.len() > NAMES_MAX).then(|| "others".into());
+        let names = listed(&Vec::from_iter(names.into_iter().take(NAMES_MAX).chain(more)));
+        trials
+            .not_tested
+            .extend((!names.is_empty()).then(|| format!("races of {names}, which {why}")));
+    }
+    Ok(trials)
+}
+
+/// Repeats each suspect on a freshly started system. `on_found` gets the runs that fail again.
+pub(crate) fn reproduce(
+    lab: Lab<'_>,
+    first: &RunResult,
+    trials: &mut Trials,
+    on_found: &mut dyn FnMut(RunResult),
+) -> Result<(), Halt> {
+    for (suspect, id) in std::mem::take(&mut trials.suspects) {
+        let doubt = format!(
+            "the result differed {}, but not in a fresh run",
+            situation(&suspect.pair, &suspect.requests)
+        );
+        let recipe =
+            Recipe { races: RaceRun::OnePair(suspect.into()), ..first.recipe.without_faults() };
+        let result = (lab.execute)(&recipe, Experiment::None)?;
+        if result.failure.is_some() {
+            on_found(result);
+        } else if id != CHECK {
+            trials.notes.insert(doubt);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,110 @@
+//! The two sides of a race trial, as a recipe stores them.
+
+use serde::{Deserialize, Serialize};
+
+/// What a fault-free run does to find races.
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum RaceRun {
+    #[default]
+    None,
+    /// An ordinary run, which is then compared with one that `TakesTurns`.
+    Observed,
+    /// The clients run as usual, but the services get one request at a time.
+    TakesTurns,
+    /// Trials of every pair take the place of the clients.
+    AllPairs,
+    OnePair(Box<Suspect>),
+}
+
+/// A pair whose overlap made a difference.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Suspect {
+    pub(crate) pair: Pair,
+    /// The names of its requests, which reveal whether the client has changed since.
+    pub(crate) requests: [String; 2],
+    /// The position of the schedule to try first.
+    pub(crate) schedule: usize,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Pair {
+    pub(crate) kind: PairKind,
+    /// The positions of A and B among the steps of all clients.
+    pub(crate) steps: [usize; 2],
+    pub(crate) start: Start,
+}
+
+/// What B is. Pairs are tried in this order.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum PairKind {
+    /// A and B are the same timer on two instances, which both find the request's work.
+    Timers,
+    Background,
+    Twice,
+    /// A webhook, which arrives as soon as A has called the provider.
+    Callback,
+    /// A request from another user, with that user's own IDs.
+    Users,
+    /// A later request from the same user.
+    Neighbour,
+    /// The same request with another value in this field.
+    Varied(String),
+    /// Another user's request, with the list in this field reversed.
+    Reversed(String),
+    /// The same request with another user's login, but with A's IDs.
+    SameObject,
+    /// A later request, which the replicas are not ready for.
+    Lag,
+    /// A second delivery of the same webhook.
+    Redelivery,
+    /// The retry after A has lost a connection.
+    Retry,
+}
+
+/// The data that a trial starts from.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Start {
+    /// Whatever earlier trials have left.
+    Current,
+    /// The rows from the setup.
+    Initial,
+    /// The request has already been sent this often, and will be accepted only once more.
+    Repeated(u64),
+    /// The rows from the setup, with a counter that has room for one more change.
+    LastOne(Counter),
+}
+
+/// A column that a request changes by a fixed amount, towards zero or towards a `limit` column.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Counter {
+    pub(crate) table: String,
+    pub(crate) column: String,
+    /// In millionths.
+    pub(crate) change: i64,
+    pub(crate) limit: Option<String>,
+}
+
+impl RaceRun {
+    pub(crate) const fn has_trials(&self) -> bool {
+        matches!(self, Self::AllPairs | Self::OnePair(_))
+    }
+}
+
+impl PairKind {
+    pub(crate) const fn has_two_users(&self) -> bool {
+        matches!(self, Self::Users | Self::Reversed(_) | Self::SameObject)
+    }
+
+    /// Whether B is made up, so that the service may well reject it.
+    pub(crate) const fn is_guess(&self) -> bool {
+        matches!(self, Self::Varied(_) | Self::Reversed(_) | Self::SameObject)
+    }
+
+    /// Whether either request could come first.
+    pub(crate) const fn has_two_orders(&self) -> bool {
+        self.is_guess() || matches!(self, Self::Twice | Self::Users | Self::Neighbour)
+    }
+}

@@ -1,0 +1,91 @@
+//! The part of a test that looks for races, and decides which of them fail it.
+
+use super::{Pipeline, Progress, Results};
+use crate::check::Failure;
+use crate::experiments::{Lab, races};
+use crate::fault::Recipe;
+use crate::findings::{Group, accepted_at};
+use crate::options::Races;
+use crate::report::{Example, Size};
+use crate::run::{Halt, Mode, RunResult};
+
+impl<'s> Pipeline<'_, 's> {
+    /// `first` is the fault-free run. Returns whether to continue.
+    pub(super) fn find_races(
+        &self,
+        first: &RunResult,
+        results: &mut Results<'s>,
+    ) -> Result<bool, Halt> {
+        if self.options.races == Races::Off {
+            return Ok(true);
+        }
+        let observed = self.in_lab(Mode::default(), |lab| races::observed(lab, first))?;
+        let (mut found, mut outcome) = (Vec::new(), Ok(()));
+        let mut add = |result: RunResult, is_observed: bool| {
+            let key = |it: &RunResult| {
+                it.failure.as_ref().map(|it| (it.kind(self.system), it.race_at().map(String::from)))
+            };
+            let is_same = |it: &RunResult| {
+                key(it) == key(&result)
+                    && (is_observed || result.failure.iter().any(|it| it.check.is_some()))
+            };
+            if let Some(failure) = result.failure.as_ref().filter(|_| !found.iter().any(is_same)) {
+                if accepted_at(self.system, &failure.kind(self.system), failure.race_at()).is_none()
+                {
+                    (self.progress)(Progress::Found {
+                        id: failure.id(),
+                        seed: 0,
+                        message: &result.redacted_message(),
+                    });
+                }
+                found.push(result);
+            }
+        };
+        if self.options.has_race_trials() && !results.summary.should_stop() {
+            (self.progress)(Progress::Races);
+            let execute =
+                &|it: &Recipe, _| (self.execute)(it, Mode::default(), self.is_out_of_time);
+            let mut trials =
+                races::explore(Lab { system: self.system, is_real: false, execute }, first)?;
+            outcome = self.in_lab(Mode::default(), |lab| {
+                races::reproduce(lab, first, &mut trials, &mut |it| add(it, false))
+            });
+            results.summary.trials = Some(trials);
+        }
+        observed.into_iter().for_each(|it| add(it, true));
+        found.sort_by_key(|it| it.failure.as_ref().is_some_and(Failure::is_race_in_data));
+        found.into_iter().for_each(|it| self.add_race(it, results));
+        outcome.map(|()| results.examples.is_empty() || self.options.keep_going)
+    }
+
+    fn add_race(&self, result: RunResult, results: &mut Results<'s>) {
+        let Some(failure) = &result.failure else { return };
+        let (system, kind) = (self.system, failure.kind(self.system));
+        let accepted = accepted_at(system, &kind, failure.race_at());
+        let is_shown_in_full =
+            failure.fails_test(system) && (results.examples.is_empty() || self.options.keep_going);
+        if accepted.is_none() && !is_shown_in_full {
+            return results.races.push(result);
+        }
+        let (request, message) = (failure.race_at().map(String::from), result.redacted_message());
+        let causes = vec![Vec::new()];
+        results.findings.groups.push(Group {
+            kind,
+            causes,
+            request,
+            accepted,
+            seed: 0,
+            message,
+            run: None,
+        });
+        if accepted.is_none() {
+            let original_size = Size::of(system, &result);
+            results.examples.push(Example {
+                result,
+                original_size,
+                differs: false,
+                others: Vec::new(),
+            });
+        }
+    }
+}

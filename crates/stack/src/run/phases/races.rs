@@ -1,0 +1,202 @@
+//! Runs race trials in place of the clients. The crate's `races` module explains the terms.
+//!
+//! `database` and `activity` watch the system, and `driver` acts as its users. `survey` learns what
+//! each step does, `schedules` runs one trial, and `pairs` decides which trials a pair needs.
+
+mod activity;
+mod checks;
+mod database;
+mod driver;
+mod pairs;
+mod schedules;
+mod survey;
+
+use std::collections::{BTreeSet, VecDeque};
+
+use driver::Driver;
+use pairs::{Found, PairTest};
+use splitbrain_check::show::visible::{listed, plural};
+
+use crate::check::CHECK;
+use crate::check::race::RACE_ERROR;
+use crate::config::Role;
+use crate::ids::CallId;
+use crate::pair::{Pair, PairKind, RaceRun, Start, Suspect};
+use crate::races::trial::{A, Trials};
+use crate::races::{explain, plan};
+use crate::run::coordinator::Run;
+use crate::run::result::Halt;
+
+/// How many schedules each pair gets before any pair gets more.
+const FIRST_ROUND: usize = 4;
+/// Each suspect costs another run.
+const SUSPECTS_MAX: usize = 8;
+
+pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
+    let (recipe, mut driver) = (run.recipe, Driver::new(run));
+    let outcome = survey::survey(&mut driver).and_then(|()| match &recipe.races {
+        RaceRun::OnePair(suspect) => reproduce(&mut driver, suspect),
+        _ => Explorer::default().explore(&mut driver),
+    });
+    let why = match outcome {
+        Ok(()) => return Ok(driver.totals),
+        Err(Halt::Cancelled) if recipe.races != RaceRun::AllPairs => return Err(Halt::Cancelled),
+        Err(Halt::Cancelled) => "the time ran out".into(),
+        Err(Halt::Error(why, _)) => why,
+        Err(Halt::Failed(failure)) => failure.finding.sentence,
+    };
+    driver.totals.is_inconclusive = true;
+    driver.totals.not_tested.insert(format!("further races, because {why}"));
+    Ok(driver.totals)
+}
+
+/// Tries every schedule of one pair, and keeps only the failing trial in the log.
+fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt> {
+    let Suspect { pair, requests, schedule } = suspect;
+    if driver.names(pair) != *requests {
+        return Ok(());
+    }
+    let Some(mut test) = PairTest::new(driver, pair)? else { return Ok(()) };
+    driver.totals.pairs += 1;
+    test.start_with(*schedule);
+    let Some((Found { trial, difference, .. }, check)) = test.run_with_checks(driver)? else {
+        return Ok(());
+    };
+    let (system, record) = (driver.run.system, &mut driver.run.world.record);
+    let mut failure = explain::failure(record, pair, requests, &trial, &difference);
+    if let Some(check) = check {
+        let (situation, race) = (explain::situation(pair, requests), failure.race);
+        failure = check;
+        failure.finding.sentence =
+            format!("{situation}, a check fails. {}", failure.finding.sentence);
+        failure.race = race;
+    }
+    record.seal(system);
+    record.entries = record.entries[trial.entries].into();
+    record.entries.retain(|it| system.role(it.host) != Role::Check);
+    let is_own = |call: CallId| system.role(record.calls[call].from) == Role::Check;
+    record.entries.retain(|it| !it.kind.call().is_some_and(is_own));
+    record.begin = record.entries.first().map_or(record.begin, |it| it.at);
+    record.operations.clear();
+    driver.run.checks.failures.push(failure);
+    Ok(())
+}
+
+#[derive(Default)]
+struct Explorer {
+    queue: VecDeque<Pair>,
+    started: Vec<Pair>,
+    unfinished: VecDeque<PairTest>,
+    /// The step and the subjects of each suspect. Many pairs run into the same bug.
+    known: Vec<(usize, BTreeSet<String>)>,
+}
+
+impl Explorer {
+    fn explore(mut self, driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+        self.queue = plan::pairs(driver.run.system, &driver.steps).into();
+        while driver.has_budget() && driver.totals.suspects.len() < SUSPECTS_MAX {
+            // A lost connection may break a service for good, so the retries come last.
+            let is_due = |it: &mut Pair| it.kind != PairKind::Retry || self.unfinished.is_empty();
+            if let Some(pair) = self.queue.pop_front_if(is_due) {
+                self.start(driver, &pair)?;
+            } else if let Some(test) = self.unfinished.pop_front() {
+                self.resume(driver, test)?;
+            } else {
+                break;
+            }
+        }
+        let left = self.queue.iter().chain(self.unfinished.iter().map(|it| &it.pair));
+        let count = left.filter(|it| !is_settled(driver, it)).count() as u64;
+        let remedy = if driver.has_budget() {
+            "fix or ignore the races above"
+        } else {
+            "raise max-requests under [races]"
+        };
+        let gap = format!("some or all overlaps of {}; {remedy}", plural(count, "pair"));
+        driver.totals.not_tested.extend((count > 0).then_some(gap));
+        let waiting = driver.overlapped.iter().filter(|it| !it.1);
+        let waiting = Vec::from_iter(waiting.map(|it| &driver.run.system.programs[*it.0].name));
+        let gap = format!(
+            "races in {}, where the second request always waited for the first. If you deploy several workers, set copies = 2",
+            listed(&waiting)
+        );
+        driver.totals.not_tested.extend((!waiting.is_empty()).then_some(gap));
+        let has_writes = driver.steps.iter().any(|it| it.writes || !it.has_succeeded);
+        driver.totals.is_inconclusive = has_writes && driver.totals.schedules == 0;
+        Ok(())
+    }
+
+    fn start(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<(), Halt> {
+        if self.started.contains(pair) || is_settled(driver, pair) {
+            return Ok(());
+        }
+        self.started.push(pair.clone());
+        let Some(test) = PairTest::new(driver, pair)? else {
+            self.retry_from_setup(driver, pair);
+            return Ok(());
+        };
+        driver.totals.pairs += 1;
+        for start in test.scarce_starts(driver)? {
+            let is_same = |it: &Pair| it.steps == pair.steps && it.start == start;
+            if !self.started.iter().chain(&self.queue).any(is_same) {
+                let position =
+                    self.queue.iter().take_while(|it| it.kind != PairKind::Retry).count();
+                self.queue.insert(position, Pair { start, ..pair.clone() });
+            }
+        }
+        self.resume(driver, test)
+    }
+
+    fn resume(&mut self, driver: &mut Driver<'_, '_>, mut test: PairTest) -> Result<(), Halt> {
+        if is_settled(driver, &test.pair) {
+            return Ok(());
+        }
+        let (found, has_broken_check) = test.run(driver, FIRST_ROUND)?;
+        let (pair, requests) = (test.pair.clone(), driver.names(&test.pair));
+        if let Some(Found { schedule, trial, difference }) = found {
+            let conflict = explain::conflict(&driver.run.world.record, &trial);
+            let subjects = match conflict {
+                Some(call) if difference.id == RACE_ERROR => {
+                    [call.kind.signature.to_string()].into()
+                }
+                _ if difference.id == RACE_ERROR => [RACE_ERROR.into()].into(),
+                _ => BTreeSet::from_iter(difference.subjects.into_iter().map(|it| it.1)),
+            };
+            let is_known = |(step, known): &(_, BTreeSet<_>)| {
+                pair.steps.contains(step) && !known.is_disjoint(&subjects)
+            };
+            if has_broken_check || !self.known.iter().any(is_known) {
+                self.known.push((pair.steps[A], subjects));
+                driver.totals.suspects.retain(|it| it.0.pair != pair);
+                driver.totals.suspects.push((Suspect { pair, requests, schedule }, difference.id));
+            }
+        } else if has_broken_check {
+            driver.totals.suspects.push((Suspect { pair, requests, schedule: 0 }, CHECK));
+            return Ok(());
+        }
+        if test.is_spoiled {
+            self.retry_from_setup(driver, &test.pair);
+        } else if !test.is_finished() {
+            self.unfinished.push_back(test);
+        }
+        Ok(())
+    }
+
+    /// Earlier trials may have used up the stock, or a race may have damaged a shared row.
+    fn retry_from_setup(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair) {
+        if pair.start == Start::Current {
+            self.queue.push_front(Pair { start: Start::Initial, ..pair.clone() });
+        } else if pair.start == Start::Initial && !pair.kind.is_guess() {
+            let name = &driver.steps[pair.steps[A]].name;
+            driver
+                .totals
+                .not_tested
+                .insert(format!("some races of {name}, which stopped succeeding"));
+        }
+    }
+}
+
+/// Whether these requests are already known to get an error, which is the strongest finding.
+fn is_settled(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
+    driver.totals.suspects.iter().any(|(it, id)| it.pair.steps == pair.steps && *id == RACE_ERROR)
+}

@@ -1,0 +1,456 @@
+//! Runs one trial: the steps that lead up to a pair, the pair itself, and the later reads.
+
+use std::collections::BTreeSet;
+
+use super::activity::{BRIEF, LONG_WAIT, service_calls};
+use super::driver::{Driver, User};
+use crate::config::Request;
+use crate::ids::{ConnectionId, FaultId, HostId, Side};
+use crate::pair::{Pair, PairKind, Start};
+use crate::races::facts::{Fact, FactKind, Ids};
+use crate::races::points::Point;
+use crate::races::tables::Lines;
+use crate::races::trial::{A, B, Schedule, Trial};
+use crate::races::vary::varied;
+use crate::record::{CallKind, EntryKind, TrialEvent};
+use crate::run::components::{Action, Trap};
+use crate::run::coordinator::Run;
+use crate::run::result::Halt;
+use crate::run::world::Impairment;
+use crate::time::{MS, SECOND};
+
+/// A hold has to stay far below a service's timeouts. Only a slow worker needs the longer one.
+const HOLD_MAX: u64 = 200 * MS;
+const WORKER_HOLD_MAX: u64 = 6 * SECOND;
+pub(super) const OVER_A_SECOND: u64 = 1_100 * MS;
+/// How many of the list's reads follow a pair. Pages are expensive and reveal little.
+const JSON_READS_MAX: usize = 3;
+const PAGE_READS_MAX: usize = 1;
+pub(super) const REPEATS_MAX: u64 = 12;
+
+pub(super) struct TrialRun<'d, 'r, 'a> {
+    driver: &'d mut Driver<'r, 'a>,
+    pair: &'d Pair,
+    users: [User; 2],
+    requests: [Request; 2],
+    before: Vec<Lines>,
+    first_call: usize,
+    pub(super) trial: Trial,
+}
+
+fn has_response(run: &Run<'_>, id: Option<ConnectionId>) -> bool {
+    id.is_none_or(|it| run.world.requests.get(it).response.is_some())
+}
+
+fn trap(point: &Point, caller: Option<HostId>, action: Action) -> Trap {
+    Trap { kind: Some(point.kind.clone()), caller, sender: point.sender, skip: point.skip, action }
+}
+
+fn gate(kind: Option<CallKind>, caller: Option<HostId>) -> Trap {
+    Trap { kind, caller, sender: Side::Caller, skip: 0, action: Action::HoldAll }
+}
+
+impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
+    /// Brings new users to the point at which they send the pair.
+    pub(super) fn new(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair) -> Result<Self, Halt> {
+        driver
+            .run
+            .until(driver.run.system.recovery, |run| run.world.unready_machine().is_none())?;
+        (driver.ids, driver.run.webhooks.kept) = (Ids::default(), Some(Vec::new()));
+        let is_scarce = matches!(pair.start, Start::LastOne(_));
+        if std::mem::replace(&mut driver.database.is_exhausted, is_scarce)
+            || is_scarce
+            || pair.start == Start::Initial
+        {
+            driver.database.restore(driver.run)?;
+            driver.settle(&[])?;
+        }
+        let mut first = driver.new_user(driver.steps[pair.steps[A]].client, A);
+        driver.send_steps(&mut first, |at, _| at < pair.steps[A])?;
+        let mut second = first.clone();
+        second.side = B;
+        if pair.kind.has_two_users() {
+            let joins = pair.kind == PairKind::SameObject;
+            second = driver.new_user(driver.steps[pair.steps[B]].client, B);
+            driver.send_steps(&mut second, |at, step| {
+                at < pair.steps[B] && (!joins || step.request.is_once)
+            })?;
+            if joins {
+                second.join(&first, &driver.steps);
+            }
+        }
+        let requests = pair.steps.map(|it| driver.steps[it].request.clone());
+        let (before, first_call, trial) = Default::default();
+        let mut run =
+            Self { driver, pair, users: [first, second], requests, before, first_call, trial };
+        run.requests[B] = run.variant(B, 1);
+        Ok(run)
+    }
+
+    /// Sends A up to this many times. Returns how many were accepted, if one was then rejected.
+    pub(super) fn repeat(&mut self, times: u64) -> Result<Option<u64>, Halt> {
+        for done in 0..times.min(REPEATS_MAX) {
+            let request = self.variant(A, done + 2);
+            let result = self.driver.send(&mut self.users[A], self.pair.steps[A], &request)?;
+            if result.is_none_or(|it| !it.0.is_success()) {
+                return Ok(Some(done));
+            }
+        }
+        Ok(None)
+    }
+
+    pub(super) fn run(mut self, schedule: &Schedule) -> Result<Self, Halt> {
+        match &self.pair.start {
+            Start::Repeated(times) => _ = self.repeat(*times)?,
+            Start::LastOne(counter)
+                if !self.driver.database.exhaust(self.driver.run, counter)? =>
+            {
+                return Ok(self);
+            }
+            _ => {}
+        }
+        self.before = self.driver.database.snapshot(self.driver.run, false)?;
+        let record = &self.driver.run.world.record;
+        (self.first_call, self.trial.entries.start) = (record.calls.len(), record.entries.len());
+        self.follow(schedule)?;
+        self.release();
+        self.driver.settle(&self.pair.steps)?;
+        self.attribute_calls();
+        self.trial.facts.extend(self.driver.facts(&self.before, self.first_call, false)?);
+        self.read()?;
+        self.trial.entries.end = self.driver.run.world.record.entries.len();
+        Ok(self)
+    }
+
+    /// The same trial once late work and retries have had their chance.
+    pub(super) fn much_later(&mut self) -> Result<Trial, Halt> {
+        let has_background =
+            self.pair.steps.iter().any(|it| self.driver.steps[*it].background.is_some());
+        let was_rejected = self.pair.kind == PairKind::Retry && !self.trial.has_succeeded(B);
+        let wait =
+            if has_background || was_rejected { LONG_WAIT } else { self.driver.run.system.settle };
+        self.driver.activity.settle(self.driver.run, wait)?;
+        if was_rejected {
+            self.send(B)?;
+        }
+        let mut trial = self.trial.clone();
+        trial.facts.retain(|it| it.subject.0 == FactKind::Read && !has_background);
+        trial.facts.extend(self.driver.facts(&self.before, self.first_call, true)?);
+        if has_background {
+            self.trial.facts.clear();
+            self.read()?;
+            trial.facts.append(&mut self.trial.facts);
+        }
+        Ok(trial)
+    }
+
+    fn follow(&mut self, schedule: &Schedule) -> Result<(), Halt> {
+        match *schedule {
+            Schedule::Serial(first) | Schedule::Spaced(first) => {
+                self.send(first)?;
+                self.driver.run.advance(if *schedule == Schedule::Spaced(first) {
+                    OVER_A_SECOND
+                } else {
+                    0
+                })?;
+                self.hand_over();
+                self.send(1 - first)
+            }
+            Schedule::Only(sides) => {
+                [A, B].into_iter().filter(|it| sides[*it]).try_for_each(|it| self.send(it))
+            }
+            Schedule::WorkersWait => self.make_workers_wait(),
+            Schedule::Held(side, ref point) => self.hold(side, point),
+            Schedule::Slow(side, ref point) => {
+                let first = self.start_until_caught(side, point, Action::HoldOne)?;
+                self.driver
+                    .run
+                    .advance(self.patience(1 - side) + self.work_time(1 - side, HOLD_MAX))?;
+                self.release();
+                self.finish(side, first)?;
+                self.driver.settle(&self.pair.steps)?;
+                self.send(1 - side)
+            }
+            Schedule::Together => [A, B]
+                .map(|it| (it, self.start(it)))
+                .into_iter()
+                .try_for_each(|(side, id)| self.finish(side, id)),
+            Schedule::Ticks(ref point) => self.run_timers(point.as_ref()),
+            Schedule::Lagging => self.lag(),
+            Schedule::Redelivered(offset) => {
+                let (own, split) = (self.pair.steps[A], offset.unwrap_or(1));
+                self.send(A)?;
+                self.driver.send_steps(&mut self.users[A], |at, _| at > own && at - own < split)?;
+                offset.map_or(Ok(()), |_| self.send(B))?;
+                self.driver.send_steps(&mut self.users[A], |at, _| at > own && at - own >= split)
+            }
+            Schedule::Cut(ref point) => self.cut(point),
+        }
+    }
+
+    fn hold(&mut self, side: usize, point: &Point) -> Result<(), Halt> {
+        let (other, kind) = (1 - side, &self.pair.kind);
+        let (first, mut second) = (self.start_until_caught(side, point, Action::HoldOne)?, None);
+        if *kind == PairKind::Background {
+            self.driver.run.advance(self.work_time(side, WORKER_HOLD_MAX))?;
+        } else {
+            if *kind == PairKind::Callback {
+                self.take_stub_values();
+            }
+            let position = self.driver.run.world.record.calls.len();
+            second = self.start(other);
+            // If it doesn't respond in its usual time, it is waiting for a lock.
+            let has_responded =
+                self.driver.run.until(self.patience(other), |run| has_response(run, second))?;
+            let has_worked =
+                service_calls(self.driver.run, position).any(|it| it.1.parent.is_some());
+            if let Some(id) = second
+                .filter(|_| self.trial.held.is_some() && !has_response(self.driver.run, first))
+            {
+                let server = self.driver.run.world.network.hosts(id)[Side::Callee];
+                *self
+                    .driver
+                    .overlapped
+                    .entry(self.driver.run.system.hosts[server].program)
+                    .or_default() |= has_responded || has_worked;
+            }
+            self.driver.run.advance(self.work_time(other, HOLD_MAX))?;
+        }
+        self.release();
+        self.finish(side, first)?;
+        self.finish(other, second)?;
+        // A provider retries until its webhook is accepted.
+        if *kind == PairKind::Callback && !self.trial.has_succeeded(B) {
+            self.driver.settle(&self.pair.steps)?;
+            self.hand_over();
+            self.send(B)?;
+        }
+        Ok(())
+    }
+
+    fn make_workers_wait(&mut self) -> Result<(), Halt> {
+        let system = self.driver.run.system;
+        let workers = system
+            .programs
+            .iter()
+            .filter(|it| it.is_service() && !it.listens)
+            .flat_map(|it| &it.hosts);
+        self.driver.run.holds.traps.extend(workers.map(|it| gate(None, Some(*it))));
+        let id = self.start(A);
+        self.driver.run.until(self.patience(A), |run| has_response(run, id))?;
+        self.release();
+        self.finish(A, id)
+    }
+
+    /// Catches every instance at the start of its tick, and then lets them go one by one.
+    fn run_timers(&mut self, point: Option<&Point>) -> Result<(), Halt> {
+        let Some(work) = self.driver.steps[self.pair.steps[A]].background.clone() else {
+            return Ok(());
+        };
+        let Some(hosts) =
+            work.poll.as_ref().map(|it| &self.driver.run.system.programs[it.from].hosts)
+        else {
+            return Ok(());
+        };
+        let id = self.start(A);
+        self.finish(A, id)?;
+        let (Driver { run, activity, .. }, pause) = (&mut *self.driver, work.pause.min(SECOND));
+        let held_by = |run: &Run<'_>, host| {
+            Vec::from_iter(
+                run.holds
+                    .held
+                    .iter()
+                    .copied()
+                    .filter(|it| run.world.record.calls[it.0].from == host),
+            )
+        };
+        let end = run.world.after(work.quiet);
+        while run.world.now() < end {
+            run.holds.traps = vec![gate(work.poll.clone(), None)];
+            run.until(work.quiet, |run| hosts.iter().all(|it| !held_by(run, *it).is_empty()))?;
+            run.holds.traps.splice(0..0, point.map(|it| trap(it, Some(hosts[0]), Action::HoldOne)));
+            for &host in hosts.iter().chain(point.map(|_| &hosts[0])) {
+                let held = held_by(run, host);
+                run.holds.release(&mut run.world, &held);
+                activity.settle(run, pause)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn lag(&mut self) -> Result<(), Halt> {
+        let (system, world) = (self.driver.run.system, &mut self.driver.run.world);
+        let replicas = system.replication.replicas.iter().filter(|it| !it.is_synchronous);
+        let links =
+            BTreeSet::from_iter(replicas.map(|it| [system.programs[it.primary].hosts[0], it.host]));
+        links.iter().for_each(|it| world.record.log(it[1], EntryKind::Trial(TrialEvent::Lag)));
+        world.network.impair(FaultId(0), links, Impairment::Partition);
+        for side in [A, B] {
+            let id = self.start(side);
+            // A service that waits for its replica is correct.
+            if !self.driver.run.until(self.patience(side), |run| has_response(run, id))? {
+                self.driver.run.world.network.heal(FaultId(0));
+            }
+            self.finish(side, id)?;
+            self.driver.run.advance(self.work_time(side, WORKER_HOLD_MAX))?;
+            if side == A {
+                self.hand_over();
+            }
+        }
+        self.driver.run.world.network.heal(FaultId(0));
+        Ok(())
+    }
+
+    fn cut(&mut self, point: &Point) -> Result<(), Halt> {
+        let id = self.start_until_caught(A, point, Action::Cut)?;
+        self.release();
+        self.finish(A, id)?;
+        for previous in [A, B, B] {
+            if self.trial.replies[previous]
+                .as_ref()
+                .is_some_and(|it| !(200..500).contains(&it.status))
+            {
+                self.driver.run.advance(HOLD_MAX)?;
+                self.driver.run.until(LONG_WAIT, |run| run.world.unready_machine().is_none())?;
+                self.send(B)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn start_until_caught(
+        &mut self,
+        side: usize,
+        point: &Point,
+        action: Action,
+    ) -> Result<Option<ConnectionId>, Halt> {
+        self.driver.run.holds.traps.push(trap(point, None, action));
+        let (id, work_time) = (self.start(side), self.work_time(side, u64::MAX));
+        let run = &mut *self.driver.run;
+        run.until(run.system.recovery, |run| !run.holds.held.is_empty() || has_response(run, id))?;
+        run.until(work_time, |run| !run.holds.held.is_empty())?;
+        run.holds.traps.clear();
+        self.trial.held = run.holds.held.first().map(|it| (side, it.0, run.world.now()..u64::MAX));
+        Ok(id)
+    }
+
+    fn release(&mut self) {
+        let run = &mut *self.driver.run;
+        run.holds.clear(&mut run.world);
+        self.trial.held.iter_mut().for_each(|it| it.2.end = it.2.end.min(run.world.now()));
+    }
+
+    /// Gives B what A has received, if B is meant to follow A.
+    fn hand_over(&mut self) {
+        if matches!(self.pair.kind, PairKind::Callback | PairKind::Lag) {
+            self.driver.collect_webhooks(&mut self.users[A]);
+            self.users[B] = self.users[A].clone();
+            self.users[B].side = B;
+        }
+    }
+
+    /// Gives B what a provider already knows, although A has not responded yet.
+    fn take_stub_values(&mut self) {
+        self.hand_over();
+        let Driver { run, steps, .. } = &*self.driver;
+        for body in service_calls(run, self.first_call).filter_map(|it| it.1.response_json()) {
+            for (name, pointer) in &steps[self.pair.steps[A]].from_stub {
+                self.users[B]
+                    .values
+                    .extend(body.pointer(pointer).map(|it| (name.clone(), it.clone())));
+            }
+        }
+    }
+
+    fn variant(&self, side: usize, nth: u64) -> Request {
+        match &self.pair.kind {
+            PairKind::Varied(field) | PairKind::Reversed(field) => {
+                varied(&self.requests[side], field, nth)
+            }
+            _ => self.requests[side].clone(),
+        }
+    }
+
+    fn patience(&self, side: usize) -> u64 {
+        self.driver.steps[self.pair.steps[side]].duration * 5 / 4 + BRIEF
+    }
+
+    fn work_time(&self, side: usize, limit: u64) -> u64 {
+        self.driver.steps[self.pair.steps[side]]
+            .background
+            .as_ref()
+            .map_or(0, |it| (it.quiet + it.pause).min(limit))
+    }
+
+    fn start(&mut self, side: usize) -> Option<ConnectionId> {
+        self.driver.start(&self.users[side], self.pair.steps[side], &self.requests[side])
+    }
+
+    fn finish(&mut self, side: usize, id: Option<ConnectionId>) -> Result<(), Halt> {
+        let (Some(id), position) = (id, self.pair.steps[side]) else { return Ok(()) };
+        let (reply, response) = self.driver.finish(&mut self.users[side], position, id)?;
+        let Driver { run, steps, ids, .. } = &*self.driver;
+        let step = &steps[position];
+        if (&self.pair.kind, side) == (&PairKind::Lag, B)
+            && !step.writes
+            && !run.system.races.ignores(&step.name)
+        {
+            self.trial.facts.push(Fact::read(&step.name, &response, ids));
+        }
+        self.trial.requests.extend(reply.call.map(|it| (it, side)));
+        self.trial.replies[side] = Some(reply);
+        Ok(())
+    }
+
+    fn send(&mut self, side: usize) -> Result<(), Halt> {
+        let id = self.start(side);
+        self.finish(side, id)?;
+        self.driver.settle(&self.pair.steps[side..=side])
+    }
+
+    fn attribute_calls(&mut self) {
+        let Driver { run, activity, .. } = &*self.driver;
+        for (id, call) in service_calls(run, self.first_call) {
+            let side = self.trial.side_of(&run.world.record, id);
+            let instance =
+                run.system.program(call.from).hosts.iter().position(|it| *it == call.from);
+            match self.pair.kind {
+                _ if !activity.is_work(call) && (call.parent.is_none() || side.is_none()) => {}
+                PairKind::Timers if side.is_some() => {}
+                PairKind::Timers => self.trial.calls.push((id, instance.filter(|it| *it <= B))),
+                _ => self.trial.calls.push((id, side)),
+            }
+        }
+        self.trial.requests.retain(|_| self.pair.kind != PairKind::Timers);
+    }
+
+    /// Caches are judged only by what later reads return.
+    fn read(&mut self) -> Result<(), Halt> {
+        let sides = if self.pair.kind.has_two_users() { A..=B } else { A..=A };
+        for side in sides.filter(|_| self.pair.kind != PairKind::Retry) {
+            let (steps, own) = (&self.driver.steps, self.pair.steps[side]);
+            let reads = (own..steps.len()).chain(0..own).filter(|&it| {
+                steps[it].client == steps[own].client
+                    && self.pair.steps.iter().any(|other| steps[it].observes(&steps[*other]))
+                    && !self.driver.run.system.races.ignores(&steps[it].name)
+            });
+            let (json, pages): (Vec<_>, Vec<_>) = reads.partition(|it| steps[*it].returns_json);
+            for step in
+                json.into_iter().take(JSON_READS_MAX).chain(pages.into_iter().take(PAGE_READS_MAX))
+            {
+                let request = self.driver.steps[step].request.clone();
+                if let Some((reply, response)) =
+                    self.driver.send(&mut self.users[side], step, &request)?
+                {
+                    self.trial.facts.push(Fact::read(
+                        &self.driver.steps[step].name,
+                        &response,
+                        &self.driver.ids,
+                    ));
+                    self.trial.reads.insert((step, side), reply);
+                }
+            }
+        }
+        Ok(())
+    }
+}
