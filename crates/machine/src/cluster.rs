@@ -180,6 +180,7 @@ impl<W: Workload> Machines<W> {
                 };
                 acts.push(self.send(NodeId(to), segment));
             }
+            Effect::ThreadIo { .. } => {}
             Effect::Writes(writes) => acts.push(Act::Write { writes }),
             Effect::Sync(writes) => acts.push(Act::Sync { writes }),
             Effect::Ended(true, _) if !own.takes_requests => {}

@@ -156,6 +156,13 @@ pub enum Effect {
         to: u16,
         segment: Segment,
     },
+    /// A thread is reading from a connection that it serves, or writing to one that it opened.
+    ThreadIo {
+        thread: i32,
+        peer: u16,
+        number: u32,
+        is_client: bool,
+    },
     /// A program started listening on this port.
     Listens(u16),
     /// This many changes were made to the disk.

@@ -29,6 +29,8 @@ pub(crate) struct Behavior {
     pub(crate) tests_client_failures: bool,
     /// Whether a deploy step waits for every kind of call, and is compared with the fault-free run.
     pub(crate) deploy_awaits_calls: bool,
+    /// Whether a call belongs to the request that the same thread has read.
+    pub(crate) follows_threads: bool,
 }
 
 impl Recipe {
@@ -60,6 +62,7 @@ impl Behavior {
             redacts_variables_at_once: version >= 5,
             tests_client_failures: version >= 5,
             deploy_awaits_calls: version >= 5,
+            follows_threads: version >= 5,
         }
     }
 

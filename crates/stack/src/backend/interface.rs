@@ -121,6 +121,8 @@ pub(crate) enum Event {
         side: Side,
         kind: Packet,
     },
+    /// This thread is about to send a call on the connection, or to read one from it.
+    Thread(ConnectionId, Side, i32),
     Stdout(HostId, Vec<u8>),
     Stderr(HostId, Vec<u8>),
     Listening(HostId),

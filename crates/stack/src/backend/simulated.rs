@@ -198,6 +198,16 @@ impl<'a> Simulated<'a> {
             Effect::Stdout(bytes) => Event::Stdout(host, bytes),
             Effect::Stderr(bytes) => Event::Stderr(host, bytes),
             Effect::Segment { to, segment } => self.sent(host, to, segment)?,
+            Effect::ThreadIo { thread, peer, number, is_client } => {
+                let own = self.position(Target::Host(host));
+                let (caller, side) =
+                    if is_client { (own, Side::Caller) } else { (peer, Side::Callee) };
+                let connection = self
+                    .numbers
+                    .get(&(caller, number))
+                    .filter(|_| self.system.program(host).is_service());
+                Event::Thread(*connection?, side, thread)
+            }
             Effect::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
             Effect::Listens(port) => {
                 self.hosts[host].other_port.get_or_insert(port);

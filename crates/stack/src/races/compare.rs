@@ -49,8 +49,10 @@ impl References {
             .trials
             .iter()
             .filter(|it| self.is_serial(&it.0) || Some(&it.0) == accepted.as_ref());
-        let views = allowed.filter(|_| !is_void).map(|it| view(&it.1));
-        let serial = views.min_by_key(|it| distance(it, &actual))?;
+        let views = allowed.filter(|_| !is_void).map(|it| (self.is_serial(&it.0), view(&it.1)));
+        // Unless a reference matches, a complete serial run makes the clearest comparison.
+        let (_, serial) = views
+            .min_by_key(|(is_serial, it)| (*it != actual, !is_serial, distance(it, &actual)))?;
         let mut subjects = differing(&actual, &serial);
         if subjects.iter().any(|it| it.0 == FactKind::Inserted) {
             subjects.retain(|it| it.0 != FactKind::Duplicate);

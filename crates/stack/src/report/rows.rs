@@ -300,6 +300,15 @@ fn shorter(text: &str) -> Option<String> {
     (upper[..open].contains("INSERT INTO ") && open < values).then(|| format!("{head} {rest}"))
 }
 
+/// Keeps a statement's short condition, which usually says which row it is about.
+fn with_condition(text: &str, room: usize) -> Option<String> {
+    const CONDITION_MAX: usize = 20;
+    let start = text.to_ascii_lowercase().rfind(" where ")? + " where ".len();
+    let condition = Some(&text[start..]).filter(|it| width(it) <= CONDITION_MAX.min(room / 3))?;
+    (width(text) > room)
+        .then(|| format!("{} {condition}", shown(&text[..start], room - 1 - width(condition))))
+}
+
 /// Shortens a request, but keeps a final SQL clause that takes a lock or calls a function.
 fn truncated(text: &str, room: usize) -> String {
     const CLAUSES: [&str; 4] = [" for update", " for no key update", " for share", " returning "];
@@ -311,7 +320,7 @@ fn truncated(text: &str, room: usize) -> String {
             let tail = shown(&text[at + 1..], room - HEAD_MIN);
             format!("{} {tail}", shown(&text[..at], room - 1 - width(&tail)))
         }
-        _ => shown(text, room),
+        _ => with_condition(text, room).unwrap_or_else(|| shown(text, room)),
     }
 }
 

@@ -198,7 +198,8 @@ impl<'a> Screen<'a> {
         let others = self.verdict.also_failed.iter().map(|it| title(&it.kind(self.verdict.system)));
         let others = Some(Vec::from_iter(others)).filter(|it| !it.is_empty());
         footer.extend(others.iter().flat_map(|it| self.labelled("also found", &it.join(", "))));
-        footer.extend(self.warnings());
+        // A warning about the fault-free run would only repeat the race.
+        footer.extend(self.warnings().into_iter().filter(|_| failure.race.is_none()));
         footer.extend(self.next_steps(result, failure));
         let room = LINES.saturating_sub(3 + all.len() + footer.len()).max(TIMELINE_MIN);
         let rows = timeline(&Formatter::new(self.verdict.system, result), failure, room);

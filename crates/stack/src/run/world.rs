@@ -9,6 +9,7 @@ mod output;
 mod printing;
 mod processes;
 mod requests;
+mod threads;
 mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -177,7 +178,13 @@ impl<'a> World<'a> {
             return Wakeup::Event(event);
         }
         let arrival = self.network.next_arrival(&self.hosts).filter(|it| it.0 <= deadline);
-        let event = self.backend.wait(arrival.map_or(deadline, |it| it.0));
+        let event = loop {
+            // These must not add steps to the event loop, because that could change a saved run.
+            match self.backend.wait(arrival.map_or(deadline, |it| it.0)) {
+                Some(event @ Event::Thread(..)) => _ = self.handle(event),
+                event => break event,
+            }
+        };
         self.record.now = self.now();
         match (event, arrival) {
             (Some(event), _) => Wakeup::Event(event),
@@ -201,6 +208,9 @@ impl<'a> World<'a> {
             }
             Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
             Event::Webhook(request) => return Some(WorldEvent::Webhook(request)),
+            Event::Thread(connection, side, thread) => {
+                self.calls.on_thread((connection, side), thread)
+            }
             Event::Expected(connection) => self.calls.accept(&mut self.record, connection),
             Event::Unexpected { host, message, may_be_fault } => {
                 return Some(WorldEvent::Unexpected { host, message, may_be_fault });

@@ -160,6 +160,22 @@ impl Network {
         self.sockets.find(file.stat.st_ino).filter(|_| file.kind().is_socket())
     }
 
+    /// Reports which thread uses a connection to another machine, if this is the given end of it.
+    pub(crate) fn report_thread(
+        &self,
+        file: &Descriptor,
+        thread: i32,
+        is_client: bool,
+        effects: &mut Effects,
+    ) {
+        let route = self.find(file).and_then(|id| Some(self.endpoints.get(&id)?.route));
+        if let Some(Route { peer, number, .. }) =
+            route.filter(|it| it.is_client == is_client && it.peer != self.machine)
+        {
+            effects.push(Effect::ThreadIo { thread, peer, number, is_client });
+        }
+    }
+
     pub(crate) fn socket(&mut self, id: SocketId) -> &mut Socket {
         &mut self.sockets[id]
     }

@@ -111,9 +111,13 @@ pub(super) fn accept(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 fn would_block(kernel: &mut Kernel, call: &Call, file: &Descriptor, flags: i32) -> Result<bool> {
     check_connection(kernel, call, file)?;
-    Ok(flags & libc::MSG_DONTWAIT == 0
+    let blocks = flags & libc::MSG_DONTWAIT == 0
         && file.is_blocking()?
-        && readiness(&file.fd, PollFlags::IN | PollFlags::RDHUP)?.is_empty())
+        && readiness(&file.fd, PollFlags::IN | PollFlags::RDHUP)?.is_empty();
+    if !blocks {
+        kernel.network.report_thread(file, call.tid, false, &mut kernel.effects);
+    }
+    Ok(blocks)
 }
 
 /// Fails with a TCP socket's pending error, once the program has read all earlier data.

@@ -171,6 +171,7 @@ fn is_stream(file: &Descriptor) -> bool {
 
 /// Whether a write could block. Fails with a TCP socket's pending error.
 fn may_block(kernel: &mut Kernel, call: &Call, file: &Descriptor, flags: i32) -> Result<bool> {
+    kernel.network.report_thread(file, call.tid, true, &mut kernel.effects);
     if let Some(id) = kernel.network.find(file).filter(|_| call.progress.transferred == 0)
         && let Some(error) = kernel.network.socket(id).error.take()
     {

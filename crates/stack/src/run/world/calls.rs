@@ -1,14 +1,15 @@
 //! Matches responses to requests, and guesses which incoming request caused each outgoing call.
 //!
-//! A call that shares an ID with a request in progress belongs to that request, and so does the
-//! rest of its transaction. Any other call belongs to the request behind the program's most recent
-//! input.
+//! In a simulated server with a thread for each request, the thread decides. Otherwise, a call that
+//! shares an ID with a request in progress belongs to that request, and so does the rest of its
+//! transaction. Any other call belongs to the request behind the program's most recent input.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use typed_index_collections::TiVec;
 
 use super::network::Endpoint;
+use super::threads::Threads;
 use crate::behavior::Behavior;
 use crate::config::System;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId, Side};
@@ -54,6 +55,8 @@ struct Connection {
     last_on_stream: BTreeMap<StreamId, CallId>,
     /// The request that made the caller connect.
     opened_for: Option<CallId>,
+    /// The caller's thread that last wrote to it.
+    writer: Option<i32>,
 }
 
 /// What a program has done since it started.
@@ -61,6 +64,7 @@ struct Connection {
 struct Activity {
     /// The requests that it has received and not responded to.
     in_progress: BTreeSet<CallId>,
+    threads: Threads,
     /// The one that it is probably working on, and when that guess expires.
     current: Option<(CallId, u64)>,
     /// The latest messages that a broker has delivered to it, newest first.
@@ -166,6 +170,18 @@ impl<'a> CallTracker<'a> {
         let Connection { hosts: [caller, callee], opened_for, .. } = self.connections[&id];
         self.hosts[caller].refusals.remove(&callee);
         self.on_input(now, caller, opened_for);
+    }
+
+    pub(super) fn on_thread(&mut self, (id, side): Endpoint, thread: i32) {
+        let connection = self.connections.get_mut(&id).filter(|_| self.behavior.follows_threads);
+        let Some(Connection { writer, pending, hosts, .. }) = connection else { return };
+        if side == Side::Caller {
+            return *writer = Some(thread);
+        }
+        let Activity { in_progress, threads, .. } = &mut self.hosts[hosts[side]];
+        for (_, request) in pending.iter().filter(|it| in_progress.contains(&it.1)) {
+            threads.on_read(*request, thread);
+        }
     }
 
     pub(super) fn decode(&mut self, (id, from): Endpoint, bytes: &[u8]) -> Vec<ProtocolEvent> {
@@ -352,6 +368,7 @@ impl<'a> CallTracker<'a> {
         let (_, call) = pending.remove(pending.iter().position(|it| it.0 == stream)?)?;
         let callee = hosts[Side::Callee];
         self.hosts[callee].in_progress.remove(&call);
+        self.hosts[callee].threads.on_response(call);
         Some(call)
     }
 
@@ -424,7 +441,10 @@ impl<'a> CallTracker<'a> {
         id: ConnectionId,
         text: &str,
     ) -> Option<CallId> {
-        let Connection { hosts: [host, _], last_response, .. } = self.connections[&id];
+        let Connection { hosts: [host, _], last_response, writer, .. } = self.connections[&id];
+        if let Some(request) = writer.and_then(|it| self.hosts[host].threads.request_of(it)) {
+            return Some(request);
+        }
         if let Some(last) =
             last_response.filter(|it| calls[*it].class == CallClass::UncommittedWrite)
         {
