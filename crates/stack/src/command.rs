@@ -53,7 +53,7 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             is_out_of_time: &|| options.budget.time.is_some_and(|it| begin.elapsed() >= it),
             progress: &|it| status.update(&it, runner.faults.load(Relaxed)),
         };
-        status.during(&runner.faults, || pipeline.test(fixed, &setup))
+        status.during(&runner.faults, &runner.trials, || pipeline.test(fixed, &setup))
     });
     status.set("");
     let mut verdict = verdict.or_else(|halt| halted(halt, &system, &session))?;

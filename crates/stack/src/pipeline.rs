@@ -42,6 +42,7 @@ pub(crate) enum Progress<'a> {
     /// The finding, and the number of the shrinker's run.
     Shrinking(&'a str, u32),
     Races,
+    Faults,
     Suggesting,
     /// A warning that cannot wait for the verdict.
     Warning(&'a str),

@@ -12,6 +12,7 @@ use crate::options::Options;
 use crate::pipeline::Progress;
 use crate::report::COLUMNS;
 
+const RACES: &str = "  looking for race conditions";
 const REFRESH: Duration = Duration::from_millis(500);
 /// The time left is estimated only after this many faults.
 const SAMPLE_MIN: u64 = 50;
@@ -30,11 +31,21 @@ impl<'a> StatusLine<'a> {
     }
 
     /// Keeps the line up to date while `work` runs.
-    pub(crate) fn during<T>(&self, faults: &AtomicU64, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn during<T>(
+        &self,
+        faults: &AtomicU64,
+        trials: &AtomicU64,
+        work: impl FnOnce() -> T,
+    ) -> T {
         std::thread::scope(|scope| {
             let (_sender, receiver) = mpsc::channel::<()>();
             scope.spawn(move || {
                 while receiver.recv_timeout(REFRESH) == Err(mpsc::RecvTimeoutError::Timeout) {
+                    let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+                    if state.0.starts_with(RACES) {
+                        state.0 = format!("{RACES}: {}", plural(trials.load(Relaxed), "trial"));
+                    }
+                    drop(state);
                     self.draw(faults.load(Relaxed));
                 }
             });
@@ -63,7 +74,8 @@ impl<'a> StatusLine<'a> {
                 self.set(&format!("  {id}: shrinking, run {run}; Ctrl-C shows the best result"));
                 "shrinking".into()
             }
-            Progress::Races => return self.set("  looking for race conditions"),
+            Progress::Races => return self.set(RACES),
+            Progress::Faults => return self.set("  injecting faults"),
             Progress::Suggesting => {
                 return self.set("  passed; looking for checks to suggest (Ctrl-C skips this)");
             }

@@ -12,6 +12,7 @@ mod files;
 mod junit;
 mod rows;
 mod screen;
+mod shorten;
 mod summary;
 mod telemetry;
 mod timeline;

@@ -34,6 +34,7 @@ pub(crate) struct Runner<'a> {
     stop: &'a AtomicBool,
     /// The number of faults that all runs have injected.
     pub(crate) faults: AtomicU64,
+    pub(crate) trials: AtomicU64,
 }
 
 impl<'a> Runner<'a> {
@@ -62,6 +63,7 @@ impl<'a> Runner<'a> {
             ports,
             stop,
             faults: 0.into(),
+            trials: 0.into(),
         })
     }
 
@@ -102,6 +104,7 @@ impl<'a> Runner<'a> {
             mode,
             is_cancelled,
             on_fault,
+            on_trial: &|| _ = self.trials.fetch_add(1, Relaxed),
         };
         let certificates = self.certificates.as_ref();
         let work = |backend: &mut dyn Backend| {

@@ -62,8 +62,15 @@ pub(crate) fn execute_in(
     recipe: &Recipe,
 ) -> Result<RunResult, Halt> {
     let (installed, is_cancelled) = (&Installed::default(), &|| false);
-    let environment =
-        Environment { system, installed, is_real: false, mode, is_cancelled, on_fault: &|| {} };
+    let environment = Environment {
+        system,
+        installed,
+        is_real: false,
+        mode,
+        is_cancelled,
+        on_fault: &|| {},
+        on_trial: &|| {},
+    };
     run::run(
         environment,
         &mut BuiltinHosts::new(&mut Scripted::new(system, script), system, None),

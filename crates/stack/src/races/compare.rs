@@ -11,6 +11,7 @@ use crate::check::race::{Contrast, RACE_DATA, RACE_ERROR, RACE_RETRY};
 use crate::pair::PairKind;
 use crate::secrets::{HIDDEN, Secrecy, secrecy};
 
+pub(super) const RESPONSES: &str = "responses";
 const ROWS_SHOWN: usize = 4;
 
 pub(crate) struct References {
@@ -23,7 +24,7 @@ pub(crate) struct Difference {
     pub(crate) id: &'static str,
     /// The response that no serial order got.
     pub(crate) error: Option<Reply>,
-    pub(crate) subjects: BTreeSet<Subject>,
+    pub(crate) subjects: Vec<Subject>,
     /// Those of which the trial has more facts than the most similar reference.
     pub(crate) surplus: BTreeSet<Subject>,
     pub(crate) contrasts: Vec<Contrast>,
@@ -53,7 +54,7 @@ impl References {
         // Unless a reference matches, a complete serial run makes the clearest comparison.
         let (_, serial) = views
             .min_by_key(|(is_serial, it)| (*it != actual, !is_serial, distance(it, &actual)))?;
-        let mut subjects = differing(&actual, &serial);
+        let mut subjects = Vec::from_iter(differing(&actual, &serial));
         if subjects.iter().any(|it| it.0 == FactKind::Inserted) {
             subjects.retain(|it| it.0 != FactKind::Duplicate);
         }
@@ -155,7 +156,7 @@ impl References {
             Vec::from_iter(replies).join(", ")
         };
         let (actual, serial) = (text(trial), text(self.serial().next()?));
-        (actual != serial).then(|| Contrast { subject: "responses".into(), actual, serial })
+        (actual != serial).then(|| Contrast { subject: RESPONSES.into(), actual, serial })
     }
 }
 

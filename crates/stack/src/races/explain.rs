@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::compare::{Difference, status_text};
+use splitbrain_check::show::visible::plural;
+
+use super::compare::{Difference, RESPONSES, status_text};
 use super::facts::FactKind;
 use super::points::{Footprint, is_redis, is_write, target};
 use super::trial::{A, B, Trial};
@@ -10,6 +12,7 @@ use crate::check::Failure;
 use crate::check::race::{Pattern, Race};
 use crate::ids::CallId;
 use crate::pair::{Pair, PairKind, Start};
+use crate::protocol::CallClass;
 use crate::record::{Call, Record};
 
 /// `names` are those of the two requests.
@@ -20,6 +23,14 @@ pub(crate) fn failure(
     trial: &Trial,
     difference: &Difference,
 ) -> Failure {
+    // The table that is written first is usually the cause, and the others follow from it.
+    let writes = || trial.calls.iter().map(|it| &record.calls[it.0]).filter(|it| is_write(it));
+    let rank = |name: &str| {
+        writes().position(|it| name.split('.').next() == Some(target(it))).unwrap_or(usize::MAX)
+    };
+    let difference = &mut difference.clone();
+    difference.subjects.sort_by_key(|it| rank(&it.1));
+    difference.contrasts.sort_by_key(|it| (it.subject != RESPONSES, rank(&it.subject)));
     let sentence = format!("{}, {}", situation(pair, names), effect(record, trial, difference));
     let race = race(record, pair, &names[A], trial, difference);
     let calls = difference.error.iter().filter_map(|it| it.call).collect();
@@ -67,7 +78,17 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         Some((FactKind::Read, name)) => format!("{name} returns different data"),
         Some((FactKind::Called, name)) => format!("the calls to {name} differ"),
         Some((FactKind::Duplicate, name)) => format!("two rows get the same {name}"),
-        Some((_, name)) => format!("the table {name} ends up with different rows"),
+        Some((_, name)) => {
+            let others =
+                difference.subjects.iter().filter(|it| it.0 <= FactKind::Deleted && it.1 != *name);
+            match BTreeSet::from_iter(others.map(|it| &it.1)).len() as u64 {
+                0 => format!("the table {name} ends up with different rows"),
+                count => format!(
+                    "{name} and {} end up with different rows",
+                    plural(count, "other table")
+                ),
+            }
+        }
     }
 }
 
@@ -163,7 +184,8 @@ fn accesses(record: &Record, ids: &[CallId], table: &str) -> [Option<CallId>; 3]
     let mut writes = own.clone().filter(|it| is_write(&record.calls[*it]));
     let write = writes.next();
     let read = own.take_while(|it| Some(*it) != write).last();
+    let uncommitted = write.filter(|it| record.calls[*it].class == CallClass::UncommittedWrite);
     let commit =
-        write.and_then(|write| ids.iter().copied().find(|it| *it > write && is_commit(it)));
+        uncommitted.and_then(|write| ids.iter().copied().find(|it| *it > write && is_commit(it)));
     [write, read.or(writes.next()), commit]
 }

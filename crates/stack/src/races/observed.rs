@@ -180,14 +180,14 @@ impl<'a> Traffic<'a> {
         let key =
             keys.find(|key| repeated(own, key).iter().any(|it| it.iter().any(is_inserted)))?;
         let subject = format!("{table}.{}", key.join("+"));
-        let subjects = BTreeSet::from([(FactKind::Duplicate, subject.clone())]);
+        let subjects = vec![(FactKind::Duplicate, subject.clone())];
         let [actual, serial] =
             [repeated(own, key).len() as u64, 0].map(|it| plural(it, "duplicate"));
         let contrasts = vec![Contrast { subject, actual, serial }];
         Some(Difference {
             id: RACE_DATA,
             error: None,
-            surplus: subjects.clone(),
+            surplus: subjects.iter().cloned().collect(),
             subjects,
             contrasts,
         })

@@ -169,8 +169,16 @@ fn map_values(
 
 /// Doubles the braces that would otherwise form a placeholder.
 fn escape(text: &str) -> String {
-    let names = BTreeSet::from_iter(placeholders(text)).into_iter();
-    names.fold(text.into(), |text, name| {
-        text.replace(&format!("{{{name}}}"), &format!("{{{{{name}}}}}"))
-    })
+    let mut escaped = String::new();
+    for (position, piece) in text.split('{').enumerate() {
+        let is_placeholder = |name| placeholders(&format!("{{{name}}}")) == [name];
+        escaped += &match piece.split_once('}') {
+            _ if position == 0 => piece.into(),
+            Some((name, rest)) if is_placeholder(name) && !escaped.ends_with(['$', '%']) => {
+                format!("{{{{{name}}}}}{rest}")
+            }
+            _ => format!("{{{piece}"),
+        };
+    }
+    escaped
 }

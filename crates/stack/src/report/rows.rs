@@ -9,6 +9,7 @@ use splitbrain_check::show::visible::{shown, width};
 use splitbrain_core::End;
 
 use super::connections;
+use super::shorten::shortened;
 use crate::check::race::Race;
 use crate::config::{Role, System};
 use crate::fault::{FaultTarget, Trigger};
@@ -292,38 +293,6 @@ pub(super) fn returned_value(operation: &Operation) -> Option<String> {
     (*value != operation.invocation.value).then(|| bare(value))
 }
 
-/// An `INSERT` without the names of its columns.
-fn shorter(text: &str) -> Option<String> {
-    let upper = text.to_ascii_uppercase();
-    let (open, values) = (upper.find('(')?, upper.find(") VALUES ")?);
-    let (head, rest) = (text[..open].trim_end(), &text[values + ") VALUES ".len()..]);
-    (upper[..open].contains("INSERT INTO ") && open < values).then(|| format!("{head} {rest}"))
-}
-
-/// Keeps a statement's short condition, which usually says which row it is about.
-fn with_condition(text: &str, room: usize) -> Option<String> {
-    const CONDITION_MAX: usize = 20;
-    let start = text.to_ascii_lowercase().rfind(" where ")? + " where ".len();
-    let condition = Some(&text[start..]).filter(|it| width(it) <= CONDITION_MAX.min(room / 3))?;
-    (width(text) > room)
-        .then(|| format!("{} {condition}", shown(&text[..start], room - 1 - width(condition))))
-}
-
-/// Shortens a request, but keeps a final SQL clause that takes a lock or calls a function.
-fn truncated(text: &str, room: usize) -> String {
-    const CLAUSES: [&str; 4] = [" for update", " for no key update", " for share", " returning "];
-    const HEAD_MIN: usize = 14;
-    let lower = text.to_ascii_lowercase();
-    let last_clause = CLAUSES.iter().filter_map(|it| lower.rfind(it)).max();
-    match last_clause.filter(|at| lower[*at..].starts_with(" for") || lower[*at..].contains('(')) {
-        Some(at) if width(text) > room && room >= 2 * HEAD_MIN => {
-            let tail = shown(&text[at + 1..], room - HEAD_MIN);
-            format!("{} {tail}", shown(&text[..at], room - 1 - width(&tail)))
-        }
-        _ => with_condition(text, room).unwrap_or_else(|| shown(text, room)),
-    }
-}
-
 impl Row {
     /// Like `words`, but followed by the request's letter.
     pub(super) fn labelled_words(&self, columns: usize) -> String {
@@ -339,9 +308,7 @@ impl Row {
             true => times,
             false => format!(" ⇒ {}{times}", shown(&self.response, spare.max(columns / 4))),
         };
-        let room = columns.saturating_sub(width(&response));
-        let short = shorter(&self.text).filter(|_| width(&self.text) > room);
-        truncated(short.as_ref().unwrap_or(&self.text), room) + &response
+        shortened(&self.text, columns.saturating_sub(width(&response))) + &response
     }
 }
 
@@ -366,16 +333,4 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
         (row.kind, head.clone() + &row.words(columns.saturating_sub(width(&head))))
     };
     rows.iter().map(line).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_shortened_statement_keeps_its_lock() {
-        let query = "select available from stock where product = 'tea'";
-        assert_eq!(truncated(&format!("{query} FOR UPDATE"), 30), "select available f… FOR UPDATE");
-        assert_eq!(truncated(query, 30), "select available from stock w…");
-    }
 }

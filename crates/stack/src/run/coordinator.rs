@@ -33,6 +33,8 @@ pub(crate) struct Environment<'a> {
     pub(crate) is_cancelled: &'a dyn Fn() -> bool,
     /// Called for each injected fault, to show progress.
     pub(crate) on_fault: &'a dyn Fn(),
+    /// The same for each race trial.
+    pub(crate) on_trial: &'a dyn Fn(),
 }
 
 /// How a run differs from an ordinary one. The shrinker uses the shortcuts.

@@ -20,7 +20,7 @@ const FEATURES: [(&str, &str); 9] = [
     ("script", "clients.script = 'x {app}'"),
     ("suite", "clients.suite = { run = 'x {app}', repeat = true }"),
     ("refund", "clients.b.requests = [{ get = '{app}/' }, { name = 'r', post = '{app}/refund' }]"),
-    ("mail", "stubs.mail = { survives = [], 'POST /mail'.status = 200 }"),
+    ("mail", "stubs.mail = { survives = [], 'POST /mail'.webhook.post = '{app}/sent' }"),
     ("check-rows", "checks.rows = { run = 'x {db}', during = true }"),
     ("check-once", "checks.once = { at-least-once = 'order', run = 'x' }"),
     ("migrate-v2", "deploy.v2.migrate = 'x'"),
@@ -41,7 +41,7 @@ use Sabotage::{AlwaysFails, DiesLate, Hangs, IsNeverCalled, NeverStarts};
 /// A request or a stub has no process, and splitbrain itself calls the checks and migrations.
 fn sabotages(part: &str) -> &'static [Sabotage] {
     match part {
-        "mail" => &[AlwaysFails, IsNeverCalled],
+        "mail" => &[Hangs, AlwaysFails, IsNeverCalled],
         "refund" => &[Hangs, AlwaysFails, IsNeverCalled, DiesLate],
         // These two may take minutes, so their hangs are tested below, with less traffic.
         "suite" => &[NeverStarts, AlwaysFails, IsNeverCalled, DiesLate],
@@ -121,7 +121,8 @@ impl Programs {
         own: Option<Sabotage>,
     ) {
         let refund = self.sabotage("refund").filter(|_| request == "POST /refund");
-        match refund.or(own) {
+        let webhook = self.sabotage("mail").filter(|_| request == "POST /sent");
+        match refund.or(webhook).or(own) {
             Some(Hangs) => return,
             Some(AlwaysFails) => return io.respond(connection, 503),
             Some(IsNeverCalled) => return io.respond(connection, 308),
@@ -134,7 +135,7 @@ impl Programs {
         self.orders.push(id.into());
         io.request("db", "POST /rows");
         match self.sabotage("mail") {
-            None if self.has_stub => io.request("mail", "POST /mail"),
+            None | Some(Hangs) if self.has_stub => io.request("mail", "POST /mail"),
             Some(AlwaysFails) => io.request("mail", "POST /typo"),
             _ => {}
         }

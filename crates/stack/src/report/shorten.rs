@@ -1,0 +1,75 @@
+//! Fits a request or statement into one row, and keeps the parts that matter.
+
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+use splitbrain_check::show::visible::{shown, width};
+
+pub(super) fn shortened(text: &str, room: usize) -> String {
+    if width(text) <= room {
+        return shown(text, room);
+    }
+    truncated(&unquoted(shorter(text).as_deref().unwrap_or(text)), room)
+}
+
+/// An `INSERT` without the names of its columns.
+fn shorter(text: &str) -> Option<String> {
+    let upper = text.to_ascii_uppercase();
+    let (open, values) = (upper.find('(')?, upper.find(") VALUES ")?);
+    let (head, rest) = (text[..open].trim_end(), &text[values + ") VALUES ".len()..]);
+    (upper[..open].contains("INSERT INTO ") && open < values).then(|| format!("{head} {rest}"))
+}
+
+/// Removes the quotes and table prefixes that an ORM puts on every name.
+fn unquoted(text: &str) -> Cow<'_, str> {
+    static NAME: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"('[^']*'?)|(?:["`]\w+["`]\.)*["`](\w+)["`]"#).expect("the pattern is valid")
+    });
+    let is_sql =
+        ["SELECT ", "INSERT ", "UPDATE ", "DELETE FROM "].iter().any(|it| text.starts_with(it));
+    if is_sql { NAME.replace_all(text, "$1$2") } else { text.into() }
+}
+
+/// Keeps a statement's short condition, which usually says which row it is about.
+fn with_condition(text: &str, room: usize) -> Option<String> {
+    const CONDITION_MAX: usize = 20;
+    let start = text.to_ascii_lowercase().rfind(" where ")? + " where ".len();
+    let condition = Some(&text[start..]).filter(|it| width(it) <= CONDITION_MAX.min(room / 3))?;
+    (width(text) > room)
+        .then(|| format!("{} {condition}", shown(&text[..start], room - 1 - width(condition))))
+}
+
+/// Shortens a request, but keeps a final SQL clause that takes a lock or calls a function.
+fn truncated(text: &str, room: usize) -> String {
+    const CLAUSES: [&str; 4] = [" for update", " for no key update", " for share", " returning "];
+    const HEAD_MIN: usize = 14;
+    let lower = text.to_ascii_lowercase();
+    let last_clause = CLAUSES.iter().filter_map(|it| lower.rfind(it)).max();
+    match last_clause.filter(|at| lower[*at..].starts_with(" for") || lower[*at..].contains('(')) {
+        Some(at) if width(text) > room && room >= 2 * HEAD_MIN => {
+            let tail = shown(&text[at + 1..], room - HEAD_MIN);
+            format!("{} {tail}", shown(&text[..at], room - 1 - width(&tail)))
+        }
+        _ => with_condition(text, room).unwrap_or_else(|| shown(text, room)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shortened_statement_keeps_its_lock() {
+        let query = "select available from stock where product = 'tea'";
+        assert_eq!(truncated(&format!("{query} FOR UPDATE"), 30), "select available f… FOR UPDATE");
+        assert_eq!(truncated(query, 30), "select available from stock w…");
+    }
+
+    #[test]
+    fn a_shortened_statement_keeps_its_values_and_a_short_condition() {
+        let query = r#"UPDATE "cart" SET "tags" = '["a"]' WHERE "cart"."id" = 7"#;
+        assert_eq!(shortened(query, 50), r#"UPDATE cart SET tags = '["a"]' WHERE id = 7"#);
+        assert_eq!(shortened(query, 28), "UPDATE cart SET tags… id = 7");
+    }
+}
