@@ -26,6 +26,8 @@ mod init;
 mod kernel;
 #[path = "machines/leaks.rs"]
 mod leaks;
+#[path = "machines/races.rs"]
+mod races;
 #[path = "machines/search.rs"]
 mod search;
 #[path = "machines/servers.rs"]
