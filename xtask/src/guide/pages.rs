@@ -47,6 +47,7 @@ const FAMILIES: [(&str, &str, &[&str]); 9] = [
             "CHECK-",
             "ONCE-",
             "DEPLOY-",
+            "RACE-",
             "SERVER-",
             "LIVE-",
             "AVAILABILITY-",
