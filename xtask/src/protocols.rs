@@ -42,6 +42,22 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
             )?,
         ]);
     }
+    for server in ["mariadb", "mysql"].iter().filter(|_| names.contains(&"mariadb")) {
+        let source = fs::read_to_string(directory.join("race.toml"))?;
+        let source = source.replace("db = \"mariadb\"", &format!("db = {server:?}"));
+        for (flags, exit_code, shown) in [("", 1, "stock=-1"), ("--fixed", 0, "serial runs")] {
+            let file = format!("race-{server}{flags}.toml");
+            fs::write(
+                directory.join(&file),
+                source.replace("FLAGS = \"\"", &format!("FLAGS = {flags:?}")),
+            )?;
+            results.push(installation.test(
+                &format!("sim {file} --only-races"),
+                exit_code,
+                &[shown],
+            )?);
+        }
+    }
     if names.contains(&"drivers") {
         for database in ["mysql", "sqlite"] {
             let command = format!("sim drivers/{database}-rows.toml --calm --seed 0");

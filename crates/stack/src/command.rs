@@ -12,6 +12,7 @@ use crate::config::{self, System};
 use crate::fault::Fault;
 use crate::logs::LogFiles;
 use crate::options::Options;
+use crate::pair::RaceRun;
 use crate::pipeline::Pipeline;
 use crate::progress::StatusLine;
 use crate::report::{self, COLUMNS, Junit, Screen, Summary, Verdict, run_number};
@@ -49,7 +50,13 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
         let pipeline = Pipeline {
             system: &system,
             options,
-            execute: &|recipe, mode, is_obsolete| runner.run(recipe, mode, is_obsolete),
+            execute: &|recipe, mode, is_obsolete| {
+                let limit = options.time_for_races().filter(|_| recipe.races == RaceRun::AllPairs);
+                let start = Instant::now();
+                runner.run(recipe, mode, &|| {
+                    is_obsolete() || limit.is_some_and(|it| start.elapsed() >= it)
+                })
+            },
             is_out_of_time: &|| options.budget.time.is_some_and(|it| begin.elapsed() >= it),
             progress: &|it| status.update(&it, runner.faults.load(Relaxed)),
         };

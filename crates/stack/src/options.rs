@@ -148,6 +148,11 @@ impl Options {
         self.races == Races::Only || self.races == Races::Auto && is_whole_test
     }
 
+    /// The race trials leave most of a time limit to the faults.
+    pub(crate) fn time_for_races(&self) -> Option<Duration> {
+        self.budget.time.map(|it| if self.races == Races::Only { it } else { it / 3 })
+    }
+
     pub(crate) fn only_deploys(&self) -> bool {
         self.kinds.as_deref() == Some(&[FaultKind::Deploy])
     }

@@ -1,5 +1,7 @@
 //! The two sides of a race trial, as a recipe stores them.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 /// What a fault-free run does to find races.
@@ -8,8 +10,8 @@ use serde::{Deserialize, Serialize};
 pub(crate) enum RaceRun {
     #[default]
     None,
-    /// An ordinary run, which is then compared with one that `TakesTurns`.
-    Observed,
+    /// An ordinary run, which is then compared with one that `TakesTurns`, for this request.
+    Observed(String),
     /// The clients run as usual, but the services get one request at a time.
     TakesTurns,
     /// Trials of every pair take the place of the clients.
@@ -25,6 +27,9 @@ pub(crate) struct Suspect {
     pub(crate) requests: [String; 2],
     /// The position of the schedule to try first.
     pub(crate) schedule: usize,
+    /// How often each symptom of the race occurred in sequence. A change that makes the serial
+    /// orders just as wrong is not a fix.
+    pub(crate) serial: BTreeMap<String, usize>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -88,6 +93,15 @@ pub(crate) struct Counter {
 }
 
 impl RaceRun {
+    /// The names of the requests that a saved race is about.
+    pub(crate) fn requests(&self) -> &[String] {
+        match self {
+            Self::Observed(request) => std::slice::from_ref(request),
+            Self::OnePair(suspect) => &suspect.requests,
+            _ => &[],
+        }
+    }
+
     pub(crate) const fn has_trials(&self) -> bool {
         matches!(self, Self::AllPairs | Self::OnePair(_))
     }

@@ -7,14 +7,15 @@ use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::listed;
 
+use crate::check::baseline;
 use crate::check::series::{self, Attempt, Source};
-use crate::check::{Failure, baseline};
 use crate::config::System;
 use crate::experiments::{Lab, explain_failures, races};
 use crate::fault::{FaultKind, Probe, Recipe};
 use crate::findings::{accepted, accepted_at};
 use crate::obligations::Subject;
 use crate::pair::RaceRun;
+use crate::races::trial::Trials;
 use crate::report::{Summary, Verdict};
 use crate::run::{Halt, RunResult, SetupResult};
 use crate::search::culprits;
@@ -28,11 +29,14 @@ const OTHER_SEEDS: u64 = 3;
 /// Runs a saved recipe. It has been compared with a control run before, but a fix may have
 /// removed the call that now seems to be stuck.
 pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
-    if recipe.races == RaceRun::Observed {
+    if let RaceRun::Observed(request) = &recipe.races {
         let result = explain_failures(lab, &Recipe { probe: Probe::Snapshot, ..recipe.clone() })?;
         let races =
             if result.failure.is_none() { races::observed(lab, &result)? } else { Vec::new() };
-        return Ok(races.into_iter().next().unwrap_or(result));
+        return Ok(races
+            .into_iter()
+            .find(|it| it.recipe.races.requests().contains(request))
+            .unwrap_or(result));
     }
     let result = explain_failures(lab, recipe)?;
     let names = result.failure.iter().flat_map(|it| &it.unrecovered).flat_map(|it| &it.names);
@@ -76,7 +80,7 @@ pub(crate) fn widen<'a>(
     }
     summary.add_baseline(&calm, validation);
     if saved.races != RaceRun::None {
-        return retest_races(system, lab, summary, &exact, calm);
+        return retest_races(system, lab, summary, &exact, &calm);
     }
     // The fix may have changed which calls the services make.
     baseline::expect(system, &calm.record, &mut wide);
@@ -114,28 +118,46 @@ fn retest_races<'a>(
     lab: Lab<'_>,
     mut summary: Summary<'a>,
     exact: &RunResult,
-    calm: RunResult,
+    calm: &RunResult,
 ) -> Result<Verdict<'a>, Halt> {
-    let (mut trials, mut found) = (races::explore(lab, &calm)?, Vec::new());
-    let mut is_tested = !trials.is_inconclusive;
-    if let RaceRun::OnePair(saved) = &exact.recipe.races {
-        trials.suspects.retain(|it| it.0.requests == saved.requests);
-        is_tested &= exact.trials.pairs > 0 && !exact.trials.is_inconclusive;
+    let (mut trials, mut found) = (races::explore(lab, calm)?, Vec::new());
+    let requests = exact.recipe.races.requests();
+    trials.suspects.retain(|it| it.0.requests.iter().any(|name| requests.contains(name)));
+    races::reproduce(lab, calm, &mut trials, &mut |it| found.push(it))?;
+    found.retain(|it| {
+        it.failure.iter().all(|it| accepted_at(system, &it.kind(system), it.race_at()).is_none())
+    });
+    if let Some(position) =
+        found.iter().position(|it| it.failure.iter().any(|it| it.fails_test(system)))
+    {
+        return Ok(failed(system, found.swap_remove(position), "in another race trial"));
     }
-    races::reproduce(lab, &calm, &mut trials, &mut |it| found.push(it))?;
-    let counts = |it: &Failure| accepted_at(system, &it.kind(system), it.race_at()).is_none();
-    if let Some(result) = found.into_iter().find(|it| it.failure.as_ref().is_some_and(counts)) {
-        return Ok(failed(system, result, "in another race trial"));
-    }
+    let (doubt, gaps) = (doubt_about_fix(exact, &trials), trials.not_tested.clone());
     summary.trials = Some(trials);
     let mut verdict = summary.replay_verdict(&exact.recipe);
-    if !is_tested {
-        let reason = "the race was not tested, because its requests have changed or now fail; run 'splitbrain sim' again";
-        verdict.obligations.doubt(Subject::Races, reason.into());
-        verdict.attach(calm);
-    }
-    verdict.rows.insert(0, ("replayed", "as saved, without faults and in all race trials".into()));
+    verdict.not_tested.splice(0..0, gaps);
+    verdict.set_races(found);
+    doubt.into_iter().for_each(|it| verdict.obligations.doubt(Subject::Races, it));
+    verdict.rows.insert(
+        0,
+        ("replayed", "as saved, without faults and in all race trials of these requests".into()),
+    );
     Ok(verdict)
+}
+
+fn doubt_about_fix(exact: &RunResult, all: &Trials) -> Option<String> {
+    let (now, mut is_tested) = (&exact.trials, !all.is_inconclusive);
+    if let RaceRun::OnePair(saved) = &exact.recipe.races {
+        if let Some((symptom, _)) = saved.serial.iter().find(|it| now.serial.get(it.0) > Some(it.1))
+        {
+            return Some(format!(
+                "the race is gone, but the same requests now cause {symptom} even in sequence"
+            ));
+        }
+        is_tested &= now.pairs > 0 && !now.is_inconclusive;
+    }
+    let reason = "the race was not tested, because its requests have changed or now fail; run 'splitbrain sim' again";
+    (!is_tested).then(|| reason.into())
 }
 
 fn variants(system: &System, saved: &Recipe, wide: &Recipe) -> Vec<(&'static str, Recipe)> {

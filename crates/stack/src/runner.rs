@@ -10,7 +10,7 @@ use crate::backend::{Backend, Disks, PortMap, Real, Simulated};
 use crate::builtin::{BuiltinHosts, Certificates, ensure_reachable_in_real_time};
 use crate::config::{Installed, System};
 use crate::fault::Recipe;
-
+use crate::pair::RaceRun;
 use crate::run::{self, Environment, Halt, Mode, RunResult, SetupResult};
 
 /// The error on a machine that cannot simulate programs.
@@ -83,7 +83,13 @@ impl<'a> Runner<'a> {
         is_obsolete: &dyn Fn() -> bool,
     ) -> Result<RunResult, Halt> {
         self.with(recipe.stalls, mode, is_obsolete, |environment, backend| {
-            run::run(environment, backend, recipe)
+            let result = run::run(environment, backend, recipe)?;
+            // Race trials have a result even if they are cancelled.
+            if recipe.races == RaceRun::AllPairs && self.stop.load(Relaxed) {
+                Err(Halt::Cancelled)
+            } else {
+                Ok(result)
+            }
         })
     }
 

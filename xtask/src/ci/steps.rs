@@ -35,7 +35,8 @@ const ANALYSIS: &str = "test(/^analysis::/)";
 const RUNTIMES: &str =
     "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|^deploy::a_rename/)";
 const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check|\
-                     ^failover::the_demo|^campaign::two_workers|^deploy::a_migration_behind/)";
+                     ^failover::the_demo|^campaign::two_workers|^deploy::a_migration_behind|\
+                     ^races::(timers|a_lagging|an_early_job|runs_with_faults|limits|webhooks)/)";
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";

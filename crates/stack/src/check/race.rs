@@ -53,6 +53,11 @@ impl Pattern {
         fix: "compute the new value in the UPDATE itself, or read the row with FOR UPDATE",
         lesson: "sql-races",
     };
+    pub(crate) const LOST_KEY_UPDATE: Self = Self {
+        name: "lost update",
+        fix: "use one atomic command such as INCR, a script, or WATCH with a retry",
+        lesson: "redis",
+    };
     pub(crate) const CHECK_THEN_INSERT: Self = Self {
         name: "check then insert",
         fix: "rely on a unique constraint, and handle its error or use an upsert",

@@ -6,18 +6,17 @@ use splitbrain_check::show::visible::listed;
 
 use super::Lab;
 use crate::check::{CHECK, Failure, series};
+use crate::config::Role;
 use crate::fault::{Probe, Recipe};
 use crate::pair::RaceRun;
 use crate::races::explain::situation;
-use crate::races::observed::Traffic;
+use crate::races::observed::{Symptom, Traffic};
 use crate::races::points::is_write;
 use crate::races::trial::Trials;
 use crate::record::Call;
 use crate::run::{Experiment, Halt, RunResult};
 use crate::time::MS;
 
-/// The control run is longer, because requests that take turns are slower.
-const CONTROL_LENGTH: u64 = 3;
 const NAMES_MAX: usize = 4;
 
 /// A copy of the fault-free run for each race that happened in it.
@@ -27,7 +26,17 @@ pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>
     if symptoms.is_empty() {
         return Ok(Vec::new());
     }
-    let control_ms = Some(CONTROL_LENGTH * lab.system.time / MS);
+    let needs_rows = symptoms.iter().any(|it| matches!(it, Symptom::Inserts(..)));
+    if needs_rows && first.recipe.probe == Probe::Nothing {
+        let again = (lab.execute)(
+            &Recipe { probe: Probe::Snapshot, ..first.recipe.clone() },
+            Experiment::None,
+        )?;
+        return observed(lab, &again);
+    }
+    // The control run needs at least as many requests, and taking turns makes them slower.
+    let factor = lab.system.hosts_in(Role::Client).count().clamp(2, 20) as u64 + 1;
+    let control_ms = Some(factor * lab.system.time / MS);
     let recipe = Recipe {
         races: RaceRun::TakesTurns,
         control_ms,
@@ -39,7 +48,10 @@ pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>
     let snapshots = first.snapshots.last().zip(control.snapshots.get(1)).map(Into::into);
     let failures = symptoms.iter().filter_map(|it| traffic.confirm(it, &serial, snapshots));
     let with_failure = |failure: Failure| {
-        let recipe = Recipe { races: RaceRun::Observed, ..first.recipe.clone() };
+        let recipe = Recipe {
+            races: RaceRun::Observed(failure.race_at().unwrap_or("").into()),
+            ..first.recipe.clone()
+        };
         RunResult { recipe, failure: Some(failure), ..first.clone() }
     };
     Ok(failures
@@ -66,7 +78,10 @@ pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
         }));
     }
     let writes = pairable.iter().filter(|it| is_write(it)).map(|it| it.kind.signature.to_string());
-    let missed = BTreeSet::from_iter(writes.filter(|it| !trials.repeated.contains(it)));
+    let missed = BTreeSet::from_iter(
+        writes.filter(|name| trials.repeated.as_ref().is_some_and(|it| !it.contains(name))),
+    );
+    trials.is_inconclusive |= trials.pairs == 0 && !missed.is_empty();
     let clients = others.iter().filter(|it| is_write(it)).map(|it| it.kind.link(system));
     for (names, why) in [
         (missed, "could not be repeated for a new user"),
@@ -89,17 +104,22 @@ pub(crate) fn reproduce(
     on_found: &mut dyn FnMut(RunResult),
 ) -> Result<(), Halt> {
     for (suspect, id) in std::mem::take(&mut trials.suspects) {
-        let doubt = format!(
-            "the result differed {}, but not in a fresh run",
-            situation(&suspect.pair, &suspect.requests)
-        );
+        let situation = situation(&suspect.pair, &suspect.requests);
         let recipe =
             Recipe { races: RaceRun::OnePair(suspect.into()), ..first.recipe.without_faults() };
-        let result = (lab.execute)(&recipe, Experiment::None)?;
+        let mut result = (lab.execute)(&recipe, Experiment::None)?;
+        if let RaceRun::OnePair(saved) = &mut result.recipe.races {
+            saved.serial.clone_from(&result.trials.serial);
+        }
         if result.failure.is_some() {
             on_found(result);
+        } else if result.trials.is_inconclusive || result.trials.pairs == 0 {
+            trials.is_inconclusive = true;
+            trials
+                .not_tested
+                .insert(format!("a possible race {situation}, whose own run broke off"));
         } else if id != CHECK {
-            trials.notes.insert(doubt);
+            trials.notes.insert(format!("the result differed {situation}, but not in a fresh run"));
         }
     }
     Ok(())

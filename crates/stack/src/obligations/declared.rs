@@ -91,7 +91,7 @@ impl Obligations {
             && stub.webhooks().next().is_some()
         {
             let reason =
-                format!("no webhook from {name} got a 2xx response; check its URL and body");
+                format!("{name} never sent a webhook, because nothing called a route that has one");
             self.require(Subject::Webhook(id), reason);
         }
         for (request, _) in program.named_requests() {

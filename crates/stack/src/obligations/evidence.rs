@@ -22,6 +22,8 @@ pub(crate) struct Evidence {
     has_other_effects: BTreeSet<CheckId>,
     /// The kinds of request behind each successful operation.
     operations: BTreeMap<(ProgramId, String), BTreeSet<CallKind>>,
+    /// Whether each kind of webhook has ever been accepted.
+    webhooks: BTreeMap<CallKind, bool>,
     pub(crate) requests: Requests,
 }
 
@@ -39,9 +41,11 @@ impl Evidence {
         }
         self.add_stubs(record.called_stubs(system));
         for (stub, _) in system.stubs() {
-            let accepted =
-                record.calls.iter().find(|it| it.from == stub && it.code().starts_with('2'));
-            self.met.extend(accepted.map(|it| Subject::Webhook(it.kind.from)));
+            for call in record.calls.iter().filter(|it| it.from == stub && it.is_http1()) {
+                self.met.insert(Subject::Webhook(call.kind.from));
+                *self.webhooks.entry(call.kind.clone()).or_default() |=
+                    call.code().starts_with('2');
+            }
         }
         self.add_clients(system, record, all);
         let machines = system.programs.iter_enumerated().filter(|(_, program)| {
@@ -112,6 +116,13 @@ impl Evidence {
 
     /// After the last run, doubts the clients whose requests never reached the code under test.
     pub(crate) fn settle_requests(&self, system: &System, obligations: &mut Obligations) {
+        for (kind, _) in self.webhooks.iter().filter(|it| !it.1) {
+            let reason = format!(
+                "the webhook {} never got a 2xx response; check its URL and body",
+                kind.signature
+            );
+            obligations.doubt(Subject::Webhook(kind.from), reason);
+        }
         let has_writes = self.requests.iter().any(|it| !it.1.writes.is_empty());
         for (kind, request) in self.requests.iter() {
             let named = system.programs[kind.from].named_requests().find(|(name, _)| {

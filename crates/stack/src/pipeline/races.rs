@@ -2,8 +2,7 @@
 
 use super::{Pipeline, Progress, Results};
 use crate::check::Failure;
-use crate::experiments::{Lab, races};
-use crate::fault::Recipe;
+use crate::experiments::races;
 use crate::findings::{Group, accepted_at};
 use crate::options::Races;
 use crate::report::{Example, Size};
@@ -44,10 +43,7 @@ impl<'s> Pipeline<'_, 's> {
         };
         if self.options.has_race_trials() && !results.summary.should_stop() {
             (self.progress)(Progress::Races);
-            let execute =
-                &|it: &Recipe, _| (self.execute)(it, Mode::default(), self.is_out_of_time);
-            let mut trials =
-                races::explore(Lab { system: self.system, is_real: false, execute }, first)?;
+            let mut trials = self.in_lab(Mode::default(), |lab| races::explore(lab, first))?;
             outcome = self.in_lab(Mode::default(), |lab| {
                 races::reproduce(lab, first, &mut trials, &mut |it| add(it, false))
             });

@@ -35,7 +35,7 @@ impl References {
         let is_void = match self.kind {
             // The service did without the lost call, or the hold made it time out.
             PairKind::Retry => trial.replies[B].is_none(),
-            PairKind::Background => !trial.has_succeeded(A),
+            PairKind::Background => trial.held.is_none() || !trial.has_succeeded(A),
             PairKind::Callback => trial.held.is_none(),
             _ => false,
         };
@@ -134,7 +134,7 @@ impl References {
         let is_new = |reply: &Reply, serial: Vec<&Reply>| {
             reply.is_error() && serial.iter().all(|it| !it.is_error())
                 || !reply.is_allowed
-                    && ![429, 503].contains(&reply.status)
+                    && ![409, 412, 423, 429, 503].contains(&reply.status)
                     && serial.iter().all(|it| it.is_allowed)
         };
         let own = [A, B].into_iter().find_map(|side| {
@@ -182,13 +182,15 @@ fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
             FactKind::Read => "response",
         };
         let mut rows = Some(without(own, other)).filter(|it| !it.is_empty()).unwrap_or(own.into());
+        let is_partial = rows.len() < own.len() && own.iter().any(|it| !rows.contains(it));
+        let count = plural(own.len() as u64, noun) + if is_partial { ", including" } else { "" };
         rows.dedup();
         let rows = rows
             .iter()
             .take(ROWS_SHOWN)
             .map(|it| describe_row(it, other))
             .filter(|it| !it.is_empty());
-        rows.fold(plural(own.len() as u64, noun), |text, row| format!("{text} ({row})"))
+        rows.fold(count, |text, row| format!("{text} ({row})"))
     };
     Contrast {
         subject: subject.1.clone(),

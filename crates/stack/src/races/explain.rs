@@ -145,7 +145,8 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
             Pattern::WRITE_SKEW
         }
         _ if difference.error.is_some() || first.is_none() => Pattern::CHECK_THEN_ACT,
-        _ if first == Some(FactKind::Read) && !calls().all(is_redis) => Pattern::STALE_CACHE,
+        _ if calls().next().is_some() && calls().all(is_redis) => Pattern::LOST_KEY_UPDATE,
+        _ if first == Some(FactKind::Read) && calls().next().is_some() => Pattern::STALE_CACHE,
         _ => Pattern::LOST_UPDATE,
     }
 }
@@ -161,6 +162,14 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     if let Some((FactKind::Read, name)) = difference.subjects.first() {
         let mut reads = trial.reads.values().filter_map(|it| it.call);
         chosen.extend(reads.find(|it| calls[*it].kind.signature.to_string() == *name));
+    }
+    // The read that went stale, and the other side's version of it.
+    if let Some(read) = held.filter(|it| !is_write(&calls[*it])) {
+        chosen.extend(
+            [read]
+                .into_iter()
+                .chain(all().find(|it| *it > read && calls[*it].kind == calls[read].kind)),
+        );
     }
     let tables = difference.subjects.iter().filter_map(|it| it.1.split('.').next());
     let mut tables = Vec::from_iter(conflict(record, trial).map(target).into_iter().chain(tables));

@@ -27,6 +27,7 @@ const WINDOW: usize = 16;
 
 /// The clients' HTTP requests, each with the calls that it caused.
 pub(crate) struct Traffic<'a> {
+    system: &'a System,
     record: &'a Record,
     requests: BTreeMap<CallId, Vec<CallId>>,
 }
@@ -44,7 +45,7 @@ fn is_server_error(call: &Call) -> bool {
 }
 
 impl<'a> Traffic<'a> {
-    pub(crate) fn new(system: &System, record: &'a Record) -> Self {
+    pub(crate) fn new(system: &'a System, record: &'a Record) -> Self {
         let mut requests = BTreeMap::new();
         for (id, call) in
             record.calls.iter_enumerated().filter(|it| it.1.class > CallClass::Control)
@@ -55,7 +56,7 @@ impl<'a> Traffic<'a> {
                 calls.push(id);
             }
         }
-        Self { record, requests }
+        Self { system, record, requests }
     }
 
     /// The first symptom for each kind of request and each table.
@@ -84,6 +85,7 @@ impl<'a> Traffic<'a> {
                 }
             }
         }
+        inserts.retain(|table, _| !self.system.races.ignores(table));
         errors.into_values().chain(inserts.into_values()).collect()
     }
 
@@ -102,7 +104,9 @@ impl<'a> Traffic<'a> {
         });
         let served = serial.iter().filter(|it| control.record.calls[**it].is_delivered).count();
         let difference = match symptom {
-            _ if served * 2 < own.len() => return None,
+            _ if served < own.iter().filter(|it| self.record.calls[**it].is_served()).count() => {
+                return None;
+            }
             Symptom::Error(_) => {
                 let failures =
                     own.iter().filter(|it| is_server_error(&self.record.calls[**it])).count();
@@ -170,7 +174,8 @@ impl<'a> Traffic<'a> {
         let [own, serial] = snapshots
             .map(|it| Some(it.0.iter().find(|it| it.0.name.eq_ignore_ascii_case(table))?.1));
         let (own, serial) = (own?, serial?);
-        let names = own.iter().map(|it| &*it.column.name);
+        let is_ignored = |column: &str| self.system.races.ignores(&format!("{table}.{column}"));
+        let names = own.iter().map(|it| &*it.column.name).filter(|it| !is_ignored(it));
         let repeating = Vec::from_iter(names.filter(|it| !repeated(own, &[it]).is_empty()));
         let is_inserted = |value: &&str| {
             pair.iter().all(|it| self.inserts(*it).any(|it| it.text.contains(value)))
@@ -194,7 +199,7 @@ impl<'a> Traffic<'a> {
     }
 
     fn trial(&self, pair: [CallId; 2]) -> Trial {
-        let requests = vec![(pair[A], A), (pair[B], B)];
+        let requests = vec![(pair[A].min(pair[B]), A), (pair[A].max(pair[B]), B)];
         let calls = requests
             .iter()
             .flat_map(|(id, side)| self.requests[id].iter().map(|it| (*it, Some(*side))));

@@ -14,7 +14,11 @@ const NEIGHBOURS_MAX: usize = 3;
 pub(crate) fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
     let mut pairs = Vec::new();
     for (a, step) in steps.iter().enumerate().filter(|it| it.1.has_succeeded) {
-        let own = if step.writes { with_itself(system, steps, step) } else { Vec::new() };
+        let own = if step.writes {
+            with_itself(system, steps, step)
+        } else {
+            Vec::from_iter(step.writes_logs.then_some(PairKind::Twice))
+        };
         for (kind, b) in own.into_iter().map(|it| (it, a)).chain(with_others(steps, a)) {
             let starts = starts(steps, &kind, [step, &steps[b]]).into_iter();
             pairs.extend(starts.map(|start| Pair { kind: kind.clone(), steps: [a, b], start }));
@@ -73,8 +77,10 @@ fn with_others(steps: &[Step], a: usize) -> Vec<(PairKind, usize)> {
         let is_its_webhook = steps[a + 1..=b].iter().all(|it| it.webhook.is_some());
         let comes_from_stub =
             missing.iter().all(|name| step.from_stub.iter().any(|it| it.0 == **name));
-        let looks_like_webhook =
-            ["hook", "callback", "notif", "ipn", "event"].iter().any(|it| other.name.contains(it));
+        let looks_like_webhook = other.request.method == "POST"
+            && ["hook", "callback", "notify", "/ipn"]
+                .iter()
+                .any(|it| other.name.to_lowercase().contains(it));
         if is_its_webhook && step.webhook.is_none()
             || !missing.is_empty() && comes_from_stub && looks_like_webhook && other.writes
         {

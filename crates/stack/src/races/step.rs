@@ -18,6 +18,8 @@ pub(crate) struct Step {
     pub(crate) webhook: Option<usize>,
     pub(crate) has_succeeded: bool,
     pub(crate) writes: bool,
+    /// Whether it writes anything at all, if only to a log or a session.
+    pub(crate) writes_logs: bool,
     /// Whether it is a read that leaves nothing behind, so that later steps don't need it.
     pub(crate) is_optional: bool,
     pub(crate) returns_json: bool,
@@ -47,6 +49,10 @@ pub(crate) struct Background {
 }
 
 impl Step {
+    pub(crate) fn expects_rejection(&self) -> bool {
+        self.request.expected.iter().min().is_some_and(|it| *it >= 400)
+    }
+
     pub(crate) fn changed_tables(&self) -> BTreeSet<&String> {
         self.facts.iter().flatten().filter(|it| it.is_row()).map(|it| &it.subject.1).collect()
     }

@@ -15,8 +15,6 @@ use crate::snapshot::{columns_query, words};
 pub(crate) const ROWS_MAX: usize = 5_000;
 /// The schema that holds a copy of the rows from the setup.
 pub(crate) const SAVED: &str = "splitbrain_saved";
-/// A table whose name ends in one of these records attempts, and not their results.
-const BOOKKEEPING: [&str; 6] = ["attempt", "audit", "cache", "log", "migration", "session"];
 /// A column with one of these words in its name may be the limit of a counter.
 const LIMITS: [&str; 8] =
     ["capacity", "limit", "max", "maximum", "quota", "seats", "stock", "total"];
@@ -77,8 +75,7 @@ pub(crate) fn parse(
     let mut tables = BTreeMap::new();
     for line in printed.lines().filter_map(|it| serde_json::from_str::<Line>(it).ok()) {
         let (table, name, table_sql, sql, kind, is_key, is_generated) = line;
-        let last_word = words(&table).pop().unwrap_or_default();
-        let is_bookkeeping = BOOKKEEPING.contains(&last_word.trim_end_matches('s'));
+        let is_bookkeeping = is_bookkeeping(&table);
         let table = tables.entry(table_sql.clone()).or_insert_with(|| Table {
             database,
             dialect,
@@ -95,6 +92,18 @@ pub(crate) fn parse(
         table.columns.push(Column { name, sql, kind, is_key, is_generated });
     }
     tables.into_values().collect()
+}
+
+/// Whether a table records attempts rather than results: `audit_log` or `django_session`, but not
+/// `checkout_sessions`.
+fn is_bookkeeping(table: &str) -> bool {
+    const LOGINS: [&str; 7] = ["auth", "django", "http", "login", "spring", "user", "web"];
+    let mut words = words(table);
+    match words.pop().unwrap_or_default().trim_end_matches('s') {
+        "audit" | "cache" | "log" | "migration" => true,
+        "attempt" | "session" => words.last().is_none_or(|it| LOGINS.contains(&&**it)),
+        _ => false,
+    }
 }
 
 impl Table {

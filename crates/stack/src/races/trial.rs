@@ -73,8 +73,10 @@ pub(crate) struct Trials {
     pub(crate) schedules: u64,
     /// Each with its finding ID.
     pub(crate) suspects: Vec<(Suspect, &'static str)>,
-    /// The names of the requests that succeeded for a new user.
-    pub(crate) repeated: BTreeSet<String>,
+    /// The names of the requests that succeeded for a new user, once all have been tried.
+    pub(crate) repeated: Option<BTreeSet<String>>,
+    /// For a single pair, see [`Suspect::serial`].
+    pub(crate) serial: BTreeMap<String, usize>,
     pub(crate) notes: BTreeSet<String>,
     pub(crate) not_tested: BTreeSet<String>,
     /// Whether the trials broke off, or could not repeat any of the writes.

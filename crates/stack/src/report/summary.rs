@@ -187,6 +187,7 @@ impl<'a> Summary<'a> {
             requests: self.totals.first_requests.clone().unwrap_or_default(),
             deploy: self.totals.deploy.clone(),
             coverage: self.coverage,
+            has_race_trials: self.trials.is_some(),
             warnings,
             not_tested: self.untested_recovery(),
             ..Verdict::new(self.system, self.is_real)
@@ -218,8 +219,8 @@ impl<'a> Summary<'a> {
         rows.extend((!checks.is_empty()).then(|| ("checks", checks.join(", "))));
         rows.push(("faults", if faults.is_empty() { "none".into() } else { faults.join(", ") }));
         rows.extend(self.trials.iter().filter(|it| it.pairs > 0).map(|it| {
-            let (schedules, pairs) = (plural(it.schedules, "overlap"), plural(it.pairs, "pair"));
-            ("races", format!("{schedules} of {pairs} of requests, compared with serial runs"))
+            let (schedules, pairs) = (plural(it.schedules, "trial"), plural(it.pairs, "pair"));
+            ("races", format!("{schedules} on {pairs} of requests, compared with serial runs"))
         }));
         rows.extend(self.totals.deploy.rows());
         rows.extend(outage.clone().map(|it| ("outage", it.1)));

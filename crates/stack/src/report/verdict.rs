@@ -41,6 +41,7 @@ pub(crate) struct Verdict<'a> {
     pub(crate) costs: Value,
     pub(crate) not_tested: Vec<String>,
     pub(crate) coverage: Coverage,
+    pub(super) has_race_trials: bool,
     pub(crate) suggestions: Vec<Suggestion>,
     pub(crate) deploy: DeployTotals,
     pub(crate) findings: Findings<'a>,
@@ -100,6 +101,7 @@ impl<'a> Verdict<'a> {
             not_tested: Vec::new(),
             coverage: Coverage::default(),
             findings: Findings::default(),
+            has_race_trials: false,
             others: None,
             races: Vec::new(),
             suggestions: Vec::new(),
@@ -136,7 +138,9 @@ impl<'a> Verdict<'a> {
                 let is_request =
                     |at: &String| findings.groups.iter().any(|it| it.request.as_ref() == Some(at));
                 self.not_tested.extend(at.iter().filter(|it| !is_request(it)).map(gap));
-            } else if self.validity() == Validity::Valid {
+            } else if self.validity() == Validity::Valid
+                && (self.has_race_trials || !kind.id.starts_with("RACE-"))
+            {
                 let text = format!("{name} did not occur; remove it if the bug is fixed");
                 self.warnings.push(("accepted", text));
             }

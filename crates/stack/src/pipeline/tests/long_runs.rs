@@ -42,7 +42,7 @@ impl Bugs {
             ("app", Input::Request(connection, _))
                 if service.is_dead || service.request.is_some() =>
             {
-                io.respond(connection, 500);
+                io.respond(connection, 503);
             }
             ("app", Input::Request(connection, _)) => {
                 (service.request, service.table, id) = (Some(connection), "seats", id + 1);

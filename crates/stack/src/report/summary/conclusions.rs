@@ -45,6 +45,11 @@ impl<'a> Summary<'a> {
             self.require_faults(options, &mut verdict);
         }
         self.conclude(&mut verdict, has_failed);
+        if self.system.races.is_strict && !options.has_race_trials() {
+            verdict
+                .not_tested
+                .push("race trials: run them with 'splitbrain sim --only-races'".into());
+        }
         self.require_trials(options, &mut verdict.obligations);
         if options.budget.seeds == (0..1) && options.races != Races::Only {
             let listed = verdict

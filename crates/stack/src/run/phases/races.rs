@@ -1,20 +1,22 @@
 //! Runs race trials in place of the clients. The crate's `races` module explains the terms.
 //!
-//! `database` and `activity` watch the system, and `driver` acts as its users. `survey` learns what
-//! each step does, `schedules` runs one trial, and `pairs` decides which trials a pair needs.
+//! `database`, `redis`, `activity` and `checks` watch the system, and `driver` acts as its users.
+//! `survey` learns what each step does, `schedules` runs one trial, and `pairs` decides which
+//! trials a pair needs.
 
 mod activity;
 mod checks;
 mod database;
 mod driver;
 mod pairs;
+mod redis;
 mod schedules;
 mod survey;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use driver::Driver;
-use pairs::{Found, PairTest};
+use pairs::{Found, PairTest, ROWS_IN};
 use splitbrain_check::show::visible::{listed, plural};
 
 use crate::check::CHECK;
@@ -22,6 +24,7 @@ use crate::check::race::RACE_ERROR;
 use crate::config::Role;
 use crate::ids::CallId;
 use crate::pair::{Pair, PairKind, RaceRun, Start, Suspect};
+use crate::races::facts::FactKind;
 use crate::races::trial::{A, Trials};
 use crate::races::{explain, plan};
 use crate::run::coordinator::Run;
@@ -38,30 +41,34 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
         RaceRun::OnePair(suspect) => reproduce(&mut driver, suspect),
         _ => Explorer::default().explore(&mut driver),
     });
+    let is_broken = !matches!(outcome, Err(Halt::Cancelled));
     let why = match outcome {
         Ok(()) => return Ok(driver.totals),
         Err(Halt::Cancelled) if recipe.races != RaceRun::AllPairs => return Err(Halt::Cancelled),
-        Err(Halt::Cancelled) => "the time ran out".into(),
+        Err(Halt::Cancelled) => "their share of --for ran out".into(),
         Err(Halt::Error(why, _)) => why,
         Err(Halt::Failed(failure)) => failure.finding.sentence,
     };
-    driver.totals.is_inconclusive = true;
+    driver.totals.is_inconclusive = is_broken;
     driver.totals.not_tested.insert(format!("further races, because {why}"));
     Ok(driver.totals)
 }
 
 /// Tries every schedule of one pair, and keeps only the failing trial in the log.
 fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt> {
-    let Suspect { pair, requests, schedule } = suspect;
-    if driver.names(pair) != *requests {
+    let Suspect { pair, requests, schedule, .. } = suspect;
+    if pair.steps.iter().any(|it| *it >= driver.steps.len()) || driver.names(pair) != *requests {
         return Ok(());
     }
     let Some(mut test) = PairTest::new(driver, pair)? else { return Ok(()) };
     driver.totals.pairs += 1;
+    driver.totals.serial = test.serial_symptoms(driver)?;
     test.start_with(*schedule);
     let Some((Found { trial, difference, .. }, check)) = test.run_with_checks(driver)? else {
         return Ok(());
     };
+    let is_extra = |table: &str| difference.surplus.contains(&(FactKind::Inserted, table.into()));
+    driver.totals.serial.retain(|it, _| it.strip_prefix(ROWS_IN).is_none_or(is_extra));
     let (system, record) = (driver.run.system, &mut driver.run.world.record);
     let mut failure = explain::failure(record, pair, requests, &trial, &difference);
     if let Some(check) = check {
@@ -121,8 +128,7 @@ impl Explorer {
             listed(&waiting)
         );
         driver.totals.not_tested.extend((!waiting.is_empty()).then_some(gap));
-        let has_writes = driver.steps.iter().any(|it| it.writes || !it.has_succeeded);
-        driver.totals.is_inconclusive = has_writes && driver.totals.schedules == 0;
+        driver.totals.is_inconclusive = !self.started.is_empty() && driver.totals.schedules == 0;
         Ok(())
     }
 
@@ -153,6 +159,7 @@ impl Explorer {
         }
         let (found, has_broken_check) = test.run(driver, FIRST_ROUND)?;
         let (pair, requests) = (test.pair.clone(), driver.names(&test.pair));
+        let serial = BTreeMap::new();
         if let Some(Found { schedule, trial, difference }) = found {
             let conflict = explain::conflict(&driver.run.world.record, &trial);
             let subjects = match conflict {
@@ -168,10 +175,13 @@ impl Explorer {
             if has_broken_check || !self.known.iter().any(is_known) {
                 self.known.push((pair.steps[A], subjects));
                 driver.totals.suspects.retain(|it| it.0.pair != pair);
-                driver.totals.suspects.push((Suspect { pair, requests, schedule }, difference.id));
+                driver
+                    .totals
+                    .suspects
+                    .push((Suspect { pair, requests, schedule, serial }, difference.id));
             }
         } else if has_broken_check {
-            driver.totals.suspects.push((Suspect { pair, requests, schedule: 0 }, CHECK));
+            driver.totals.suspects.push((Suspect { pair, requests, schedule: 0, serial }, CHECK));
             return Ok(());
         }
         if test.is_spoiled {

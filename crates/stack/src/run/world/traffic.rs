@@ -77,7 +77,11 @@ impl World<'_> {
         {
             transcript.push(((id, side), bytes.clone()));
         }
-        self.requests.on_sent(id, &calls);
+        if side == Side::Caller && self.requests.has(id) {
+            // A webhook is a request of its own, whichever call its stub handled last.
+            calls.iter().for_each(|it| self.record.calls[*it].parent = None);
+            self.requests.on_sent(id, &calls);
+        }
         if self.network.is_severed(id) {
             self.record.log_dropped(host, calls);
             return Vec::new();

@@ -4,20 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::DiskLoss;
 
-use crate::backend::RawRequest;
-use crate::config::{Target, session_command};
-use crate::ids::{ConnectionId, ProgramId};
+use super::redis::Keys;
+use crate::config::session_command;
+use crate::ids::ProgramId;
 use crate::pair::Counter;
 use crate::races::points::{ANYTHING, is_redis, is_write, target};
 use crate::races::tables::{self, Lines, ROWS_MAX, SAVED, Table};
 use crate::record::Call;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
-use crate::time::SECOND;
 
 const END: &str = "splitbrain: end of result";
-/// The Redis commands that caches, counters and locks use. Queues must survive a restore.
-const VALUE_WRITES: [&str; 7] = ["SET", "PSETEX", "INCR", "HSET", "HMSET", "HINCRBY", "SADD"];
 
 #[derive(Default)]
 pub(super) struct Database {
@@ -28,10 +25,7 @@ pub(super) struct Database {
     session: Option<ProgramId>,
     /// The number of calls whose writes the tables reflect.
     seen: usize,
-    /// The Redis keys that requests have written since the last restore, by connection.
-    keys: BTreeMap<ConnectionId, BTreeSet<String>>,
-    /// The Redis database that each connection has selected.
-    selected: BTreeMap<ConnectionId, String>,
+    keys: Keys,
 }
 
 impl Database {
@@ -48,6 +42,7 @@ impl Database {
                 self.require(run, id, &format!("create schema {SAVED}"))?;
             }
         }
+        Keys::save(run)?;
         self.read(run, |_| true)?;
         self.tables.iter_mut().for_each(|it| it.initial = it.rows.clone());
         self.for_tables(run, |it| it.is_compared && !it.rows.is_empty(), Table::save, "").map(drop)
@@ -70,7 +65,7 @@ impl Database {
         Ok(self.rows())
     }
 
-    /// Puts back the rows from the setup, and deletes the values that requests stored in Redis.
+    /// Puts back the rows and the Redis values from the setup.
     pub(super) fn restore(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
         self.snapshot(run, false)?;
         self.for_tables(run, |it| it.is_compared && it.rows != it.initial, Table::restore, "")?;
@@ -78,10 +73,7 @@ impl Database {
             .iter_mut()
             .filter(|it| it.is_compared)
             .for_each(|it| it.rows = it.initial.clone());
-        for (connection, keys) in std::mem::take(&mut self.keys) {
-            self.delete_keys(run, connection, &keys)?;
-        }
-        Ok(())
+        self.keys.restore(run)
     }
 
     /// Returns whether the table's constraints allowed the change.
@@ -195,43 +187,12 @@ impl Database {
     fn take_writes(&mut self, run: &Run<'_>) -> BTreeSet<String> {
         let (calls, mut written) = (&run.world.record.calls.raw, BTreeSet::new());
         for call in &calls[std::mem::replace(&mut self.seen, calls.len())..] {
-            let Call { connection, kind, resource, text, .. } = call;
-            if !is_redis(call) {
-                let is_sql = run.system.program(call.to).dialect().is_some();
-                written.extend((is_sql && is_write(call)).then(|| target(call).into()));
-            } else if kind.signature.verb == "SELECT" {
-                self.selected.extend(text.split(' ').nth(1).map(|it| (*connection, it.into())));
-            } else if call.parent.is_some()
-                && VALUE_WRITES.iter().any(|it| kind.signature.verb.starts_with(it))
-            {
-                self.keys.entry(*connection).or_default().insert(resource.name().into());
+            if is_redis(call) {
+                self.keys.add(call);
+            } else if is_write(call) && run.system.program(call.to).dialect().is_some() {
+                written.insert(target(call).into());
             }
         }
         written
-    }
-
-    fn delete_keys(
-        &self,
-        run: &mut Run<'_>,
-        connection: ConnectionId,
-        keys: &BTreeSet<String>,
-    ) -> Result<(), Halt> {
-        let [_, server] = run.world.network.hosts(connection);
-        let password = Some(&run.system.program(server).login.password).filter(|it| !it.is_empty());
-        let login = [("AUTH", password), ("SELECT", self.selected.get(&connection))];
-        let commands = login.into_iter().chain(keys.iter().map(|it| ("DEL", Some(it))));
-        let text = String::from_iter(commands.filter_map(|(name, argument)| {
-            argument
-                .map(|it| format!("*2\r\n${}\r\n{name}\r\n${}\r\n{it}\r\n", name.len(), it.len()))
-        }));
-        let Some(from) = run.world.clients().next() else { return Ok(()) };
-        let request = RawRequest {
-            from,
-            to: Target::Host(server),
-            method: String::new(),
-            bytes: text.into(),
-        };
-        let id = run.world.request(request);
-        run.until(SECOND, |run| run.world.requests.get(id).response.is_some()).map(drop)
     }
 }

@@ -97,7 +97,7 @@ impl<'r, 'a> Driver<'r, 'a> {
     }
 
     pub(super) fn names(&self, pair: &Pair) -> [String; 2] {
-        pair.steps.map(|it| self.steps.get(it).map(|it| it.name.clone()).unwrap_or_default())
+        pair.steps.map(|it| self.steps[it].name.clone())
     }
 
     pub(super) fn new_user(&mut self, client: ProgramId, side: usize) -> User {
@@ -240,7 +240,14 @@ impl<'r, 'a> Driver<'r, 'a> {
                 (call.kind.signature.to_string(), (&call.text, call.result_text()));
             let is_replayed = stub.idempotency_key.is_some() && sent.contains(&exchange);
             if !is_replayed && self.activity.is_work(call) && !system.races.ignores(&name) {
-                facts.push(Fact::new(FactKind::Called, &name, &Row::new(), &self.ids));
+                let body =
+                    call.text.splitn(3, ' ').nth(2).and_then(|it| serde_json::from_str(it).ok());
+                facts.push(Fact::new(
+                    FactKind::Called,
+                    &name,
+                    &body.unwrap_or_default(),
+                    &self.ids,
+                ));
             }
             sent.push(exchange);
         }

@@ -1,20 +1,23 @@
 //! Tests one pair: its references, its other schedules, and the trials that confirm a difference.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::checks;
 use super::driver::Driver;
 use super::schedules::{OVER_A_SECOND, REPEATS_MAX, TrialRun};
 use crate::check::Failure;
 use crate::check::race::RACE_ERROR;
+use crate::config::Rule;
 use crate::ids::CheckId;
 use crate::pair::{Pair, PairKind, Start};
 use crate::races::compare::{Difference, References};
-use crate::races::facts::shape;
+use crate::races::facts::{FactKind, shape};
 use crate::races::plan;
 use crate::races::points::is_write;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::run::result::Halt;
+
+pub(super) const ROWS_IN: &str = "extra rows in ";
 
 pub(super) struct PairTest {
     pub(super) pair: Pair,
@@ -61,7 +64,7 @@ impl PairTest {
             .into_iter()
             .enumerate()
             .collect();
-        if pair.kind != PairKind::Retry && !matches!(pair.start, Start::LastOne(_)) {
+        if pair.kind != PairKind::Retry {
             let after = checks::results(driver)?;
             test.checks = system
                 .checks
@@ -74,6 +77,25 @@ impl PairTest {
 
     pub(super) fn is_finished(&self) -> bool {
         self.schedules.is_empty()
+    }
+
+    /// Counts the errors, failed checks and new rows of the references.
+    pub(super) fn serial_symptoms(
+        &self,
+        driver: &mut Driver<'_, '_>,
+    ) -> Result<BTreeMap<String, usize>, Halt> {
+        let trials = &self.references.trials;
+        let replies =
+            trials.iter().flat_map(|(_, it)| it.replies.iter().flatten().chain(it.reads.values()));
+        let mut all =
+            BTreeMap::from([("a server error".into(), replies.filter(|it| it.is_error()).count())]);
+        for (check, result) in driver.run.system.checks.iter().zip(checks::results(driver)?) {
+            all.insert(format!("a failure of the check {}", check.name), result.is_some().into());
+        }
+        for fact in trials[0].1.facts.iter().filter(|it| it.subject.0 == FactKind::Inserted) {
+            *all.entry(format!("{ROWS_IN}{}", fact.subject.1)).or_default() += 1;
+        }
+        Ok(all)
     }
 
     pub(super) fn start_with(&mut self, position: usize) {
@@ -91,11 +113,12 @@ impl PairTest {
             let Some((position, schedule)) = self.schedules.pop_front() else { break };
             let trial = self.try_schedule(driver, &schedule)?;
             // The next restore would remove the evidence.
-            has_broken |=
-                self.pair.start == Start::Initial && self.broken_check(driver, &before)?.is_some();
+            has_broken |= matches!(self.pair.start, Start::Initial | Start::LastOne(_))
+                && self.broken_check(driver, &before)?.is_some();
             found = self.confirm(driver, position, &schedule, &trial)?.or(found);
         }
-        let unstable = self.references.unstable();
+        // A race in the background also makes the serial runs of other pairs differ.
+        let unstable = self.references.unstable().filter(|_| driver.totals.suspects.is_empty());
         driver.totals.not_tested.extend(
             unstable
                 .map(|it| format!("some races in {it}, which differs even between serial runs")),
@@ -110,9 +133,12 @@ impl PairTest {
     ) -> Result<Option<(Found, Option<Failure>)>, Halt> {
         let (before, mut found) = (checks::results(driver)?, None);
         self.checks.retain(|it| before[it.0].is_none());
-        let has_checks = self.checks.iter().any(|it| driver.run.system.checks[*it].host.is_some());
-        while let Some((position, schedule)) =
-            self.schedules.pop_front().filter(|_| has_checks || found.is_none())
+        let has_checks =
+            self.checks.iter().any(|it| matches!(driver.run.system.checks[*it].rule, Rule::Passes));
+        while let Some((position, schedule)) = self
+            .schedules
+            .pop_front()
+            .filter(|_| found.is_none() || has_checks && driver.has_budget())
         {
             let trial = self.try_schedule(driver, &schedule)?;
             if let Some(id) = self.broken_check(driver, &before)?
@@ -206,9 +232,13 @@ impl PairTest {
             it.id == first.id && (it.id == RACE_ERROR || it.subjects == first.subjects)
         };
         let Some(difference) = self.difference(&trial).filter(is_same) else { return Ok(None) };
+        let is_related = |late: Difference| {
+            first.subjects.is_empty() || late.subjects.iter().any(|it| first.subjects.contains(it))
+        };
         if difference.id == RACE_ERROR {
             self.schedules.clear();
-        } else if self.pair.kind != PairKind::Lag && self.difference(&again.much_later()?).is_none()
+        } else if self.pair.kind != PairKind::Lag
+            && !self.difference(&again.much_later()?).is_some_and(is_related)
         {
             return Ok(None);
         }
@@ -250,7 +280,7 @@ impl PairTest {
         Ok(self.checks.iter().copied().find(|it| now[it.0].is_some() && now[it.0] != before[it.0]))
     }
 
-    /// Rules out a check that broke because of the sheer number of trials.
+    /// Rules out a check that a serial order also breaks, or the sheer number of trials.
     fn breaks_check_again(
         &self,
         driver: &mut Driver<'_, '_>,
@@ -258,6 +288,16 @@ impl PairTest {
         id: CheckId,
     ) -> Result<bool, Halt> {
         driver.database.restore(driver.run)?;
+        // If its data cannot be restored, the references that it passed have to be enough.
+        if checks::results(driver)?[id.0].is_some() {
+            return Ok(true);
+        }
+        for serial in Schedule::references(&self.pair.kind) {
+            TrialRun::new(driver, &self.pair)?.run(&serial)?;
+            if checks::results(driver)?[id.0].is_some() {
+                return Ok(false);
+            }
+        }
         self.try_schedule(driver, schedule)?;
         Ok(checks::results(driver)?[id.0].is_some())
     }

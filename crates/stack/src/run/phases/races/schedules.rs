@@ -217,6 +217,12 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             }
             self.driver.run.advance(self.work_time(other, HOLD_MAX))?;
         }
+        // If the service stopped waiting, the hold has tested its timeout instead.
+        let run = &*self.driver.run;
+        self.trial.held.take_if(|it| {
+            !kind.has_two_orders()
+                && (has_response(run, first) || run.world.record.calls[it.1].ended.is_some())
+        });
         self.release();
         self.finish(side, first)?;
         self.finish(other, second)?;

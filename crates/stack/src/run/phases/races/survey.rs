@@ -34,6 +34,8 @@ pub(super) fn survey(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     let (system, record) = (driver.run.system, &mut driver.run.world.record);
     (record.begin, record.has_begun) = (record.now, true);
     driver.run.advance(system.settle)?;
+    // The trials send their requests from the clients' hosts.
+    system.hosts_in(Role::Client).for_each(|it| driver.run.world.hosts[it].is_running = true);
     driver.database.open(driver.run)?;
     driver.activity.learn(driver.run)?;
     let clients =
@@ -49,7 +51,6 @@ pub(super) fn survey(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
             ..Step::default()
         }));
     }
-    system.hosts_in(Role::Client).for_each(|it| driver.run.world.hosts[it].is_running = true);
     driver.run.webhooks.kept = Some(Vec::new());
     if clients.iter().any(|it| it.1.builtin.is_none()) {
         driver.activity.settle(driver.run, system.settle.max(driver.activity.longest_period()))?;
@@ -74,6 +75,7 @@ fn record_program(run: &mut Run<'_>, host: HostId) -> Result<Vec<Request>, Halt>
     if run.world.hosts[host].is_running {
         run.world.kill(host, DiskLoss::KeepAll);
     }
+    run.world.hosts[host].is_running = true;
     let mut streams = BTreeMap::<_, Vec<u8>>::new();
     for (endpoint, bytes) in run.world.transcript.take().unwrap_or_default() {
         streams.entry(endpoint).or_default().extend(bytes);
@@ -167,6 +169,7 @@ fn describe(
     };
     step.writes |= !step.facts[pass].is_empty()
         || is_write(request) && (calls.is_empty() || calls.iter().any(is_stored));
+    step.writes_logs |= is_write(request) && !step.footprint.written.is_empty();
     step.reads_replica |= calls.iter().any(|it| system.replication.is_replica(it.to));
     let commits =
         calls.iter().filter(|it| it.class == CallClass::Write && Some(it.sent) <= request.ended);
@@ -205,11 +208,18 @@ fn note_gaps(driver: &mut Driver<'_, '_>) {
             (!tables.is_empty()).then(|| format!("races in {names}: {why} are not compared")),
         );
     }
-    if database.tables.is_empty() && steps.iter().any(|it| it.writes) {
-        totals.not_tested.insert(
-            "races that no response reveals: only PostgreSQL and MySQL rows are compared".into(),
-        );
-    }
-    totals.repeated =
-        steps.iter().filter(|it| it.has_succeeded).map(|it| it.name.clone()).collect();
+    let unseen = steps.iter().filter(|step| {
+        step.writes
+            && step.has_succeeded
+            && step.facts.iter().all(Vec::is_empty)
+            && !database.tables.iter().any(|it| step.footprint.written.contains(&it.name))
+            && !steps.iter().any(|it| it.returns_json && it.observes(step))
+    });
+    let names = listed(&Vec::from_iter(BTreeSet::from_iter(unseen.map(|it| &it.name))));
+    let gap = format!(
+        "races in the data of {names}: it is not in PostgreSQL or MySQL, and no request reads it back as JSON"
+    );
+    totals.not_tested.extend((!names.is_empty()).then_some(gap));
+    let repeated = steps.iter().filter(|it| it.has_succeeded || it.expects_rejection());
+    totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
 }
