@@ -42,7 +42,10 @@ pub(crate) enum Progress<'a> {
     /// The finding, and the number of the shrinker's run.
     Shrinking(&'a str, u32),
     Races,
-    Faults,
+    /// The faults come next, even if races have been found.
+    Faults {
+        has_races: bool,
+    },
     Suggesting,
     /// A warning that cannot wait for the verdict.
     Warning(&'a str),
@@ -132,6 +135,7 @@ impl<'s> Pipeline<'_, 's> {
         for (_, text) in first.warnings.iter().filter(|it| matches!(it.0, Warning::Bypassed(_))) {
             progress(Progress::Warning(text));
         }
+        progress(Progress::Faults { has_races: !results.races.is_empty() });
         let mut sweep = Sweep::new(system, options, &mut first, fixed);
         loop {
             let Results { summary, findings, examples, samples, follow_ups, doubtful, .. } =

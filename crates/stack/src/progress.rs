@@ -75,7 +75,14 @@ impl<'a> StatusLine<'a> {
                 "shrinking".into()
             }
             Progress::Races => return self.set(RACES),
-            Progress::Faults => return self.set("  injecting faults"),
+            Progress::Faults { has_races } => {
+                if has_races {
+                    self.print(
+                        "Continuing with faults. To stop and see the report now, press Ctrl-C.",
+                    );
+                }
+                return self.set("  injecting faults");
+            }
             Progress::Suggesting => {
                 return self.set("  passed; looking for checks to suggest (Ctrl-C skips this)");
             }

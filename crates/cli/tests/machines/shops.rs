@@ -116,6 +116,11 @@ fn the_scripts_are_typed() {
         &folder("types"),
         &format!("mypy --disallow-untyped-defs --ignore-missing-imports {}", files.join(" ")),
     );
+    // It has the same module name as the wallet.
+    sh(
+        &folder("types"),
+        &format!("mypy --disallow-untyped-defs --ignore-missing-imports {ROOT}/demos/races/app.py"),
+    );
 }
 
 /// Only the shop's packages are installed, so imports of other libraries are untyped.

@@ -50,7 +50,7 @@ impl<'s> Pipeline<'_, 's> {
             results.summary.trials = Some(trials);
         }
         observed.into_iter().for_each(|it| add(it, true));
-        (self.progress)(Progress::Faults);
+
         found.sort_by_key(|it| it.failure.as_ref().is_some_and(Failure::is_race_in_data));
         found.into_iter().for_each(|it| self.add_race(it, results));
         outcome.map(|()| results.examples.is_empty() || self.options.keep_going)
