@@ -71,6 +71,7 @@ fn options(asked: &Stack) -> Result<Options> {
             threads,
             shrink,
         } => {
+            let races = if *only_races { Races::Only } else { Races::Auto };
             let seed = only_races.then_some(0).or(*seed);
             let seeds =
                 runs.as_ref().or(seeds.as_ref()).cloned().or(seed.map(|seed| seed..seed + 1));
@@ -83,11 +84,7 @@ fn options(asked: &Stack) -> Result<Options> {
                 kinds: is_calm.then(Vec::new).or(usual.kinds),
                 threads: threads.map_or_else(splitbrain_runner::cores, usize::from),
                 shrink: *shrink,
-                races: match (only_races, no_races) {
-                    (true, _) => Races::Only,
-                    (_, true) => Races::Off,
-                    _ => Races::Auto,
-                },
+                races: if *no_races { Races::Off } else { races },
                 suggests: !common.short_runs,
                 ..usual
             }
@@ -105,15 +102,9 @@ fn options(asked: &Stack) -> Result<Options> {
         } => {
             let seeds = runs.as_ref().or(seeds.as_ref()).cloned();
             let time = seeds.is_none().then_some(*time_limit);
-            let wrong = || {
-                anyhow!("invalid --inject value; expected a fault such as 'at=1 for=2 crash db'")
-            };
             Options {
                 is_real: true,
-                injected: inject
-                    .iter()
-                    .map(|it| fault(it).ok_or_else(wrong))
-                    .collect::<Result<_>>()?,
+                injected: injected(inject)?,
                 restarts: rolling_restart.unwrap_or(0),
                 stretch: *stretch,
                 recovery: *recovery,
@@ -156,6 +147,13 @@ fn fault_kinds(names: &[String]) -> Result<Option<Vec<FaultKind>>> {
     let kinds = names.iter().map(|name| name.trim()).filter(|name| *name != "none").map(str::parse);
     let kinds = kinds.collect::<Result<_, String>>().map_err(|why| anyhow!("--faults: {why}"))?;
     Ok(Some(kinds).filter(|_| !names.is_empty()))
+}
+
+/// Parses `--inject`.
+fn injected(texts: &[String]) -> Result<Vec<Fault>> {
+    let wrong =
+        || anyhow!("invalid --inject value; expected a fault such as 'at=1 for=2 crash db'");
+    texts.iter().map(|it| fault(it).ok_or_else(wrong)).collect()
 }
 
 fn fault(text: &str) -> Option<Fault> {

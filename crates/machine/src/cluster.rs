@@ -180,7 +180,6 @@ impl<W: Workload> Machines<W> {
                 };
                 acts.push(self.send(NodeId(to), segment));
             }
-            Effect::ThreadIo { .. } => {}
             Effect::Writes(writes) => acts.push(Act::Write { writes }),
             Effect::Sync(writes) => acts.push(Act::Sync { writes }),
             Effect::Ended(true, _) if !own.takes_requests => {}
@@ -206,7 +205,7 @@ impl<W: Workload> Machines<W> {
                  Write to $SPLITBRAIN_DISK instead",
                 shown(path.as_os_str().as_encoded_bytes())
             )),
-            Effect::Listens(_) => {}
+            Effect::Listens(_) | Effect::ThreadIo { .. } => {}
         }
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! Turns the HTTP requests that a client program sent into a request list.
 //!
 //! The list has the first successful request of each kind. A value that came from an earlier
-//! response is captured, and one that the client made up for that request becomes a new ID. Both are
-//! guesses, so a request is only paired if it still succeeds.
+//! response is captured, and one that the client made up for that request becomes a new ID. Both
+//! are guesses, so a request is only paired if it still succeeds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
