@@ -107,6 +107,11 @@ impl RaceRun {
     }
 }
 
+impl Suspect {
+    /// The only symptom that a fix may add on purpose.
+    pub(crate) const REJECTION: &str = "a rejection";
+}
+
 impl PairKind {
     pub(crate) const fn has_two_users(&self) -> bool {
         matches!(self, Self::Users | Self::Reversed(_) | Self::SameObject)

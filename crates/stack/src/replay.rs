@@ -14,7 +14,7 @@ use crate::experiments::{Lab, explain_failures, races};
 use crate::fault::{FaultKind, Probe, Recipe};
 use crate::findings::{accepted, accepted_at};
 use crate::obligations::Subject;
-use crate::pair::RaceRun;
+use crate::pair::{RaceRun, Suspect};
 use crate::races::trial::Trials;
 use crate::report::{Summary, Verdict};
 use crate::run::{Halt, RunResult, SetupResult};
@@ -133,6 +133,9 @@ fn retest_races<'a>(
         return Ok(failed(system, found.swap_remove(position), "in another race trial"));
     }
     let (doubt, gaps) = (doubt_about_fix(exact, &trials), trials.not_tested.clone());
+    if doubt.is_none() && new_symptoms(exact).next().is_some() {
+        trials.notes.insert("one of the requests is now rejected even in sequence. Make sure that you intended this".into());
+    }
     summary.trials = Some(trials);
     let mut verdict = summary.replay_verdict(&exact.recipe);
     verdict.not_tested.splice(0..0, gaps);
@@ -145,11 +148,21 @@ fn retest_races<'a>(
     Ok(verdict)
 }
 
+/// What has become more frequent in the serial orders since the race was saved.
+fn new_symptoms(exact: &RunResult) -> impl Iterator<Item = &str> {
+    let saved =
+        if let RaceRun::OnePair(it) = &exact.recipe.races { Some(&it.serial) } else { None };
+    saved
+        .into_iter()
+        .flatten()
+        .filter(|it| exact.trials.serial.get(it.0) > Some(it.1))
+        .map(|it| &**it.0)
+}
+
 fn doubt_about_fix(exact: &RunResult, all: &Trials) -> Option<String> {
     let (now, mut is_tested) = (&exact.trials, !all.is_inconclusive);
-    if let RaceRun::OnePair(saved) = &exact.recipe.races {
-        if let Some((symptom, _)) = saved.serial.iter().find(|it| now.serial.get(it.0) > Some(it.1))
-        {
+    if exact.recipe.races.has_trials() {
+        if let Some(symptom) = new_symptoms(exact).find(|it| *it != Suspect::REJECTION) {
             return Some(format!(
                 "the race is gone, but the same requests now cause {symptom} even in sequence"
             ));

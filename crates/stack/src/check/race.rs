@@ -73,6 +73,11 @@ impl Pattern {
         fix: "lock a row that both requests share before the check, or use SERIALIZABLE and retry",
         lesson: "sql-races",
     };
+    pub(crate) const INCONSISTENT_READ: Self = Self {
+        name: "inconsistent read",
+        fix: "read everything in one query or snapshot, or allow for rows that have just changed",
+        lesson: "sql-races",
+    };
     pub(crate) const DEADLOCK: Self = Self {
         name: "deadlock",
         fix: "lock the rows in a fixed order, and retry the transaction",

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use splitbrain_check::show::visible::listed;
 
 use super::Lab;
+use crate::check::race::RACE_ERROR;
 use crate::check::{CHECK, Failure, series};
 use crate::config::Role;
 use crate::fault::{Probe, Recipe};
@@ -113,11 +114,11 @@ pub(crate) fn reproduce(
         }
         if result.failure.is_some() {
             on_found(result);
-        } else if result.trials.is_inconclusive || result.trials.pairs == 0 {
+        } else if result.trials.is_inconclusive || result.trials.pairs == 0 || id == RACE_ERROR {
             trials.is_inconclusive = true;
-            trials
-                .not_tested
-                .insert(format!("a possible race {situation}, whose own run broke off"));
+            trials.not_tested.insert(format!(
+                "a possible race {situation}, which a fresh run could not confirm"
+            ));
         } else if id != CHECK {
             trials.notes.insert(format!("the result differed {situation}, but not in a fresh run"));
         }

@@ -60,7 +60,12 @@ impl References {
         }
         let is_retry = matches!(self.kind, PairKind::Retry | PairKind::Redelivery);
         let error = self.new_error(trial).filter(|_| !is_retry);
-        let both_won = self.both_won(trial) && self.kind != PairKind::Twice;
+        // Two winners are harmless if they got the same thing, and either would leave the same rows.
+        let [one, other] = trial.replies.each_ref().map(|it| it.as_ref().map(|it| &it.content));
+        let rows =
+            |trial| Vec::from_iter(view(trial).into_iter().filter(|it| it.0.0 != FactKind::Read));
+        let both_won = self.both_won(trial)
+            && (one != other || self.serial().any(|it| rows(it) != rows(trial)));
         let count = |view: &View, subject| view.get(subject).map_or(0, Vec::len);
         let surplus =
             subjects.iter().filter(|it| count(&actual, it) > count(&serial, it)).cloned().collect();
@@ -202,16 +207,22 @@ fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
 /// Starts with the fields in which a row differs from the others.
 fn describe_row(row: &Fields, others: &[Fields]) -> String {
     let is_common = |field| others.iter().all(|it| it.get(field) == row.get(field));
-    let is_blank = |values: &[String]| values == [MASKED] || values == [""] || values == ["null"];
+    let is_blank = |values: &[String]| {
+        values.iter().all(|it| it.ends_with(MASKED)) || values == [""] || values == ["null"]
+    };
     let mut fields = Vec::from_iter(row.iter().filter(|(field, values)| {
         let has_value =
             field.1.strip_suffix(CHANGE).and_then(|it| row.get(&(field.0.clone(), it.into())));
         !(is_common(field) && is_blank(values)) && has_value.is_none_or(|it| is_blank(it))
     }));
     fields.sort_by_key(|it| is_common(it.0));
-    let texts = fields.into_iter().map(|((column, path), values)| {
+    let texts = fields.into_iter().map(|(field @ (column, path), values)| {
         let name = format!("{column}{path}");
-        let value = if secrecy(&name) == Secrecy::None { values.join(" ") } else { HIDDEN.into() };
+        let value = match secrecy(&name) {
+            Secrecy::None => values.join(" "),
+            _ if is_common(field) => HIDDEN.into(),
+            _ => format!("{HIDDEN} (differs)"),
+        };
         match name.strip_suffix(CHANGE) {
             Some(name) => {
                 format!("{name} {}{value}", if value.starts_with('-') { "" } else { "+" })

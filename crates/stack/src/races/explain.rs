@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_check::show::visible::plural;
-
 use super::compare::{Difference, RESPONSES, status_text};
 use super::facts::FactKind;
 use super::points::{Footprint, is_redis, is_write, target};
@@ -81,12 +79,10 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         Some((_, name)) => {
             let others =
                 difference.subjects.iter().filter(|it| it.0 <= FactKind::Deleted && it.1 != *name);
-            match BTreeSet::from_iter(others.map(|it| &it.1)).len() as u64 {
-                0 => format!("the table {name} ends up with different rows"),
-                count => format!(
-                    "{name} and {} end up with different rows",
-                    plural(count, "other table")
-                ),
+            match &Vec::from_iter(BTreeSet::from_iter(others.map(|it| &it.1)))[..] {
+                [] => format!("the table {name} ends up with different rows"),
+                [other] => format!("the tables {name} and {other} end up with different rows"),
+                all => format!("{name} and {} other tables end up with different rows", all.len()),
             }
         }
     }
@@ -124,6 +120,14 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         difference.surplus.iter().any(|it| it.0 == FactKind::Inserted && read.contains(&it.1));
     let is_same_row = pair.kind == PairKind::Twice && !matches!(pair.start, Start::Repeated(_))
         || pair.kind == PairKind::Users;
+    let has_failed_reader = trial.requests.iter().any(|&(id, side)| {
+        difference.error.as_ref().is_some_and(|it| it.call == Some(id))
+            && trial
+                .calls_of(Some(side))
+                .into_iter()
+                .chain([id])
+                .all(|it| !is_write(&record.calls[it]))
+    });
     let first = difference.subjects.first().map(|it| it.0);
     match (&pair.kind, error) {
         (PairKind::Timers, _) => Pattern::UNCLAIMED_WORK,
@@ -133,6 +137,7 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         (PairKind::Redelivery, _) => Pattern::REPEATED_WEBHOOK,
         (PairKind::Retry, _) => Pattern::PARTIAL_WRITE,
         (_, Some(pattern)) => pattern,
+        _ if has_failed_reader => Pattern::INCONSISTENT_READ,
         _ if matches!(pair.start, Start::LastOne(_)) => Pattern::CHECK_THEN_ACT,
         _ if has_surplus(FactKind::Duplicate) || inserts_what_it_checked && is_same_row => {
             Pattern::CHECK_THEN_INSERT
@@ -164,12 +169,31 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
         chosen.extend(reads.find(|it| calls[*it].kind.signature.to_string() == *name));
     }
     // The read that went stale, and the other side's version of it.
-    if let Some(read) = held.filter(|it| !is_write(&calls[*it])) {
+    let own = trial.calls_of(trial.held.as_ref().map(|it| it.0));
+    let last_write = own
+        .into_iter()
+        .rfind(|it| is_write(&calls[*it]) && calls[*it].kind.signature.commit.is_none());
+    if let Some(read) =
+        held.filter(|it| !is_write(&calls[*it]) && last_write.is_none_or(|last| *it < last))
+    {
         chosen.extend(
             [read]
                 .into_iter()
                 .chain(all().find(|it| *it > read && calls[*it].kind == calls[read].kind)),
         );
+    }
+    // A write that matched nothing makes no sense without the one that got there first.
+    let is_empty = |it: &CallId| {
+        is_write(&calls[*it]) && calls[*it].response.as_ref().is_some_and(|it| it.rows == Some(0))
+    };
+    if let Some((loser, winner)) = all().filter(is_empty).find_map(|loser| {
+        Some((
+            loser,
+            all()
+                .find(|it| *it < loser && calls[*it].text == calls[loser].text && !is_empty(it))?,
+        ))
+    }) {
+        chosen.extend([winner, loser]);
     }
     let tables = difference.subjects.iter().filter_map(|it| it.1.split('.').next());
     let mut tables = Vec::from_iter(conflict(record, trial).map(target).into_iter().chain(tables));
@@ -192,7 +216,12 @@ fn accesses(record: &Record, ids: &[CallId], table: &str) -> [Option<CallId>; 3]
         ids.iter().copied().filter(|it| target(&record.calls[*it]) == table && !is_commit(it));
     let mut writes = own.clone().filter(|it| is_write(&record.calls[*it]));
     let write = writes.next();
-    let read = own.take_while(|it| Some(*it) != write).last();
+    let mut reads = own.filter(|it| !is_write(&record.calls[*it]));
+    let read = reads
+        .clone()
+        .take_while(|it| write.is_none_or(|write| *it < write))
+        .last()
+        .or(reads.next());
     let uncommitted = write.filter(|it| record.calls[*it].class == CallClass::UncommittedWrite);
     let commit =
         uncommitted.and_then(|write| ids.iter().copied().find(|it| *it > write && is_commit(it)));

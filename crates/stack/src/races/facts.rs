@@ -14,6 +14,8 @@ pub(super) const MASKED: &str = "*";
 pub(super) const ID_MARKS: [char; 2] = ['‹', '›'];
 /// The end of the path of a field that holds the change of a number.
 pub(super) const CHANGE: &str = "+";
+/// The same for the length of an array, which matters even if its items are masked.
+const LENGTH: &str = ".length";
 const MILLION: i64 = 1_000_000;
 const DEPTH_MAX: usize = 12;
 
@@ -22,7 +24,7 @@ pub(crate) type Row = Map<String, Value>;
 pub(super) type Field = (String, String);
 pub(super) type Fields = BTreeMap<Field, Vec<String>>;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Fact {
     pub(crate) subject: Subject,
     pub(super) fields: Fields,
@@ -73,31 +75,56 @@ impl Ids {
     fn flatten(&self, value: &Value, field: Field, depth: usize, fields: &mut Fields) {
         let embedded = value.as_str().filter(|it| it.starts_with(['{', '[']));
         let embedded = embedded.and_then(|it| serde_json::from_str(it).ok());
-        let mut descend = |value, step: &str| {
+        let mut descend = |value: &Value, step: &str| {
             self.flatten(value, (field.0.clone(), field.1.clone() + step), depth + 1, fields);
         };
         match embedded.as_ref().unwrap_or(value) {
             Value::Object(all) if depth < DEPTH_MAX => {
                 all.iter().for_each(|(key, it)| descend(it, &self.replace(format!(".{key}"))));
             }
-            Value::Array(all) if depth < DEPTH_MAX => all.iter().for_each(|it| descend(it, "[]")),
+            Value::Array(all) if depth < DEPTH_MAX => {
+                descend(&all.len().into(), LENGTH);
+                all.iter().for_each(|it| descend(it, "[]"));
+            }
             Value::Null => fields.entry(field).or_default().push("null".into()),
             leaf => {
-                let text = Some(bare(leaf)).filter(|it| !is_time(it));
-                let text = text.map_or(MASKED.into(), |it| self.replace(it));
+                let text = bare(leaf);
+                let text = masked_time(&field, &text).unwrap_or_else(|| self.replace(text));
                 fields.entry(field).or_default().push(text);
             }
         }
     }
 }
 
-/// Whether a value is a date and time, or a recent Unix time in any unit.
-fn is_time(text: &str) -> bool {
-    let whole = text.split('.').next().unwrap_or("");
-    matches!(text.as_bytes(), [b'0'..=b'9', _, _, _, b'-', _, _, b'-', _, _, _, _, _, b':', ..])
-        || matches!(whole.as_bytes(), [b'1', b'7' | b'8', ..])
-            && [10, 13, 16, 19].contains(&whole.len())
-            && whole.parse::<u64>().is_ok()
+/// Hides what depends on the timing of a trial: a time of day, a recent Unix time, or a duration.
+fn masked_time((column, path): &Field, text: &str) -> Option<String> {
+    const TIMES: [&str; 12] = [
+        "at",
+        "created",
+        "date",
+        "exp",
+        "expires",
+        "iat",
+        "modified",
+        "time",
+        "timestamp",
+        "ts",
+        "unix",
+        "updated",
+    ];
+    const DURATIONS: [&str; 5] = ["duration", "elapsed", "latency", "runtime", "took"];
+    if let [b'0'..=b'9', _, _, _, b'-', _, _, b'-', _, _, b' ' | b'T', _, _, b':', ..] =
+        text.as_bytes()
+    {
+        return Some(format!("{} {MASKED}", &text[..10]));
+    }
+    let whole = text.split('.').next().filter(|it| it.parse::<u64>().is_ok())?;
+    let is_named =
+        |names: &[&str]| words(&format!("{column}{path}")).iter().any(|it| names.contains(&&**it));
+    let is_recent = matches!(whole.as_bytes(), [b'1', b'7' | b'8', ..]);
+    let is_time = [13, 16, 19].contains(&whole.len())
+        || whole.len() == 10 && (text != whole || is_named(&TIMES));
+    (is_recent && is_time || is_named(&DURATIONS)).then(|| MASKED.into())
 }
 
 /// A decimal number in millionths, which hides the rounding errors of floats.

@@ -111,7 +111,8 @@ fn starts(steps: &[Step], kind: &PairKind, sides: [&Step; 2]) -> Vec<Start> {
     if sides.iter().any(is_spent) {
         vec![Start::Initial]
     } else if sides.iter().any(is_cached)
-        || first_use_differs && matches!(kind, PairKind::Twice | PairKind::Users)
+        || first_use_differs
+            && matches!(kind, PairKind::Twice | PairKind::Users | PairKind::Varied(_))
     {
         vec![Start::Initial, Start::Current]
     } else {

@@ -75,7 +75,7 @@ pub(crate) fn parse(
     let mut tables = BTreeMap::new();
     for line in printed.lines().filter_map(|it| serde_json::from_str::<Line>(it).ok()) {
         let (table, name, table_sql, sql, kind, is_key, is_generated) = line;
-        let is_bookkeeping = is_bookkeeping(&table);
+        let is_bookkeeping = is_bookkeeping(&table) && !system.races.includes(&table);
         let table = tables.entry(table_sql.clone()).or_insert_with(|| Table {
             database,
             dialect,
@@ -107,6 +107,14 @@ fn is_bookkeeping(table: &str) -> bool {
 }
 
 impl Table {
+    /// Its own name, and `table.column` for each column.
+    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
+        self.columns
+            .iter()
+            .map(|it| format!("{}.{}", self.name, it.name))
+            .chain([self.name.clone()])
+    }
+
     /// Prints each row on one line, after the table's index and a space.
     pub(crate) fn select(&self, index: usize) -> String {
         let line = if self.dialect == Dialect::Postgres {

@@ -45,6 +45,7 @@ pub(crate) struct Reply {
     pub(crate) status: u16,
     /// What tells a success from a failure if the status doesn't, such as a redirect's target.
     pub(crate) shape: String,
+    pub(crate) content: Option<Fact>,
     /// Whether the request's `expect` allows the status.
     pub(crate) is_allowed: bool,
 }

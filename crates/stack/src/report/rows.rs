@@ -177,6 +177,7 @@ impl<'a> Formatter<'a> {
             |from, to| time(from).zip(time(to)).is_some_and(|(from, to)| to <= from + AT_ONCE);
         let parts = match is_quick(request, responded)
             && self.system.role(record.calls[call].from) != Role::Client
+            && self.request_of(call) != Some(call)
         {
             // An acknowledgement must come before whatever its sender did next.
             _ if record.calls[call].flow == Flow::OneWay && is_quick(sent, arrived) => {

@@ -10,7 +10,7 @@ use super::rows::{Formatter, RowKind, lines};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
 use crate::check::Failure;
-use crate::check::race::{Contrast, Race};
+use crate::check::race::{Contrast, RACE_ERROR, Race};
 use crate::findings::{describe, title};
 use crate::run::RunResult;
 use crate::suggest::Suggestion;
@@ -105,8 +105,10 @@ impl<'a> Screen<'a> {
             text += &format!("\n{}\n{}\n", self.paint(FAULT, "! also found"), list.join("\n"));
         }
         if !text.is_empty() && self.verdict.validity() == Validity::Valid {
-            text += &self
-                .paint(FAULT, "  To make races fail the test, set strict = true under [races].");
+            text += &self.paint(
+                FAULT,
+                "  The test passed. To make races fail it, set strict = true under [races].",
+            );
             text += "\n";
         }
         text
@@ -159,6 +161,7 @@ impl<'a> Screen<'a> {
     fn heading(&self) -> String {
         let (verdict, runs) = (self.verdict, plural(self.verdict.runs, "run"));
         let (mark, colour, what) = match (verdict.failure(), verdict.validity()) {
+            (Some((_, failure)), _) if verdict.is_warning => ("!", FAULT, failure.id().to_owned()),
             (Some((_, failure)), _) => ("✗", BAD, failure.id().to_owned()),
             (None, Validity::Valid) if !verdict.races.is_empty() => (
                 "!",
@@ -199,7 +202,7 @@ impl<'a> Screen<'a> {
         let others = Some(Vec::from_iter(others)).filter(|it| !it.is_empty());
         footer.extend(others.iter().flat_map(|it| self.labelled("also found", &it.join(", "))));
         // A warning about the fault-free run would only repeat the race.
-        footer.extend(self.warnings().into_iter().filter(|_| failure.race.is_none()));
+        footer.extend(self.warnings().into_iter().filter(|_| failure.id() != RACE_ERROR));
         footer.extend(self.next_steps(result, failure));
         let room = LINES.saturating_sub(3 + all.len() + footer.len()).max(TIMELINE_MIN);
         let rows = timeline(&Formatter::new(self.verdict.system, result), failure, room);
@@ -218,6 +221,11 @@ impl<'a> Screen<'a> {
         let size =
             || vec![self.paint(DIM, &format!("  {}", shown(&self.size(result), self.columns - 2)))];
         let mut all = failure.race.as_ref().map_or_else(size, |it| self.race(it));
+        if failure.is_race_in_data() && !self.verdict.is_warning {
+            all.extend(
+                self.labelled("harmless?", "add the table or column to `ignore` under [races]"),
+            );
+        }
         if let Some(run) = self.run {
             let fix = if self.verdict.is_real { "" } else { ", or test a fix" };
             all.push(

@@ -42,6 +42,8 @@ pub(crate) struct Verdict<'a> {
     pub(crate) not_tested: Vec<String>,
     pub(crate) coverage: Coverage,
     pub(super) has_race_trials: bool,
+    /// Whether it only shows a race that does not fail the test.
+    pub(super) is_warning: bool,
     pub(crate) suggestions: Vec<Suggestion>,
     pub(crate) deploy: DeployTotals,
     pub(crate) findings: Findings<'a>,
@@ -102,6 +104,7 @@ impl<'a> Verdict<'a> {
             coverage: Coverage::default(),
             findings: Findings::default(),
             has_race_trials: false,
+            is_warning: false,
             others: None,
             races: Vec::new(),
             suggestions: Vec::new(),
@@ -155,6 +158,7 @@ impl<'a> Verdict<'a> {
     pub(crate) fn set_races(&mut self, races: Vec<RunResult>) {
         for result in races {
             let mut verdict = Self { runs: self.runs, ..Self::new(self.system, self.is_real) };
+            verdict.is_warning = result.failure.iter().any(|it| !it.fails_test(self.system));
             verdict.attach(result);
             self.races.push((verdict, None));
         }

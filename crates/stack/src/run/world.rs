@@ -209,7 +209,7 @@ impl<'a> World<'a> {
             Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
             Event::Webhook(request) => return Some(WorldEvent::Webhook(request)),
             Event::Thread(connection, side, thread) => {
-                self.calls.on_thread((connection, side), thread)
+                self.calls.on_thread((connection, side), thread);
             }
             Event::Expected(connection) => self.calls.accept(&mut self.record, connection),
             Event::Unexpected { host, message, may_be_fault } => {

@@ -1,7 +1,7 @@
 //! Runs race trials in place of the clients. The crate's `races` module explains the terms.
 //!
 //! `database`, `redis`, `activity` and `checks` watch the system, and `driver` acts as its users.
-//! `survey` learns what each step does, `schedules` runs one trial, and `pairs` decides which
+//! `survey` learns what each step does, `trial` runs one trial, and `pairs` decides which
 //! trials a pair needs.
 
 mod activity;
@@ -10,13 +10,13 @@ mod database;
 mod driver;
 mod pairs;
 mod redis;
-mod schedules;
 mod survey;
+mod trial;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use driver::Driver;
-use pairs::{Found, PairTest, ROWS_IN};
+use pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN};
 use splitbrain_check::show::visible::{listed, plural};
 
 use crate::check::CHECK;
@@ -69,6 +69,8 @@ fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt>
     };
     let is_extra = |table: &str| difference.surplus.contains(&(FactKind::Inserted, table.into()));
     driver.totals.serial.retain(|it, _| it.strip_prefix(ROWS_IN).is_none_or(is_extra));
+    let is_affected = |table: &str| difference.subjects.iter().any(|it| it.1 == table);
+    driver.totals.serial.retain(|it, _| it.strip_prefix(NO_WRITES_TO).is_none_or(is_affected));
     let (system, record) = (driver.run.system, &mut driver.run.world.record);
     let mut failure = explain::failure(record, pair, requests, &trial, &difference);
     if let Some(check) = check {
@@ -94,8 +96,8 @@ struct Explorer {
     queue: VecDeque<Pair>,
     started: Vec<Pair>,
     unfinished: VecDeque<PairTest>,
-    /// The step and the subjects of each suspect. Many pairs run into the same bug.
-    known: Vec<(usize, BTreeSet<String>)>,
+    /// The request and the subjects of each suspect. Many pairs run into the same bug.
+    known: Vec<(String, BTreeSet<String>)>,
 }
 
 impl Explorer {
@@ -169,11 +171,11 @@ impl Explorer {
                 _ if difference.id == RACE_ERROR => [RACE_ERROR.into()].into(),
                 _ => BTreeSet::from_iter(difference.subjects.into_iter().map(|it| it.1)),
             };
-            let is_known = |(step, known): &(_, BTreeSet<_>)| {
-                pair.steps.contains(step) && !known.is_disjoint(&subjects)
+            let is_known = |(name, known): &(_, BTreeSet<_>)| {
+                requests.contains(name) && !known.is_disjoint(&subjects)
             };
             if has_broken_check || !self.known.iter().any(is_known) {
-                self.known.push((pair.steps[A], subjects));
+                self.known.push((requests[A].clone(), subjects));
                 driver.totals.suspects.retain(|it| it.0.pair != pair);
                 driver
                     .totals

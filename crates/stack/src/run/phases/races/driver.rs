@@ -155,6 +155,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         let reply = Reply {
             call: requests.get(id).call,
             status: response.status,
+            content: Some(Fact::read("", &response, &self.ids)),
             shape: shape(&response),
             is_allowed: request.allows(response.status),
         };

@@ -4,19 +4,23 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::checks;
 use super::driver::Driver;
-use super::schedules::{OVER_A_SECOND, REPEATS_MAX, TrialRun};
+use super::trial::{OVER_A_SECOND, REPEATS_MAX, TrialRun};
 use crate::check::Failure;
 use crate::check::race::RACE_ERROR;
 use crate::config::Rule;
 use crate::ids::CheckId;
-use crate::pair::{Pair, PairKind, Start};
+use crate::pair::{Pair, PairKind, Start, Suspect};
 use crate::races::compare::{Difference, References};
+use crate::races::explain::conflict;
 use crate::races::facts::{FactKind, shape};
 use crate::races::plan;
 use crate::races::points::is_write;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::run::result::Halt;
 
+/// A schedule does not control what happens after its hold, so it may take several attempts.
+const ATTEMPTS: usize = 8;
+pub(super) const NO_WRITES_TO: &str = "no writes to ";
 pub(super) const ROWS_IN: &str = "extra rows in ";
 
 pub(super) struct PairTest {
@@ -79,7 +83,7 @@ impl PairTest {
         self.schedules.is_empty()
     }
 
-    /// Counts the errors, failed checks and new rows of the references.
+    /// Counts the errors, failed checks, and extra or missing writes of the references.
     pub(super) fn serial_symptoms(
         &self,
         driver: &mut Driver<'_, '_>,
@@ -87,19 +91,30 @@ impl PairTest {
         let trials = &self.references.trials;
         let replies =
             trials.iter().flat_map(|(_, it)| it.replies.iter().flatten().chain(it.reads.values()));
-        let mut all =
-            BTreeMap::from([("a server error".into(), replies.filter(|it| it.is_error()).count())]);
+        let mut all = BTreeMap::from([
+            ("a server error".into(), replies.clone().filter(|it| it.is_error()).count()),
+            (Suspect::REJECTION.into(), replies.filter(|it| !it.is_success()).count()),
+        ]);
         for (check, result) in driver.run.system.checks.iter().zip(checks::results(driver)?) {
             all.insert(format!("a failure of the check {}", check.name), result.is_some().into());
         }
         for fact in trials[0].1.facts.iter().filter(|it| it.subject.0 == FactKind::Inserted) {
             *all.entry(format!("{ROWS_IN}{}", fact.subject.1)).or_default() += 1;
         }
+        for table in &driver.database.tables {
+            let is_written = trials[0].1.facts.iter().any(|it| it.subject.1 == table.name);
+            all.insert(
+                format!("{NO_WRITES_TO}{}", table.name),
+                (table.is_compared && !is_written).into(),
+            );
+        }
         Ok(all)
     }
 
     pub(super) fn start_with(&mut self, position: usize) {
-        self.schedules.make_contiguous().sort_by_key(|it| it.0 != position);
+        for schedule in vec![self.schedules.remove(position); ATTEMPTS].into_iter().flatten() {
+            self.schedules.push_front(schedule);
+        }
     }
 
     /// Tries some schedules. Returns the worst difference, and whether a check has broken.
@@ -165,7 +180,8 @@ impl PairTest {
         if !kind.has_two_orders()
             || steps[A] != steps[B]
             || !matches!(start, Start::Current | Start::Initial)
-            || !(serial.has_succeeded(A) && serial.has_succeeded(B))
+            || !serial.has_succeeded(A)
+            || !serial.has_succeeded(B)
         {
             return Ok(Vec::new());
         }
@@ -226,11 +242,18 @@ impl PairTest {
             }
             return Ok(None);
         };
-        let mut again = TrialRun::new(driver, &self.pair)?.run(schedule)?;
-        let trial = again.trial.clone();
         let is_same = |it: &Difference| {
             it.id == first.id && (it.id == RACE_ERROR || it.subjects == first.subjects)
         };
+        let is_conflict =
+            first.id == RACE_ERROR && conflict(&driver.run.world.record, trial).is_some();
+        let mut again = TrialRun::new(driver, &self.pair)?.run(schedule)?;
+        for _ in (1..ATTEMPTS).filter(|_| is_conflict) {
+            if self.difference(&again.trial).filter(is_same).is_none() {
+                again = TrialRun::new(driver, &self.pair)?.run(schedule)?;
+            }
+        }
+        let trial = again.trial.clone();
         let Some(difference) = self.difference(&trial).filter(is_same) else { return Ok(None) };
         let is_related = |late: Difference| {
             first.subjects.is_empty() || late.subjects.iter().any(|it| first.subjects.contains(it))

@@ -15,7 +15,7 @@ use crate::protocol::CallClass;
 use crate::races::points::{Footprint, is_redis, is_write};
 use crate::races::recording::{Recorded, request_list};
 use crate::races::step::Step;
-use crate::races::tables::ROWS_MAX;
+use crate::races::tables::{ROWS_MAX, Table};
 use crate::races::trial::A;
 use crate::races::vary::walk;
 use crate::record::Call;
@@ -202,11 +202,17 @@ fn note_gaps(driver: &mut Driver<'_, '_>) {
         !it.is_compared && written.contains(&it.name) && !run.system.races.ignores(&it.name)
     });
     let (large, logs): (Vec<_>, Vec<_>) = skipped.partition(|it| it.rows.len() > ROWS_MAX);
-    for (tables, why) in [(large, "tables with over 5,000 rows"), (logs, "logs and sessions")] {
+    for (tables, why) in [
+        (large, "tables with over 5,000 rows are not compared"),
+        (logs, "to compare a log or session table, add it to `include` under [races]"),
+    ] {
         let names = listed(&Vec::from_iter(tables.iter().map(|it| &it.name)));
-        totals.not_tested.extend(
-            (!tables.is_empty()).then(|| format!("races in {names}: {why} are not compared")),
-        );
+        totals.not_tested.extend((!tables.is_empty()).then(|| format!("races in {names}: {why}")));
+    }
+    for name in
+        run.system.races.unmatched(&Vec::from_iter(database.tables.iter().flat_map(Table::names)))
+    {
+        totals.notes.insert(format!("{name:?} under [races] matches no table or column"));
     }
     let unseen = steps.iter().filter(|step| {
         step.writes

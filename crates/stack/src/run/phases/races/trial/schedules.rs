@@ -1,20 +1,17 @@
-//! Runs one trial: the steps that lead up to a pair, the pair itself, and the later reads.
+//! Sends the two sides of a pair on each kind of schedule.
 
 use std::collections::BTreeSet;
 
-use super::activity::{BRIEF, LONG_WAIT, service_calls};
-use super::driver::{Driver, User};
-use crate::config::Request;
+use super::{OVER_A_SECOND, TrialRun};
 use crate::ids::{ConnectionId, FaultId, HostId, Side};
-use crate::pair::{Pair, PairKind, Start};
-use crate::races::facts::{Fact, FactKind, Ids};
+use crate::pair::PairKind;
 use crate::races::points::Point;
-use crate::races::tables::Lines;
-use crate::races::trial::{A, B, Schedule, Trial};
-use crate::races::vary::varied;
+use crate::races::trial::{A, B, Schedule};
 use crate::record::{CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
 use crate::run::coordinator::Run;
+use crate::run::phases::races::activity::{BRIEF, LONG_WAIT, service_calls};
+use crate::run::phases::races::driver::Driver;
 use crate::run::result::Halt;
 use crate::run::world::Impairment;
 use crate::time::{MS, SECOND};
@@ -22,21 +19,6 @@ use crate::time::{MS, SECOND};
 /// A hold has to stay far below a service's timeouts. Only a slow worker needs the longer one.
 const HOLD_MAX: u64 = 200 * MS;
 const WORKER_HOLD_MAX: u64 = 6 * SECOND;
-pub(super) const OVER_A_SECOND: u64 = 1_100 * MS;
-/// How many of the list's reads follow a pair. Pages are expensive and reveal little.
-const JSON_READS_MAX: usize = 3;
-const PAGE_READS_MAX: usize = 1;
-pub(super) const REPEATS_MAX: u64 = 12;
-
-pub(super) struct TrialRun<'d, 'r, 'a> {
-    driver: &'d mut Driver<'r, 'a>,
-    pair: &'d Pair,
-    users: [User; 2],
-    requests: [Request; 2],
-    before: Vec<Lines>,
-    first_call: usize,
-    pub(super) trial: Trial,
-}
 
 fn has_response(run: &Run<'_>, id: Option<ConnectionId>) -> bool {
     id.is_none_or(|it| run.world.requests.get(it).response.is_some())
@@ -50,102 +32,8 @@ fn gate(kind: Option<CallKind>, caller: Option<HostId>) -> Trap {
     Trap { kind, caller, sender: Side::Caller, skip: 0, action: Action::HoldAll }
 }
 
-impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
-    /// Brings new users to the point at which they send the pair.
-    pub(super) fn new(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair) -> Result<Self, Halt> {
-        driver
-            .run
-            .until(driver.run.system.recovery, |run| run.world.unready_machine().is_none())?;
-        (driver.ids, driver.run.webhooks.kept) = (Ids::default(), Some(Vec::new()));
-        let is_scarce = matches!(pair.start, Start::LastOne(_));
-        if std::mem::replace(&mut driver.database.is_exhausted, is_scarce)
-            || is_scarce
-            || pair.start == Start::Initial
-        {
-            driver.database.restore(driver.run)?;
-            driver.settle(&[])?;
-        }
-        let mut first = driver.new_user(driver.steps[pair.steps[A]].client, A);
-        driver.send_steps(&mut first, |at, _| at < pair.steps[A])?;
-        let mut second = first.clone();
-        second.side = B;
-        if pair.kind.has_two_users() {
-            let joins = pair.kind == PairKind::SameObject;
-            second = driver.new_user(driver.steps[pair.steps[B]].client, B);
-            driver.send_steps(&mut second, |at, step| {
-                at < pair.steps[B] && (!joins || step.request.is_once)
-            })?;
-            if joins {
-                second.join(&first, &driver.steps);
-            }
-        }
-        let requests = pair.steps.map(|it| driver.steps[it].request.clone());
-        let (before, first_call, trial) = Default::default();
-        let mut run =
-            Self { driver, pair, users: [first, second], requests, before, first_call, trial };
-        run.requests[B] = run.variant(B, 1);
-        Ok(run)
-    }
-
-    /// Sends A up to this many times. Returns how many were accepted, if one was then rejected.
-    pub(super) fn repeat(&mut self, times: u64) -> Result<Option<u64>, Halt> {
-        for done in 0..times.min(REPEATS_MAX) {
-            let request = self.variant(A, done + 2);
-            let result = self.driver.send(&mut self.users[A], self.pair.steps[A], &request)?;
-            if result.is_none_or(|it| !it.0.is_success()) {
-                return Ok(Some(done));
-            }
-        }
-        Ok(None)
-    }
-
-    pub(super) fn run(mut self, schedule: &Schedule) -> Result<Self, Halt> {
-        (self.driver.run.environment.on_trial)();
-        match &self.pair.start {
-            Start::Repeated(times) => _ = self.repeat(*times)?,
-            Start::LastOne(counter)
-                if !self.driver.database.exhaust(self.driver.run, counter)? =>
-            {
-                return Ok(self);
-            }
-            _ => {}
-        }
-        self.before = self.driver.database.snapshot(self.driver.run, false)?;
-        let record = &self.driver.run.world.record;
-        (self.first_call, self.trial.entries.start) = (record.calls.len(), record.entries.len());
-        self.follow(schedule)?;
-        self.release();
-        self.driver.settle(&self.pair.steps)?;
-        self.attribute_calls();
-        self.trial.facts.extend(self.driver.facts(&self.before, self.first_call, false)?);
-        self.read()?;
-        self.trial.entries.end = self.driver.run.world.record.entries.len();
-        Ok(self)
-    }
-
-    /// The same trial once late work and retries have had their chance.
-    pub(super) fn much_later(&mut self) -> Result<Trial, Halt> {
-        let has_background =
-            self.pair.steps.iter().any(|it| self.driver.steps[*it].background.is_some());
-        let was_rejected = self.pair.kind == PairKind::Retry && !self.trial.has_succeeded(B);
-        let wait =
-            if has_background || was_rejected { LONG_WAIT } else { self.driver.run.system.settle };
-        self.driver.activity.settle(self.driver.run, wait)?;
-        if was_rejected {
-            self.send(B)?;
-        }
-        let mut trial = self.trial.clone();
-        trial.facts.retain(|it| it.subject.0 == FactKind::Read && !has_background);
-        trial.facts.extend(self.driver.facts(&self.before, self.first_call, true)?);
-        if has_background {
-            self.trial.facts.clear();
-            self.read()?;
-            trial.facts.append(&mut self.trial.facts);
-        }
-        Ok(trial)
-    }
-
-    fn follow(&mut self, schedule: &Schedule) -> Result<(), Halt> {
+impl TrialRun<'_, '_, '_> {
+    pub(super) fn follow(&mut self, schedule: &Schedule) -> Result<(), Halt> {
         match *schedule {
             Schedule::Serial(first) | Schedule::Spaced(first) => {
                 self.send(first)?;
@@ -341,7 +229,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         Ok(id)
     }
 
-    fn release(&mut self) {
+    pub(super) fn release(&mut self) {
         let run = &mut *self.driver.run;
         run.holds.clear(&mut run.world);
         self.trial.held.iter_mut().for_each(|it| it.2.end = it.2.end.min(run.world.now()));
@@ -369,15 +257,6 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         }
     }
 
-    fn variant(&self, side: usize, nth: u64) -> Request {
-        match &self.pair.kind {
-            PairKind::Varied(field) | PairKind::Reversed(field) => {
-                varied(&self.requests[side], field, nth)
-            }
-            _ => self.requests[side].clone(),
-        }
-    }
-
     fn patience(&self, side: usize) -> u64 {
         self.driver.steps[self.pair.steps[side]].duration * 5 / 4 + BRIEF
     }
@@ -387,77 +266,5 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             .background
             .as_ref()
             .map_or(0, |it| (it.quiet + it.pause).min(limit))
-    }
-
-    fn start(&mut self, side: usize) -> Option<ConnectionId> {
-        self.driver.start(&self.users[side], self.pair.steps[side], &self.requests[side])
-    }
-
-    fn finish(&mut self, side: usize, id: Option<ConnectionId>) -> Result<(), Halt> {
-        let (Some(id), position) = (id, self.pair.steps[side]) else { return Ok(()) };
-        let (reply, response) = self.driver.finish(&mut self.users[side], position, id)?;
-        let Driver { run, steps, ids, .. } = &*self.driver;
-        let step = &steps[position];
-        if (&self.pair.kind, side) == (&PairKind::Lag, B)
-            && !step.writes
-            && !run.system.races.ignores(&step.name)
-        {
-            self.trial.facts.push(Fact::read(&step.name, &response, ids));
-        }
-        self.trial.requests.extend(reply.call.map(|it| (it, side)));
-        self.trial.replies[side] = Some(reply);
-        Ok(())
-    }
-
-    fn send(&mut self, side: usize) -> Result<(), Halt> {
-        let id = self.start(side);
-        self.finish(side, id)?;
-        self.driver.settle(&self.pair.steps[side..=side])
-    }
-
-    fn attribute_calls(&mut self) {
-        let Driver { run, activity, .. } = &*self.driver;
-        for (id, call) in service_calls(run, self.first_call) {
-            let side = self.trial.side_of(&run.world.record, id);
-            let instance =
-                run.system.program(call.from).hosts.iter().position(|it| *it == call.from);
-            match self.pair.kind {
-                _ if !activity.is_work(call) && (call.parent.is_none() || side.is_none()) => {}
-                PairKind::Timers if side.is_some() => {}
-                PairKind::Timers => self.trial.calls.push((id, instance.filter(|it| *it <= B))),
-                _ => self.trial.calls.push((id, side)),
-            }
-        }
-        self.trial.requests.retain(|_| self.pair.kind != PairKind::Timers);
-    }
-
-    /// Caches are judged only by what later reads return.
-    fn read(&mut self) -> Result<(), Halt> {
-        let sides = if self.pair.kind.has_two_users() { A..=B } else { A..=A };
-        for side in sides.filter(|_| self.pair.kind != PairKind::Retry) {
-            let (steps, own) = (&self.driver.steps, self.pair.steps[side]);
-            let reads = (own..steps.len()).chain(0..own).filter(|&it| {
-                steps[it].client == steps[own].client
-                    && self.pair.steps.iter().any(|other| steps[it].observes(&steps[*other]))
-                    && !self.driver.run.system.races.ignores(&steps[it].name)
-            });
-            let (json, pages): (Vec<_>, Vec<_>) = reads.partition(|it| steps[*it].returns_json);
-            for step in
-                json.into_iter().take(JSON_READS_MAX).chain(pages.into_iter().take(PAGE_READS_MAX))
-            {
-                let request = self.driver.steps[step].request.clone();
-                if let Some((reply, response)) =
-                    self.driver.send(&mut self.users[side], step, &request)?
-                {
-                    self.trial.facts.push(Fact::read(
-                        &self.driver.steps[step].name,
-                        &response,
-                        &self.driver.ids,
-                    ));
-                    self.trial.reads.insert((step, side), reply);
-                }
-            }
-        }
-        Ok(())
     }
 }
