@@ -52,9 +52,9 @@ impl TrialRun<'_, '_, '_> {
             Schedule::Held(side, ref point) => self.hold(side, point),
             Schedule::Slow(side, ref point) => {
                 let first = self.start_until_caught(side, point, Action::HoldOne)?;
-                self.driver
-                    .run
-                    .advance(self.patience(1 - side) + self.work_time(1 - side, HOLD_MAX))?;
+                self.driver.run.advance(
+                    self.patience(1 - side) + self.work_time(1 - side, self.hold_max(first)),
+                )?;
                 self.release();
                 self.finish(side, first)?;
                 self.driver.settle(&self.pair.steps)?;
@@ -103,7 +103,7 @@ impl TrialRun<'_, '_, '_> {
                     .entry(self.driver.run.system.hosts[server].program)
                     .or_default() |= has_responded || has_worked;
             }
-            self.driver.run.advance(self.work_time(other, HOLD_MAX))?;
+            self.driver.run.advance(self.work_time(other, self.hold_max(first)))?;
         }
         // If the service stopped waiting, the hold has tested its timeout instead.
         let run = &*self.driver.run;
@@ -255,6 +255,11 @@ impl TrialRun<'_, '_, '_> {
                     .extend(body.pointer(pointer).map(|it| (name.clone(), it.clone())));
             }
         }
+    }
+
+    /// If the held side has already responded, it is its background work that is waiting.
+    fn hold_max(&self, held: Option<ConnectionId>) -> u64 {
+        if has_response(self.driver.run, held) { WORKER_HOLD_MAX } else { HOLD_MAX }
     }
 
     fn patience(&self, side: usize) -> u64 {
