@@ -67,8 +67,12 @@ impl References {
         let both_won = self.both_won(trial)
             && (one != other || self.serial().any(|it| rows(it) != rows(trial)));
         let count = |view: &View, subject| view.get(subject).map_or(0, Vec::len);
-        let surplus =
+        let surplus: BTreeSet<_> =
             subjects.iter().filter(|it| count(&actual, it) > count(&serial, it)).cloned().collect();
+        // A missing row is usually the result of some other difference in its table.
+        subjects.sort_by_key(|it| {
+            (it.0.max(FactKind::Deleted), it.0 == FactKind::Inserted && !surplus.contains(it))
+        });
         let responses =
             self.responses(trial).filter(|_| error.is_some() || both_won && subjects.is_empty());
         let contrasts =
