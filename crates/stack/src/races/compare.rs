@@ -60,7 +60,7 @@ impl References {
         }
         let is_retry = matches!(self.kind, PairKind::Retry | PairKind::Redelivery);
         let error = self.new_error(trial).filter(|_| !is_retry);
-        // Two winners are harmless if they got the same thing, and either would leave the same rows.
+        // Two winners are harmless if they got the same response, and the order does not matter.
         let [one, other] = trial.replies.each_ref().map(|it| it.as_ref().map(|it| &it.content));
         let rows =
             |trial| Vec::from_iter(view(trial).into_iter().filter(|it| it.0.0 != FactKind::Read));
