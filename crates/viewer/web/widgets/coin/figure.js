@@ -125,7 +125,8 @@ class Figure {
     redraw(this.wallets, drawWallets(game, this.play));
     redraw(chains, drawChains(game, this.play));
     redraw(this.controls,
-      button('Hint', () => this.status.show((this.missing[0] ?? RACE).hint)),
+      button('Hint', () => this.status.show((this.missing[0] ?? RACE).hint),
+        { disabled: game.isWon || game.isOutOfTime }),
       button('Start over', () => this.startOver()),
       this.missing.length ? null : this.raceControls());
     this.scrollChains();
