@@ -64,6 +64,7 @@ impl<'a> Miners<'a> {
         self.ask(1, r#"{"type":"reconnect"}"#);
         self.wait_for("\nreorg ");
         self.wait_for("\nREVERSED ");
+        self.wait_for("Ready");
         for line in self.output().lines().skip_while(|line| !line.starts_with("Ready")) {
             assert!(line.chars().count() <= 80, "{line}");
         }

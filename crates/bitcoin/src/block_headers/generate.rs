@@ -102,6 +102,10 @@ impl Generator {
             chains.push(chain.raw);
         }
         self.rng.shuffle(&mut chains);
+        // A chain with a gap has the same tip as the whole one.
+        if let Some(whole) = chains.last().filter(|it| self.edge_cases && it.len() > 2) {
+            chains.insert(0, [&whole[..1], &whole[2..]].concat());
+        }
         Case::BestChain(genesis.params, chains)
     }
 

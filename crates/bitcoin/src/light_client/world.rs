@@ -26,6 +26,8 @@ pub(super) struct World {
     pub(super) invalid: Vec<Vec<Ledger>>,
     /// For each epoch, a valid chain with exactly as much work as the honest one.
     pub(super) tied: Vec<Ledger>,
+    /// For each epoch, the honest chain without its newest block.
+    pub(super) partial: Vec<Ledger>,
 }
 
 /// A chain with its transactions.
@@ -72,7 +74,14 @@ impl World {
             deep,
         ];
         let tied = honest.iter().map(Ledger::replace_tip).collect();
-        Self { tied, invalid: honest.iter().map(Ledger::forgeries).collect(), honest, cheap }
+        let partial = (0..=LAST_EPOCH).map(|epoch| {
+            let (old, new) = (&honest[epoch.saturating_sub(1)], &honest[epoch]);
+            // Part of a fork could give a count that is neither the old nor the new one.
+            let is_fork = !new.chain.raw.starts_with(&old.chain.raw);
+            if is_fork { old.clone() } else { new.prefix(new.blocks.len() - 1) }
+        });
+        let invalid = honest.iter().map(Ledger::forgeries).collect();
+        Self { tied, partial: partial.collect(), invalid, honest, cheap }
     }
 }
 

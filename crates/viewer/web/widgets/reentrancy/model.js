@@ -54,6 +54,6 @@ function describeLine(text, { vault, thief, owed, reverted }) {
   if (text.includes('(ok)')) return 'The vault checks that the payment succeeded.';
   if (text.includes('= 0')) return 'The vault is about to record that it owes you nothing.';
   return text.includes('callbacks')
-    ? 'You have the money, and the vault is waiting for you to return. You can call it again.'
+    ? 'You have the money, and the vault is waiting for you. Any callback that is left runs now.'
     : 'Choose how many times your contract calls back when it gets paid, then press “Step”.';
 }
