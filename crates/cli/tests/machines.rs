@@ -26,18 +26,28 @@ mod init;
 mod kernel;
 #[path = "machines/leaks.rs"]
 mod leaks;
+#[path = "machines/mail.rs"]
+mod mail;
+#[path = "machines/network.rs"]
+mod network;
 #[path = "machines/races.rs"]
 mod races;
+#[path = "machines/record.rs"]
+mod record;
 #[path = "machines/search.rs"]
 mod search;
 #[path = "machines/servers.rs"]
 mod servers;
+#[path = "machines/setup_cache.rs"]
+mod setup_cache;
 #[path = "machines/shops.rs"]
 mod shops;
 #[path = "machines/stack.rs"]
 mod stack;
 #[path = "machines/suggestions.rs"]
 mod suggestions;
+#[path = "machines/timelines.rs"]
+mod timelines;
 #[path = "machines/track.rs"]
 mod track;
 #[path = "machines/verdicts.rs"]

@@ -49,6 +49,12 @@ pub struct Behavior {
     pub caches_preset_disks: bool,
     /// Python bytecode is cached between runs.
     pub caches_bytecode: bool,
+    /// IPv6 sockets can use the wildcard, loopback and IPv4-mapped addresses.
+    pub has_ipv6_sockets: bool,
+    /// The supervisor emulates UDP sockets, and responds to DNS queries for simulated hostnames.
+    pub has_name_server: bool,
+    /// The warm-up that compiles the bytecode runs on new machines, so it can be cached separately.
+    pub warms_up_separately: bool,
 }
 
 impl Behavior {
@@ -75,6 +81,9 @@ impl Behavior {
             checks_only_signal_target: revision >= 2,
             caches_preset_disks: revision >= 2,
             caches_bytecode: revision >= 2,
+            has_ipv6_sockets: revision >= 3,
+            has_name_server: revision >= 3,
+            warms_up_separately: revision >= 3,
         }
     }
 }

@@ -1,7 +1,11 @@
 //! Copies directories in a fixed order, because the order decides the inode numbers.
 
+use std::hash::Hasher;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
+
+use splitbrain_core::Fingerprint;
 
 /// Copies a directory to a new path, without its saved runs.
 pub fn copy(from: &Path, to: &Path) -> io::Result<()> {
@@ -45,6 +49,18 @@ pub(crate) fn copy_entry(from: &Path, metadata: &fs::Metadata, to: &Path) -> io:
         fs::copy(from, to)?;
     }
     Ok(())
+}
+
+/// Hashes the contents of a file.
+pub fn checksum(path: &Path) -> io::Result<u64> {
+    const CHUNK_BYTES: u16 = 1 << 15;
+    let (file, mut hasher) = (fs::File::open(path)?, Fingerprint::default());
+    let mut chunk = Vec::with_capacity(CHUNK_BYTES.into());
+    while (&file).take(CHUNK_BYTES.into()).read_to_end(&mut chunk)? > 0 {
+        hasher.write(&chunk);
+        chunk.clear();
+    }
+    Ok(hasher.finish())
 }
 
 /// Lists everything under a directory in sorted order, with each directory before its contents.

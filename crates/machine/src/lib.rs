@@ -21,6 +21,7 @@
 mod behavior;
 mod cluster;
 pub mod folders;
+pub mod inputs;
 mod machine;
 mod preflight;
 mod stage;
@@ -34,7 +35,7 @@ pub mod wire;
 
 pub use behavior::Behavior;
 pub use cluster::{CALL, SPIN};
-pub use machine::Machine;
+pub use machine::{Machine, SYSCALL_LOG};
 pub use preflight::Unavailable;
 pub use stage::{PROGRAM, VARIABLES};
 pub use subject::Simulated;

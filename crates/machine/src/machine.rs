@@ -13,7 +13,7 @@ use crate::stage;
 use crate::wire::{self, Effect, Report, Setup};
 
 /// The environment variable that names a directory for syscall logs.
-const SYSCALL_LOG: &str = "SPLITBRAIN_SYSCALL_LOG";
+pub const SYSCALL_LOG: &str = "SPLITBRAIN_SYSCALL_LOG";
 
 pub struct Machine {
     child: Child,

@@ -126,6 +126,9 @@ impl Supervisor {
                 self.kernel.overlays.save(&directory).context("failed to save private files")?;
             }
         }
+        if let Some(watcher) = &mut self.kernel.threads.file_watcher {
+            report.inputs = watcher.take();
+        }
         if reports_effects {
             report.effects = self.kernel.effects.take();
         }

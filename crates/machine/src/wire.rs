@@ -11,6 +11,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
+use crate::inputs::FileInput;
+
 /// The data directory on a machine's disk.
 pub const DISK: &str = "/tmp/splitbrain-disk";
 
@@ -24,7 +26,7 @@ pub const DEFAULT_DATE: u64 = 1_700_000_000;
 /// with, so that improving the simulation does not change saved runs.
 ///
 /// [`Behavior`](crate::Behavior) lists the differences between revisions.
-pub const REVISION: u32 = 2;
+pub const REVISION: u32 = 3;
 
 /// The first message to a supervisor.
 #[derive(Serialize, Deserialize, Default)]
@@ -59,6 +61,8 @@ pub struct Setup {
     pub layers: Vec<PathBuf>,
     /// The directory in which machines share Python bytecode. See [`What::SaveBytecode`].
     pub bytecode: Option<PathBuf>,
+    /// Whether to fill in [`Report::inputs`].
+    pub watches_files: bool,
 }
 
 /// Replaces [`Setup::command`] for later boots.
@@ -146,6 +150,8 @@ pub struct Report {
     pub wake: Option<u64>,
     /// The number of writes that a crash lost.
     pub lost: u32,
+    /// The host's files that programs have started to use since the last report.
+    pub inputs: Vec<FileInput>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -215,6 +221,14 @@ pub enum Kind {
 }
 
 impl Setup {
+    /// The hostnames that this machine can resolve, with their addresses.
+    pub fn hosts(&self) -> Vec<(String, Ipv4Addr)> {
+        let machines = (0..).zip(&self.names).filter(|(id, _)| self.is_server || *id == self.me);
+        let machines = machines.chain(self.aliases.iter().map(|(id, name)| (*id, name)));
+        let machines = machines.map(|(id, name)| (name.clone(), address(id)));
+        [("localhost".into(), Ipv4Addr::LOCALHOST)].into_iter().chain(machines).collect()
+    }
+
     pub fn date(&self) -> u64 {
         self.date.unwrap_or(DEFAULT_DATE)
     }
@@ -261,7 +275,7 @@ pub fn address(machine: u16) -> Ipv4Addr {
     Ipv4Addr::from_bits(Ipv4Addr::new(10, 0, 0, 1).to_bits() + u32::from(machine))
 }
 
-pub(crate) fn write(to: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
+pub fn write(to: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
     let mut bytes = postcard::to_extend(value, vec![0; 8]).map_err(io::Error::other)?;
     let length = (bytes.len() - 8) as u64;
     bytes[..8].copy_from_slice(&length.to_le_bytes());
@@ -269,7 +283,7 @@ pub(crate) fn write(to: &mut impl Write, value: &impl Serialize) -> io::Result<(
     to.flush()
 }
 
-pub(crate) fn read<T: DeserializeOwned>(from: &mut impl Read) -> io::Result<T> {
+pub fn read<T: DeserializeOwned>(from: &mut impl Read) -> io::Result<T> {
     let (mut length, mut bytes) = ([0; 8], Vec::new());
     from.read_exact(&mut length)?;
     from.take(u64::from_le_bytes(length)).read_to_end(&mut bytes)?;

@@ -7,6 +7,7 @@
 mod disk_cache;
 mod disks;
 mod interface;
+mod observations;
 mod ports;
 mod preset_disk;
 mod project_files;
@@ -16,8 +17,10 @@ pub(crate) mod scripted;
 mod simulated;
 mod sockets;
 
+pub(crate) use disk_cache::{DiskCache, file_version};
 pub(crate) use disks::Disks;
 pub(crate) use interface::{Backend, Event, Launch, Packet, RawRequest, Signal};
+pub(crate) use observations::Observations;
 pub(crate) use ports::PortMap;
 pub(crate) use real::Real;
 pub(crate) use simulated::Simulated;

@@ -26,6 +26,7 @@ macro_rules! ids {
 
 ids! {
     /// An entry in `system.toml` that runs a command.
+    #[derive(Serialize, Deserialize)]
     ProgramId,
     /// One instance of a program.
     HostId,

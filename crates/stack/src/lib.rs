@@ -34,6 +34,7 @@ mod ids;
 mod init;
 mod job_trail;
 mod logs;
+mod mail;
 mod obligations;
 mod options;
 mod pair;
@@ -52,16 +53,19 @@ mod scenario;
 mod search;
 mod secrets;
 mod segment;
+mod setup_cache;
+mod side_effect;
 mod snapshot;
 mod suggest;
 #[cfg(test)]
 mod testing;
 mod time;
 
+pub use builtin::smtp_replies;
 pub use command::test;
 pub use config::config_error;
 pub use fault::{Fault, FaultKind};
-pub use init::{draft_from, init};
+pub use init::{ClientOptions, ClientSource, init_client, client_from_openapi, draft_from, targets_in_har, init};
 pub use options::{Budget, Options, Races};
 pub use protocol::decode_any;
 pub use replay_command::{replay, replay_report};

@@ -10,6 +10,7 @@
 
 mod components;
 mod coordinator;
+mod last_calls;
 mod phases;
 mod result;
 mod startup_errors;
@@ -18,6 +19,8 @@ mod tests;
 mod world;
 
 pub(crate) use coordinator::{Environment, Experiment, Mode};
+pub(crate) use phases::interactive::{LiveSystem, Reply, interact};
 pub(crate) use phases::run;
-pub(crate) use phases::setup::{SetupResult, set_up};
+pub(crate) use phases::setup::{SetupResult, set_up, warm_up_separately};
+pub(crate) use phases::warm_up::programs_to_warm_up;
 pub(crate) use result::{Halt, RunResult, Warning};

@@ -1,17 +1,19 @@
 //! Sets up a system once, and then runs recipes on the simulated or the real backend.
 
 use std::fmt;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use anyhow::Result;
-use splitbrain_machine::Machine;
+use splitbrain_machine::{Behavior, Machine};
 
-use crate::backend::{Backend, Disks, PortMap, Real, Simulated};
+use crate::backend::{Backend, Disks, Observations, PortMap, Real, Simulated};
 use crate::builtin::{BuiltinHosts, Certificates, ensure_reachable_in_real_time};
 use crate::config::{Installed, System};
 use crate::fault::Recipe;
 use crate::pair::RaceRun;
 use crate::run::{self, Environment, Halt, Mode, RunResult, SetupResult};
+use crate::setup_cache::{SetupCache, Stage};
 
 /// The error on a machine that cannot simulate programs.
 #[derive(Debug)]
@@ -28,6 +30,8 @@ pub(crate) struct Runner<'a> {
 
     installed: Installed,
     disks: Disks,
+    /// Set while a part of the setup runs that may be cached.
+    observations: Option<Mutex<Observations>>,
     certificates: Option<Certificates>,
     /// In real time: the ports.
     ports: Option<PortMap>,
@@ -59,6 +63,7 @@ impl<'a> Runner<'a> {
             system,
             installed: Installed::find(system)?,
             disks: Disks::new()?,
+            observations: None,
             certificates: if is_real { None } else { Certificates::new(system)? },
             ports,
             stop,
@@ -68,11 +73,18 @@ impl<'a> Runner<'a> {
     }
 
     pub(crate) fn set_up(&mut self) -> Result<SetupResult, Halt> {
-        let result = self.with(false, Mode::default(), &|| false, |environment, backend| {
-            backend.is_setup = true;
-            run::set_up(environment, backend, &self.disks)
-        })?;
+        let is_simulated = self.ports.is_none();
+        let has_two_stages = Behavior::of(self.system.revision).warms_up_separately;
+        let stage = if has_two_stages { Stage::Steps } else { Stage::Whole };
+        let (result, inputs) = self.run_stage(is_simulated.then_some(stage), run::set_up)?;
         self.disks.age = result.duration;
+        if is_simulated && has_two_stages {
+            let stage = inputs.map(|steps| Stage::WarmUp { steps });
+            self.run_stage(stage, |environment, backend, _| {
+                run::warm_up_separately(environment, backend).map(|()| SetupResult::default())
+            })?;
+        }
+        self.disks.is_complete = true;
         Ok(result)
     }
 
@@ -91,6 +103,41 @@ impl<'a> Runner<'a> {
                 Ok(result)
             }
         })
+    }
+
+    /// Starts the machines without the clients, for a caller that sends its own requests.
+    pub(crate) fn interact<T>(
+        &self,
+        clock_shift_ms: i64,
+        work: impl FnOnce(&mut run::LiveSystem<'_>) -> Result<T, Halt>,
+    ) -> Result<T, Halt> {
+        self.with(false, Mode::default(), &|| false, |environment, backend| {
+            run::interact(environment, backend, clock_shift_ms, work)
+        })
+    }
+
+    /// Restores a part of the setup from the cache, or else runs it. Also returns the hash of its
+    /// inputs if it can be cached.
+    fn run_stage(
+        &mut self,
+        cached_as: Option<Stage>,
+        work: impl FnOnce(Environment<'_>, &mut dyn Backend, &Disks) -> Result<SetupResult, Halt>,
+    ) -> Result<(SetupResult, Option<u64>), Halt> {
+        let cache = cached_as.and_then(|it| SetupCache::open(self.system, &self.installed, it));
+        let failed = |why| Halt::error(format!("failed to restore the cached setup: {why}"));
+        if let Some(cache) = &cache
+            && let Some((result, inputs)) = cache.restore(&self.disks).map_err(failed)?
+        {
+            return Ok((result, Some(inputs)));
+        }
+        self.observations = cache.is_some().then(Mutex::default);
+        let result = self.with(false, Mode::default(), &|| false, |environment, backend| {
+            backend.is_setup = true;
+            work(environment, backend, &self.disks)
+        })?;
+        let observations = self.observations.take().and_then(|it| it.into_inner().ok());
+        let inputs = cache.and_then(|cache| cache.store(&self.disks, observations?, &result));
+        Ok((result, inputs))
     }
 
     fn with<T>(
@@ -118,7 +165,8 @@ impl<'a> Runner<'a> {
         };
         let Some(ports) = &self.ports else {
             let root = certificates.map(|it| &*it.root);
-            return work(&mut Simulated::new(system, disks, root, stalls));
+            let observations = self.observations.as_ref();
+            return work(&mut Simulated::new(system, disks, root, stalls, observations));
         };
         let failed = |why| Halt::error(format!("failed to start the proxy: {why}"));
         work(&mut Real::new(system, disks, ports).map_err(failed)?)

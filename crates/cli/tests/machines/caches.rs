@@ -47,6 +47,12 @@ fn cold_warm_and_damaged_disk_caches_give_the_same_run() {
     let first = written();
     assert_eq!((&events(&here), written()), (&cold, first));
 
+    // A cached setup would not need the preset's disk.
+    let forget_setup = || fs::remove_dir_all(here.join("cache/splitbrain/setups")).unwrap();
+    forget_setup();
+    assert_eq!((&events(&here), written()), (&cold, first));
+
+    forget_setup();
     fs::remove_file(&file).unwrap();
     assert_eq!(events(&here), cold);
     assert_ne!(written(), first);

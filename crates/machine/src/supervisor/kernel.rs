@@ -11,7 +11,7 @@ use super::namespaces;
 use super::net::{Network, Pacing, Services};
 use super::stdio::Stdio;
 use super::timers::{TimerId, Timers};
-use super::tracee::{Threads, procfs};
+use super::tracee::{FileWatcher, Threads, procfs};
 use crate::behavior::Behavior;
 use crate::wire::Setup;
 
@@ -46,13 +46,14 @@ impl Kernel {
         let mut effects = Effects::default();
         let overlays = Overlays::mount(setup, &mut effects)?;
         let behavior = Behavior::of(setup.revision);
+        let watcher = setup.watches_files.then(|| file_watcher(setup, &overlays));
         Ok(Self {
             behavior,
             clock: Clock::new(setup.date()),
-            threads: Threads::new(),
+            threads: Threads::new(watcher.transpose()?),
             stdio: Stdio::default(),
             network: Network::new(setup)?,
-            services: Services::default(),
+            services: Services::new(setup.hosts()),
             pacing: Pacing::default(),
             disk: Disk::new(initial_files)?,
             metadata: Metadata::new(behavior, overlays.devices())?,
@@ -128,4 +129,12 @@ impl Kernel {
             .flatten()
             .min()
     }
+}
+
+fn file_watcher(setup: &Setup, overlays: &Overlays) -> Result<FileWatcher> {
+    let own_device = rustix::fs::stat(namespaces::TMP)?.st_dev;
+    let mut watcher = FileWatcher::new(overlays.host_directories(), own_device);
+    let missing = namespaces::referenced_in_tmp(setup).into_iter().filter(|path| !path.exists());
+    missing.for_each(|path| watcher.record_missing(path));
+    Ok(watcher)
 }

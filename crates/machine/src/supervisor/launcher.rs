@@ -16,7 +16,7 @@ use crate::wire::{DISK, Program, Setup};
 
 pub(super) fn command(setup: &Setup, program: Option<&Program>) -> Command {
     let mut command = stage::next(stage::LAUNCH);
-    command.arg(setup.revision.to_string());
+    command.args([setup.revision.to_string(), setup.watches_files.to_string()]);
     command.args(program.map_or(&setup.command, |program| &program.command));
     command.env("SPLITBRAIN_DISK", DISK);
     // Otherwise a second run would find the bytecode that the first one cached.
@@ -34,12 +34,17 @@ pub(super) fn command(setup: &Setup, program: Option<&Program>) -> Command {
 
 /// Returns only on failure.
 pub(super) fn launch(args: &[OsString]) -> Result<()> {
-    let [revision, program, args @ ..] = args else { bail!("the machine has no command") };
+    let [revision, watches_files, program, args @ ..] = args else {
+        bail!("the machine has no command")
+    };
     close_inherited_descriptors()?;
     namespaces::enter_program()?;
     disable_aslr()?;
     wait_for_tracer()?;
     arch::trap_cycle_counter().context("failed to intercept reads of the CPU's cycle counter")?;
+    if watches_files.to_string_lossy().parse()? {
+        syscall::install_watch_filter()?;
+    }
     syscall::install_filter(Behavior::of(revision.to_string_lossy().parse()?))?;
     let error = Command::new(program).args(args).exec();
     Err(error).with_context(|| format!("failed to start {}", program.display()))

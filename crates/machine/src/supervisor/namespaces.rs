@@ -12,7 +12,8 @@ use nix::sched::{CloneFlags, unshare};
 use rustix::process::{self, Resource, Rlimit};
 
 use super::tracee::procfs;
-use crate::wire::{self, DISK, Setup};
+use crate::behavior::Behavior;
+use crate::wire::{DISK, Setup};
 
 /// The mount point of the machine's own file system, which holds the disk.
 pub(super) const TMP: &str = "/tmp";
@@ -86,12 +87,13 @@ pub(super) fn mount_filesystems(setup: &Setup) -> Result<()> {
         }
         bind(&procfs::fd_path(file), path)?;
     }
-    let machines = (0..).zip(&setup.names).filter(|(id, _)| setup.is_server || *id == setup.me);
-    let machines = machines.chain(setup.aliases.iter().map(|(id, name)| (*id, name)));
-    let hosts: String =
-        machines.map(|(id, name)| format!("{} {name}\n", wire::address(id))).collect();
+    let hosts: String = setup.hosts().iter().map(|(name, ip)| format!("{ip} {name}\n")).collect();
     let users = format!("root:x:0:0::/:/bin/sh\napp:x:{UID}:{UID}::{DISK}:/bin/sh\n");
-    override_file("/etc/hosts", &format!("127.0.0.1 localhost\n{hosts}"))?;
+    override_file("/etc/hosts", &hosts)?;
+    if Behavior::of(setup.revision).has_name_server {
+        // These are Docker's settings. The host's search domains would change the queried names.
+        override_file("/etc/resolv.conf", "nameserver 127.0.0.11\noptions ndots:0\n")?;
+    }
     override_file("/etc/passwd", &users)?;
     override_file("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n")
 }
@@ -107,7 +109,7 @@ pub(super) fn clear_shared_memory() -> io::Result<()> {
 }
 
 /// The entries of the host's `/tmp` that the command, environment or working directory may name.
-fn referenced_in_tmp(setup: &Setup) -> Vec<PathBuf> {
+pub(super) fn referenced_in_tmp(setup: &Setup) -> Vec<PathBuf> {
     let mut strings: Vec<OsString> = std::env::vars_os().map(|(_, value)| value).collect();
     strings.extend(setup.command.iter().cloned().chain(setup.files.iter().map(OsString::from)));
     strings.extend(setup.paths.iter().cloned());

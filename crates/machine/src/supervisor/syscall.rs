@@ -4,6 +4,7 @@
 //!
 //! READ NEXT   syscall/entry.rs → table.rs → handler.rs → blocking.rs, then any handler
 
+mod addresses;
 mod attributes;
 mod blocking;
 mod connect;
@@ -25,6 +26,7 @@ mod stat;
 mod system;
 mod table;
 mod time;
+mod udp;
 mod write;
 
 use rustix::io::Errno;
@@ -34,7 +36,7 @@ use super::tracee::{Call, procfs};
 use crate::wire::Effect;
 use entry::Action;
 pub(super) use entry::Syscall;
-pub(super) use filter::install_filter;
+pub(super) use filter::{install_filter, install_watch_filter};
 use handler::Error;
 pub(super) use handler::Outcome;
 pub(super) use log::Log;

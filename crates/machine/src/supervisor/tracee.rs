@@ -3,6 +3,7 @@
 //! READ NEXT   tracee/thread.rs → threads.rs → vdso.rs, watchdog.rs
 
 mod error;
+mod file_watcher;
 mod memory;
 pub(super) mod procfs;
 pub(super) mod ptrace;
@@ -12,6 +13,7 @@ mod vdso;
 mod watchdog;
 
 pub(super) use error::{Error, IfMapped};
+pub(super) use file_watcher::FileWatcher;
 pub(super) use memory::Memory;
 pub(super) use thread::{Call, JobChange, State, Thread};
 pub(super) use threads::{Observer, Stop, Threads};

@@ -1,34 +1,50 @@
 //! Keeps a few directories in the user's cache between commands.
 //!
 //! Commands share the cache without locks. An entry appears through a rename, and a reader compares
-//! its copy with the entry's file list. If the entry is incomplete, or is evicted during the copy,
+//! its copy with the entry's checksums. If the entry is damaged, or is evicted during the copy,
 //! the reader sees a miss. Copies are hard links, so callers must not change the files.
 
 use std::cmp::Reverse;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::SystemTime;
 use std::{fs, io};
 
 use etcetera::BaseStrategy;
-use splitbrain_machine::folders::{link, tree};
+use splitbrain_machine::folders::{checksum, link, tree};
 
-const ENTRIES_MAX: usize = 8;
-const ENTRY_BYTES_MAX: u64 = 128 << 20;
+/// Setting this variable to anything but `0` turns the caches off.
+const OFF_SWITCH: &str = "SPLITBRAIN_NO_SETUP_CACHE";
 
 // The contents of an entry.
 const FILES: &str = "files";
 const MANIFEST: &str = "manifest";
 const LAST_USED: &str = "used";
+const SIZE: &str = "size";
 
-pub(super) struct DiskCache(PathBuf);
+pub(crate) struct DiskCache {
+    directory: PathBuf,
+    entries_max: usize,
+    /// The limit for all entries together.
+    bytes_max: u64,
+}
 
 impl DiskCache {
-    pub(super) fn of_user() -> Option<Self> {
-        Some(Self(etcetera::choose_base_strategy().ok()?.cache_dir().join("splitbrain/disks")))
+    pub(super) fn of_presets() -> Option<Self> {
+        Some(Self { directory: location("disks")?, entries_max: 8, bytes_max: 1 << 30 })
     }
 
-    /// Copies an entry to a new directory. Returns false if it is missing or incomplete.
-    pub(super) fn restore(&self, key: u64, target: &Path) -> bool {
+    pub(crate) fn of_setups() -> Option<Self> {
+        Some(Self { directory: location("setups")?, entries_max: 64, bytes_max: 2 << 30 })
+    }
+
+    pub(crate) fn contains(&self, key: u64) -> bool {
+        self.entry(key).exists()
+    }
+
+    /// Copies an entry to a new directory. Returns false if it is missing or damaged.
+    pub(crate) fn restore(&self, key: u64, target: &Path) -> bool {
         let entry = self.entry(key);
         let Ok(expected) = fs::read_to_string(entry.join(MANIFEST)) else { return false };
         let copied = link(&entry.join(FILES), target).and_then(|()| manifest(target));
@@ -41,48 +57,108 @@ impl DiskCache {
         is_intact
     }
 
-    /// Adds or replaces an entry. The cache only saves time, so failures are ignored.
-    pub(super) fn store(&self, key: u64, source: &Path) {
-        let entry = self.entry(key);
-        let temporary = entry.with_extension(std::process::id().to_string());
-        if fill(&temporary, source).is_ok() {
-            _ = fs::remove_dir_all(&entry);
+    /// Adds or replaces an entry.
+    pub(crate) fn store(&self, key: u64, source: &Path) -> io::Result<()> {
+        static STORED: AtomicU32 = AtomicU32::new(0);
+        let (entry, number) = (self.entry(key), STORED.fetch_add(1, Ordering::Relaxed));
+        let temporary = entry.with_extension(format!("{}-{number}", std::process::id()));
+        let filled = fill(&temporary, source, self.bytes_max / 2);
+        self.remove(key);
+        if filled.is_ok() {
+            // This fails if another command has just stored the same entry.
             _ = fs::rename(&temporary, &entry);
         }
         _ = fs::remove_dir_all(temporary);
         self.evict();
+        filled
+    }
+
+    pub(crate) fn remove(&self, key: u64) {
+        _ = fs::remove_dir_all(self.entry(key));
     }
 
     /// Removes the least recently used entries, including those that a killed command left behind.
     fn evict(&self) {
-        let entries = fs::read_dir(&self.0).into_iter().flatten().flatten();
+        let entries = fs::read_dir(&self.directory).into_iter().flatten().flatten();
         let mut entries = Vec::from_iter(entries.map(|entry| entry.path()));
         entries.sort_by_cached_key(|entry| {
             Reverse(entry.join(LAST_USED).metadata().and_then(|file| file.modified()).ok())
         });
-        entries.iter().skip(ENTRIES_MAX).for_each(|entry| _ = fs::remove_dir_all(entry));
+        let mut total = 0_u64;
+        for (index, entry) in entries.iter().enumerate() {
+            let size = fs::read_to_string(entry.join(SIZE)).ok().and_then(|it| it.parse().ok());
+            total = total.saturating_add(size.unwrap_or(0));
+            if index >= self.entries_max || total > self.bytes_max {
+                _ = fs::remove_dir_all(entry);
+            }
+        }
     }
 
     fn entry(&self, key: u64) -> PathBuf {
-        self.0.join(format!("{key:016x}"))
+        self.directory.join(format!("{key:016x}"))
     }
 }
 
-fn fill(entry: &Path, source: &Path) -> io::Result<()> {
-    if tree(source)?.iter().map(|(_, file)| file.len()).sum::<u64>() > ENTRY_BYTES_MAX {
-        return Err(io::ErrorKind::FileTooLarge.into());
-    }
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(entry)?;
-    fs::write(entry.join(LAST_USED), "\n")?;
-    link(source, &entry.join(FILES))?;
-    fs::write(entry.join(MANIFEST), manifest(source)?)
+/// Identifies the version of an installed file.
+pub(crate) fn file_version(path: &Path) -> Option<(PathBuf, u64, SystemTime)> {
+    let file = path.metadata().ok()?;
+    Some((path.canonicalize().ok()?, file.len(), file.modified().ok()?))
 }
 
-/// Lists the mode, size and name of everything in a directory.
+fn location(name: &str) -> Option<PathBuf> {
+    let is_on = std::env::var_os(OFF_SWITCH).is_none_or(|it| it.is_empty() || it == "0");
+    let base = etcetera::choose_base_strategy().ok().filter(|_| is_on)?;
+    Some(base.cache_dir().join("splitbrain").join(name))
+}
+
+fn fill(entry: &Path, source: &Path, bytes_max: u64) -> io::Result<()> {
+    let bytes = tree(source)?.iter().map(|(_, file)| file.len()).sum::<u64>();
+    if bytes > bytes_max {
+        return Err(io::Error::other(format!("it is larger than {} MiB", bytes_max >> 20)));
+    }
+    let write = || {
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(entry)?;
+        fs::write(entry.join(LAST_USED), "\n")?;
+        fs::write(entry.join(SIZE), bytes.to_string())?;
+        link(source, &entry.join(FILES))?;
+        fs::write(entry.join(MANIFEST), manifest(source)?)
+    };
+    let cache = entry.parent().unwrap_or(entry).display();
+    write().map_err(|why| io::Error::other(format!("failed to write to {cache}: {why}")))
+}
+
+/// Lists the mode, checksum and name of everything in a directory, and the targets of symlinks.
 fn manifest(directory: &Path) -> io::Result<String> {
     let lines = tree(directory)?.into_iter().map(|(path, file)| {
         let name = path.strip_prefix(directory).unwrap_or(&path).display();
-        format!("{:o} {} {name}", file.mode(), if file.is_file() { file.len() } else { 0 })
+        let checksum = if file.is_file() { checksum(&path)? } else { 0 };
+        let target = if file.is_symlink() { fs::read_link(&path)? } else { PathBuf::new() };
+        Ok(format!("{:o} {checksum:x} {name} {}\n", file.mode(), target.display()))
     });
-    Ok(Vec::from_iter(lines).join("\n"))
+    lines.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cache_stays_within_its_size_limit() {
+        let root = std::env::temp_dir().join(format!("splitbrain-cache-{}", std::process::id()));
+        let cache = DiskCache { directory: root.join("cache"), entries_max: 9, bytes_max: 100 };
+        let store = |key: u64, bytes: usize| {
+            let source = root.join(key.to_string());
+            fs::create_dir_all(&source).unwrap();
+            fs::write(source.join("file"), vec![0; bytes]).unwrap();
+            cache.store(key, &source)
+        };
+        store(0, 40).unwrap();
+        store(1, 40).unwrap();
+        let used = fs::File::create(cache.entry(1).join(LAST_USED)).unwrap();
+        used.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+        store(2, 40).unwrap();
+        store(3, 51).unwrap_err();
+        assert_eq!([0, 1, 2, 3].map(|key| cache.contains(key)), [true, false, true, false]);
+        fs::remove_dir_all(root).unwrap();
+    }
 }

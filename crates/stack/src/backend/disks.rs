@@ -12,8 +12,10 @@ use crate::ids::HostId;
 /// A temporary directory that is removed with this value.
 pub(crate) struct Disks {
     pub(crate) directory: PathBuf,
-    /// How long setup took, or zero while it runs.
+    /// How long the setup steps took, or zero while they run.
     pub(crate) age: u64,
+    /// Whether the setup has finished, including its warm-up.
+    pub(crate) is_complete: bool,
     _lock: File,
 }
 
@@ -51,7 +53,7 @@ impl Disks {
             let lock = File::create_new(directory.join("new"))?;
             lock.lock()?;
             fs::rename(directory.join("new"), directory.join(LOCK))?;
-            return Ok(Self { directory, age: 0, _lock: lock });
+            return Ok(Self { directory, age: 0, is_complete: false, _lock: lock });
         }
     }
 
@@ -65,13 +67,13 @@ impl Disks {
     }
 
     /// A new path for a temporary copy of a disk.
-    pub(super) fn snapshot(&self) -> PathBuf {
+    pub(crate) fn snapshot(&self) -> PathBuf {
         static TAKEN: AtomicU32 = AtomicU32::new(0);
         self.directory.join(format!("snapshot-{}", TAKEN.fetch_add(1, Ordering::Relaxed)))
     }
 
     /// The Python bytecode that was compiled during setup.
-    pub(super) fn bytecode(&self) -> PathBuf {
+    pub(crate) fn bytecode(&self) -> PathBuf {
         self.directory.join("bytecode")
     }
 
@@ -92,8 +94,19 @@ impl Disks {
 
     /// The directory with the first content of a host's disk.
     pub(super) fn first(&self, system: &System, host: HostId) -> Option<PathBuf> {
-        let latest = [self.saved(host), self.initialized(host)].into_iter().find(|it| it.is_dir());
-        latest.or(system.program(host).files.clone())
+        self.latest(host).or(system.program(host).files.clone())
+    }
+
+    /// The directories that runs start from. Some of them may not exist.
+    pub(crate) fn results(&self, system: &System) -> Vec<PathBuf> {
+        let disks = system.hosts.keys().filter_map(|host| self.latest(host));
+        let own = system.hosts.keys().map(|host| self.own_layer(host));
+        let shared = self.shared_layers().take_while(|layer| layer.exists());
+        disks.chain(own).chain(shared).chain([self.bytecode()]).collect()
+    }
+
+    fn latest(&self, host: HostId) -> Option<PathBuf> {
+        [self.saved(host), self.initialized(host)].into_iter().find(|it| it.is_dir())
     }
 }
 

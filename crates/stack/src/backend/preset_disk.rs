@@ -4,13 +4,13 @@
 //! setup, so a cache hit changes nothing that a program can see.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use splitbrain_core::Fingerprint;
 use splitbrain_machine::wire::{DEFAULT_DATE, Effect, Input, Order, Program, Setup, What};
 use splitbrain_machine::{Machine, VARIABLES};
 
-use super::disk_cache::DiskCache;
+use super::disk_cache::{DiskCache, file_version};
 use super::interface::Launch;
 use crate::config::System;
 use crate::time::SECOND;
@@ -28,7 +28,7 @@ pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Pa
         date: system.date.map(|date| DEFAULT_DATE.min(date.into())),
         ..Setup::default()
     };
-    let (cache, key) = (DiskCache::of_user(), key(&setup, server, &launch));
+    let (cache, key) = (DiskCache::of_presets(), key(&setup, server, &launch));
     if cache.as_ref().is_some_and(|cache| cache.restore(key, target)) {
         return true;
     }
@@ -37,22 +37,19 @@ pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Pa
     if !is_saved {
         _ = fs::remove_dir_all(target);
     } else if let Some(cache) = cache {
-        cache.store(key, target);
+        _ = cache.store(key, target);
     }
     is_saved
 }
 
 /// Hashes the command's inputs. `initdb` copies the system's time zone into the configuration.
 fn key(setup: &Setup, server: &Path, launch: &Launch) -> u64 {
-    let version = |path: PathBuf| {
-        let file = path.metadata().ok()?;
-        Some((path.canonicalize().ok()?, file.len(), file.modified().ok()?))
-    };
     let files =
         [server.into(), std::env::current_exe().unwrap_or_default(), "/etc/localtime".into()];
+    let files = files.map(|path| file_version(&path));
     let environment = (&launch.variables, VARIABLES.map(std::env::var_os));
     let simulation = (setup.revision, setup.date(), launch.seed);
-    Fingerprint::of(&(files.map(version), &launch.command, environment, simulation)).0
+    Fingerprint::of(&(files, &launch.command, environment, simulation)).0
 }
 
 /// Returns the machine once the command has succeeded on it.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, anyhow, bail};
 use splitbrain_core::DiskLoss;
@@ -12,6 +13,7 @@ use typed_index_collections::TiVec;
 
 use super::disks::Disks;
 use super::interface::{Backend, Event, Launch, Signal};
+use super::observations::Observations;
 use super::preset_disk;
 use crate::config::{System, Target};
 use crate::ids::{ConnectionId, HostId, Side};
@@ -26,6 +28,8 @@ pub(crate) struct Simulated<'a> {
     /// The root certificate of the stubs, which the user's programs must trust.
     root: Option<&'a str>,
     stalls: bool,
+    /// If this is set, the machines report which of the host's files they use.
+    observations: Option<&'a Mutex<Observations>>,
     now: u64,
     hosts: TiVec<HostId, Host>,
     /// The connections, and an index by the calling machine and its connection number.
@@ -66,11 +70,24 @@ impl<'a> Simulated<'a> {
         disks: &'a Disks,
         root: Option<&'a str>,
         stalls: bool,
+        observations: Option<&'a Mutex<Observations>>,
     ) -> Self {
         let hosts = system.hosts.iter().map(|_| Host::default()).collect();
         let (connections, numbers, events) = Default::default();
         let _core = Core::take();
-        Self { system, disks, root, stalls, now: 0, hosts, connections, numbers, events, _core }
+        Self {
+            system,
+            disks,
+            root,
+            stalls,
+            observations,
+            now: 0,
+            hosts,
+            connections,
+            numbers,
+            events,
+            _core,
+        }
     }
 
     /// The number of hosts and of programs, not counting the operator.
@@ -131,6 +148,7 @@ impl<'a> Simulated<'a> {
             private_dirs: private_dirs.filter(|_| self.system.private_files).collect(),
             layers: self.disks.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
+            watches_files: self.observations.is_some(),
             ..Setup::default()
         }
     }
@@ -142,7 +160,11 @@ impl<'a> Simulated<'a> {
         let ended = syncs.iter().take_while(|at| runs && **at <= self.now).count();
         let synced = syncs.drain(..ended).map(|_| 1).sum();
         let order = Order { synced, acks: std::mem::take(acks), what };
-        machine.as_mut().map(|machine| machine.ask(&order)).unwrap_or_default()
+        let mut report = machine.as_mut().map(|machine| machine.ask(&order)).unwrap_or_default();
+        if let Some(observations) = self.observations {
+            observations.lock().unwrap_or_else(PoisonError::into_inner).add(&mut report);
+        }
+        report
     }
 
     fn try_ask(&mut self, host: HostId, what: What) -> Result<()> {
@@ -287,7 +309,7 @@ impl Backend for Simulated<'_> {
         if self.caches_bytecode() {
             // The user's own variables come later, and replace these.
             variables.insert(0, ("PYTHONPYCACHEPREFIX".into(), wire::BYTECODE.into()));
-            if self.disks.age == 0 {
+            if !self.disks.is_complete {
                 variables.insert(0, ("PYTHONDONTWRITEBYTECODE".into(), String::new()));
             }
         }
@@ -387,6 +409,10 @@ impl Backend for Simulated<'_> {
 
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.hosts[host].other_port
+    }
+
+    fn dialed_port(&self, connection: ConnectionId) -> Option<u16> {
+        Some(self.connections[connection].port)
     }
 
     fn caches_bytecode(&self) -> bool {

@@ -3,10 +3,17 @@
 use splitbrain_proxy::placeholders::{self, Syntax};
 
 /// A string with placeholders, and its position in the file.
-#[derive(Default, Debug)]
+#[derive(Default)]
 pub(crate) struct Template {
     parsed: placeholders::Template<Placeholder>,
     pub(super) at: usize,
+}
+
+/// Omits the position, so that moving a line does not invalidate the setup cache.
+impl std::fmt::Debug for Template {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.parsed.fmt(f)
+    }
 }
 
 #[derive(PartialEq, Eq, Debug)]

@@ -6,16 +6,22 @@ use crate::secrets::passwords;
 
 /// The number of bytes that are kept of a request or response.
 pub(super) const TEXT_MAX: usize = 600;
-/// How much of a body is searched for passwords.
-const BODY_MAX: usize = 16 << 10;
+/// How much of a body is searched for passwords and IDs.
+pub(super) const BODY_MAX: usize = 16 << 10;
 
-#[derive(Debug)]
 pub(crate) struct Protocol {
     /// The value of the `protocol` key.
     pub(crate) name: &'static str,
     /// Recognizes the first bytes of a connection, given the side that sent them.
     pub(super) detect: fn(Side, &[u8]) -> bool,
     pub(super) decoder: fn() -> Box<dyn Decoder>,
+}
+
+/// Omits the functions, whose addresses would invalidate the setup cache in every command.
+impl std::fmt::Debug for Protocol {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.name)
+    }
 }
 
 /// The state of one connection. It is called again with any bytes that it did not consume.
@@ -66,6 +72,8 @@ pub(crate) struct Request {
     pub(crate) stream: StreamId,
     pub(crate) signature: Signature,
     pub(crate) text: String,
+    /// The body or arguments of a write, without redaction.
+    pub(crate) payload: Vec<String>,
     pub(crate) class: CallClass,
     /// Whether the server may wait for an event before it responds, as with `BLPOP`.
     pub(crate) is_blocking: bool,
@@ -80,6 +88,7 @@ impl Request {
             stream: StreamId::default(),
             signature,
             text,
+            payload: Vec::new(),
             class,
             is_blocking: false,
             flow: Flow::RoundTrip,
@@ -125,13 +134,23 @@ pub(crate) struct Response {
     pub(crate) code: Option<String>,
     /// The number of rows that a SQL statement returned or changed.
     pub(crate) rows: Option<u64>,
+    /// The `AUTO_INCREMENT` value that MySQL generated.
+    pub(crate) insert_id: Option<u64>,
     /// The target of an HTTP redirect, without its query, which often holds a credential.
     pub(crate) redirect: Option<Box<str>>,
 }
 
 impl Response {
     pub(crate) fn new(text: String, outcome: Outcome) -> Self {
-        Self { stream: StreamId::default(), text, outcome, code: None, rows: None, redirect: None }
+        Self {
+            stream: StreamId::default(),
+            text,
+            outcome,
+            code: None,
+            rows: None,
+            insert_id: None,
+            redirect: None,
+        }
     }
 
     /// An error from a database or broker. Unless the server has failed, it is a rejection.
@@ -168,6 +187,10 @@ impl Excerpt {
         let text = text_of(&self.kept);
         let is_opaque = text.starts_with('<') || text.starts_with('(') && text.ends_with(" bytes)");
         if is_opaque { format!("({} bytes)", self.size) } else { text }
+    }
+
+    pub(super) fn payload(&self) -> Vec<String> {
+        vec![String::from_utf8_lossy(&self.kept).into()]
     }
 
     /// Appends the body to a start line.

@@ -3,6 +3,7 @@
 mod client_trials;
 mod episodes;
 mod final_checks;
+pub(super) mod interactive;
 mod probe;
 mod races;
 mod recovery;
@@ -10,7 +11,7 @@ mod rollout;
 pub(super) mod setup;
 mod short_run;
 mod startup;
-mod warm_up;
+pub(super) mod warm_up;
 mod workload;
 
 use recovery::Scope;
@@ -75,7 +76,9 @@ pub(crate) fn run(
 
 fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Halt> {
     startup::bring_up_all(run)?;
-    if run.recipe.probe == Probe::Learn {
+    final_checks::read_initial_rows(run)?;
+    let initial_rows = probe::initial_rows(run);
+    if matches!(run.recipe.probe, Probe::Learn | Probe::LearnLate) {
         snapshots.push(probe::take_snapshot(run));
     }
     run.phase = Phase::Faults;
@@ -109,6 +112,11 @@ fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Ha
         Probe::Nothing | Probe::Snapshot => return check(run, unrecovered, snapshots),
         Probe::Query(database, sql) => probe::expect_no_rows(run, *database, sql)?,
         Probe::Learn => probe::final_snapshot(run, snapshots),
+        Probe::LearnLate => probe::late_snapshot(run, snapshots)?,
+        Probe::FollowedBy(database, sql, expected) => {
+            probe::expect_side_effects(run, *database, sql, expected, &initial_rows)
+                .inspect_err(|_| probe::final_snapshot(run, snapshots))?;
+        }
     }
     unrecovered.map_or(Ok(()), |it| Err(it.into()))
 }

@@ -89,6 +89,11 @@ impl Overlays {
         self.mounts.iter().map(|overlay| overlay.device)
     }
 
+    /// Each private directory, with a path that reaches the host's directory below it.
+    pub(crate) fn host_directories(&self) -> Vec<(PathBuf, PathBuf)> {
+        self.mounts.iter().map(|it| (it.path.clone(), procfs::fd_path(&it.lower))).collect()
+    }
+
     /// A path that reaches the host's file, even if it is inside a private directory.
     pub(crate) fn host_path(&self, path: &Path) -> PathBuf {
         let below = self.mounts.iter().find_map(|overlay| {

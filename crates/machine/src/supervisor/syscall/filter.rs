@@ -15,6 +15,7 @@ use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::SECCOMP_ARCH;
 use crate::supervisor::fs::Trust;
+use crate::supervisor::tracee::FileWatcher;
 
 /// Applies the filter to this process and its descendants.
 pub(crate) fn install_filter(behavior: Behavior) -> Result<()> {
@@ -32,6 +33,17 @@ pub(crate) fn install_filter(behavior: Behavior) -> Result<()> {
         SeccompFilter::new(allowed, SeccompAction::Trace(0), SeccompAction::Allow, SECCOMP_ARCH)?;
     seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
         .context("failed to install the seccomp filter")
+}
+
+/// Adds the stops for the [`FileWatcher`]. This must come before [`install_filter`], because if
+/// two filters stop a call, the kernel reports the newer one.
+pub(crate) fn install_watch_filter() -> Result<()> {
+    let watched = table::all().filter(|(number, _)| FileWatcher::watches(*number));
+    let rules = watched.map(|(number, _)| (number.id().into(), Vec::new())).collect();
+    let stop = SeccompAction::Trace(FileWatcher::STOP.into());
+    let filter = SeccompFilter::new(rules, SeccompAction::Allow, stop, SECCOMP_ARCH)?;
+    seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+        .context("failed to install the seccomp filter that watches files")
 }
 
 /// A rule that matches exactly when `condition` does not.

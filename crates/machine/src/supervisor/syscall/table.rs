@@ -253,6 +253,15 @@ pub(super) fn name(number: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use crate::supervisor::tracee::FileWatcher;
+
+    #[test]
+    fn every_call_that_takes_a_path_is_watched() {
+        for (number, _) in super::all().filter(|(_, row)| row.format.contains('p')) {
+            assert!(FileWatcher::watches(number), "{number}");
+        }
+    }
+
     #[test]
     fn each_call_has_one_row_with_a_valid_format() {
         let mut seen = std::collections::BTreeSet::new();

@@ -87,6 +87,10 @@ pub(crate) fn shared_mappings(tid: Tid, range: &Range<u64>) -> Vec<(u64, u64)> {
     read(tid, "maps").lines().filter_map(parse).collect()
 }
 
+pub(super) fn mapped_files(tid: Tid) -> BTreeSet<PathBuf> {
+    read(tid, "maps").lines().filter_map(|line| Some(line[line.find('/')?..].into())).collect()
+}
+
 /// The inodes of all open Unix sockets on this machine.
 pub(crate) fn unix_sockets() -> Option<BTreeSet<u64>> {
     let table = fs::read("/proc/self/net/unix").ok()?;

@@ -18,6 +18,7 @@ use splitbrain_core::Rng;
 use syscalls::Sysno;
 
 use super::error::{IfMapped, Result};
+use super::file_watcher::FileWatcher;
 use super::memory::Memory;
 use super::ptrace::{self, ALL_PROCESSES, Event, PidFd};
 use super::thread::{Call, State, Thread};
@@ -32,6 +33,7 @@ pub(crate) struct Threads {
     pub(crate) all: BTreeMap<Tid, Thread>,
     /// Why the program cannot continue, until that is reported to the simulator.
     pub(crate) termination: Option<Effect>,
+    pub(crate) file_watcher: Option<FileWatcher>,
     main_process: Tid,
     processes: BTreeMap<Tid, PidFd>,
     /// New threads whose first stop has arrived, but which are not registered yet.
@@ -60,10 +62,11 @@ pub(crate) trait Observer {
 }
 
 impl Threads {
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(file_watcher: Option<FileWatcher>) -> Self {
         Self {
             all: BTreeMap::new(),
             termination: None,
+            file_watcher,
             main_process: 0,
             processes: BTreeMap::new(),
             unregistered: BTreeSet::new(),
@@ -153,6 +156,7 @@ impl Threads {
             resume(tid, signal.take())?;
             match (self.wait_for(tid)?, &mut observer) {
                 (Some(Event::Syscall), Some(observer)) => observe(tid, *observer)?,
+                (Some(Event::Seccomp), _) if self.watch_files(tid)? => {}
                 (Some(INTERRUPT), _) => match self.inspect(tid, &mut samples)? {
                     Inspection::Spinning => return Ok(Stop::SpinLoop),
                     Inspection::Working => {}
@@ -291,6 +295,14 @@ impl Threads {
         Ok(Some((tid, event)))
     }
 
+    /// Shows a call to the file watcher. Returns true if the thread has stopped only for that.
+    fn watch_files(&mut self, tid: Tid) -> Result<bool> {
+        let Some(watcher) = &mut self.file_watcher else { return Ok(false) };
+        let Some(registers) = ptrace::registers(tid)? else { return Ok(false) };
+        watcher.on_call(tid, registers.syscall_number(), registers.args());
+        Ok(ptrace::event_message(tid)? == Some(FileWatcher::STOP.into()))
+    }
+
     fn on_syscall(&mut self, tid: Tid) -> Result<Stop> {
         let (Some(thread), Some(registers)) = (self.all.get_mut(&tid), ptrace::registers(tid)?)
         else {
@@ -329,6 +341,9 @@ impl Threads {
     fn on_exec(&mut self, pid: Tid, rng: &mut Rng) -> Result<()> {
         self.all.retain(|_, thread| thread.pid != pid);
         self.release_vfork_parent(pid);
+        if let Some(watcher) = &mut self.file_watcher {
+            watcher.on_exec(pid);
+        }
         let thread = self.register(pid, pid)?;
         thread.needs_counter_trap = EXEC_RESETS_COUNTER_TRAP;
         thread.vdso = vdso::install(pid, rng).if_mapped()?.flatten();

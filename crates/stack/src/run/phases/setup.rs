@@ -1,5 +1,7 @@
 //! Runs the one-time setup, whose disks every run starts from.
 
+use serde::{Deserialize, Serialize};
+
 use super::startup::bring_up;
 use super::warm_up::warm_up;
 use crate::backend::{Backend, Disks};
@@ -12,17 +14,31 @@ use crate::logs::LogFiles;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::{Halt, Warning};
 use crate::run::startup_errors::{startup_error, with_logs};
+use crate::secrets::Secrets;
 use crate::time::{MS, SECOND, duration};
 
 /// The timeout for one setup step.
 const STEP_MAX: u64 = 600 * SECOND;
 
-#[derive(Default)]
+#[derive(Serialize, Deserialize, Clone, Default)]
 pub(crate) struct SetupResult {
     pub(crate) duration: u64,
     pub(crate) warnings: Vec<String>,
     pub(crate) logs: LogFiles,
     pub(crate) called_stubs: Vec<ProgramId>,
+}
+
+impl SetupResult {
+    /// Hides the secrets that have been declared since the setup ran.
+    pub(crate) fn redact(&mut self, secrets: &Secrets) {
+        let redact = |line: &str| {
+            let mut line = line.to_owned();
+            secrets.hide(&mut line);
+            line + "\n"
+        };
+        self.logs.values_mut().for_each(|log| *log = log.lines().map(redact).collect());
+        self.warnings.iter_mut().for_each(|warning| secrets.hide(warning));
+    }
 }
 
 /// Runs the setup and saves the disks.
@@ -32,8 +48,7 @@ pub(crate) fn set_up(
     disks: &Disks,
 ) -> Result<SetupResult, Halt> {
     let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
-    let behavior = Behavior::of(environment.system.replayed_version.unwrap_or(recipe.version));
-    let mut run = Run::new(environment, &recipe, behavior.during_setup(), backend);
+    let mut run = Run::new(environment, &recipe, behavior(environment.system), backend);
     run_steps(&mut run, disks).map_err(|halt| with_logs(&run.world, halt))?;
     let (duration, logs) =
         (run.world.now().next_multiple_of(SECOND), run.world.record.log_files(run.system));
@@ -42,8 +57,23 @@ pub(crate) fn set_up(
     warnings.extend(bypassed.map(|it| it.1.clone()));
     warnings.iter_mut().for_each(|it| run.world.record.secrets.hide(it));
     let called_stubs = run.world.record.called_stubs(run.system);
-    warm_up(&mut run)?;
+    if !splitbrain_machine::Behavior::of(run.system.revision).warms_up_separately {
+        warm_up(&mut run)?;
+    }
     Ok(SetupResult { duration, warnings, logs, called_stubs })
+}
+
+/// Runs the warm-up on new machines, which start from the saved disks.
+pub(crate) fn warm_up_separately(
+    environment: Environment<'_>,
+    backend: &mut dyn Backend,
+) -> Result<(), Halt> {
+    let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
+    warm_up(&mut Run::new(environment, &recipe, behavior(environment.system), backend))
+}
+
+fn behavior(system: &System) -> Behavior {
+    Behavior::of(system.replayed_version.unwrap_or(Recipe::VERSION)).during_setup()
 }
 
 fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {

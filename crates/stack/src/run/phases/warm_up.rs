@@ -8,7 +8,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use super::startup::{bring_up, start_stubs};
-use crate::config::{Command, Program, Role};
+use crate::config::{Command, Installed, Program, Role, System};
 use crate::ids::ProgramId;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -27,21 +27,28 @@ pub(super) fn warm_up(run: &mut Run<'_>) -> Result<(), Halt> {
     }
     start_stubs(run);
     let all = &run.system.programs;
-    let machines = Vec::from_iter(all.keys().filter(|it| all[*it].role == Role::Machine));
-    let has_service = machines.iter().any(|it| runs_python(run, &all[*it]));
-    if has_service {
-        ignore_failure(start_one_of_each(run, &machines))?;
-    }
-    for program in all.iter().filter(|it| matches!(it.role, Role::Client | Role::Check)) {
-        if has_service && program.role == Role::Client || runs_python(run, program) {
-            run.world.start(program.hosts[0]);
-        }
-    }
+    let programs = programs_to_warm_up(run.system, run.environment.installed).into_iter();
+    let (machines, others): (Vec<_>, _) = programs.partition(|it| all[*it].role == Role::Machine);
+    ignore_failure(start_one_of_each(run, &machines))?;
+    others.iter().for_each(|it| run.world.start(all[*it].hosts[0]));
     let end = run.world.now() + DURATION;
     while run.world.now() < end {
         ignore_failure(run.advance(end - run.world.now()))?;
     }
     run.world.backend.share_bytecode().map_err(|error| Halt::error(error.to_string()))
+}
+
+/// A Python service needs all machines and clients in order to handle its first requests.
+pub(crate) fn programs_to_warm_up(system: &System, installed: &Installed) -> Vec<ProgramId> {
+    let (all, is_python) = (&system.programs, |it| runs_python(system, installed, it));
+    let has_service = all.iter().any(|it| it.role == Role::Machine && is_python(it));
+    let is_needed = |id: &ProgramId| match all[*id].role {
+        Role::Machine => has_service,
+        Role::Client => has_service || is_python(&all[*id]),
+        Role::Check => is_python(&all[*id]),
+        Role::Setup | Role::Deploy => false,
+    };
+    all.keys().filter(is_needed).collect()
 }
 
 /// Further instances would compile the same modules. A preset may need them for a quorum.
@@ -61,11 +68,11 @@ fn start_one_of_each(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Ha
 }
 
 /// A guess. A wrong one only costs time.
-fn runs_python(run: &Run<'_>, program: &Program) -> bool {
+fn runs_python(system: &System, installed: &Installed, program: &Program) -> bool {
     let Command::Shell(line) = &program.command else { return false };
-    let mut directories = vec![run.system.directory.clone()];
+    let mut directories = vec![system.directory.clone()];
     directories.extend(program.context.directory.iter().chain(&program.context.path).cloned());
-    directories.extend(std::env::split_paths(&run.environment.installed.path));
+    directories.extend(std::env::split_paths(&installed.path));
     mentions_python(&line.fill(&|_| String::new()), &directories, SCRIPT_DEPTH)
 }
 

@@ -90,6 +90,7 @@ impl Threads {
             ptrace::single_step(tid)?;
             match self.wait_for(tid)? {
                 Some(INTERRUPT) => {}
+                Some(Event::Seccomp) if self.watch_files(tid)? => {}
                 Some(Event::Signal(libc::SIGTRAP)) => {
                     let snapshot = ptrace::registers(tid)?.map(|registers| registers.snapshot());
                     return Ok(snapshot.map_or(Step::Stopped(None), Step::Done));
