@@ -106,12 +106,15 @@ pub(crate) enum Command {
     },
     /// Start the course, or draft a system.toml for your services
     #[command(after_help = "Examples:\n  splitbrain init && cd splitbrain-lab && splitbrain\n  \
-                            splitbrain init system.toml")]
+                            splitbrain init system.toml\n  \
+                            splitbrain init system.toml --record")]
     Init {
         /// The directory to create. If the name ends in .toml, a system.toml is drafted from your
         /// project instead
         #[arg(default_value = commands::LAB, value_name = "DIR")]
         folder: PathBuf,
+        #[command(flatten)]
+        client: options::init::NewClient,
     },
     /// Retest an exercise every time you save
     Watch {

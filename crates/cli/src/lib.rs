@@ -198,10 +198,14 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
             nodes::explore(node.as_deref(), &words.0, library)
         }
         Some(Command::Compare { names, words }) => compare::compare(&names, &words.0),
-        Some(Command::Init { folder }) if is_system_file(&folder.to_string_lossy()) => {
-            whole!(splitbrain_stack::init(&folder), folder)
+        Some(Command::Init { folder, client }) if is_system_file(&folder.to_string_lossy()) => {
+            whole!(stack::init(&folder, client), (folder, client))
         }
-        Some(Command::Init { folder }) => course::init(&folder),
+        Some(Command::Init { folder, client }) => {
+            let why = "name the file too, as in 'splitbrain init system.toml --record'";
+            anyhow::ensure!(client == options::init::NewClient::default(), why);
+            course::init(&folder)
+        }
         Some(Command::Watch { exercise }) => course::watch(exercise.as_deref(), beside),
         Some(Command::Hint { exercise }) => course::hint(exercise.as_deref()),
         Some(Command::Reset(options)) => course::reset(&options),

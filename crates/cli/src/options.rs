@@ -5,6 +5,7 @@ pub(crate) mod backup;
 pub(crate) mod chaos;
 pub(crate) mod check;
 pub(crate) mod credentials;
+pub(crate) mod init;
 mod numbers;
 pub(crate) mod serve;
 pub(crate) mod stack;

@@ -1,5 +1,6 @@
-//! The `sim`, `chaos` and `campaign` commands for a `system.toml`.
+//! The `init`, `sim`, `chaos` and `campaign` commands for a `system.toml`.
 
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
@@ -7,14 +8,27 @@ use splitbrain_builder::Program;
 use splitbrain_core::quantity;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_stack::campaign::{self, Request};
-use splitbrain_stack::{Budget, Fault, FaultKind, Options, Races};
+use splitbrain_stack::{Budget, ClientOptions, ClientSource, Fault, FaultKind, Options, Races};
 
 use crate::compiled;
 use crate::nodes::QUEUE;
+use crate::options::init::NewClient;
 use crate::options::stack::{Campaign, Common, Stack};
 
 /// The most seeds that `sim` uses without an option.
 const SEEDS: std::ops::Range<u64> = 0..40;
+
+pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
+    let NewClient { record, har, openapi, client, machine, port, origin, real_time } = asked;
+    let source = match (har, openapi) {
+        (Some(file), _) => ClientSource::Har { file, origin },
+        (_, Some(path)) => ClientSource::OpenApi(path),
+        _ if record => ClientSource::Record { port },
+        _ => return splitbrain_stack::init(file),
+    };
+    let options = ClientOptions { source, client, machine, is_real: real_time };
+    splitbrain_stack::init_client(file, options, Interrupt::on_signals()?.flag())
+}
 
 pub(crate) fn test(asked: &Stack) -> Result<u8> {
     if let Stack::Campaign(asked) = asked {

@@ -3,17 +3,27 @@
 //!
 //! Both use `framing.rs` to find the end of a body. Start reading at `message.rs`.
 
+mod capture;
 mod content;
 mod framing;
+mod graphql;
 mod message;
+mod multipart;
+mod page;
 mod route;
 #[cfg(test)]
 mod tests;
+mod url;
 
-pub(crate) use content::{Body, Content, Lookup, expand, expand_url, placeholders};
+pub(crate) use capture::Captures;
+pub(crate) use content::{Body, Content, Lookup, escape, expand, expand_url, placeholders};
 pub(crate) use framing::{Framing, HEADERS_MAX, is_bodiless};
+pub(crate) use graphql::{OPERATION_HEADER, graphql_error, graphql_operation};
 pub(crate) use message::{Message, Reader};
+pub(crate) use multipart::read_multipart;
+pub(crate) use page::ElementKind;
 pub(crate) use route::Route;
+pub(crate) use url::{UrlPart, split_origin, url_parts};
 
 /// Reads any bytes as requests and as responses, for the fuzzer.
 pub(crate) fn read_any(bytes: &[u8]) {
@@ -21,6 +31,8 @@ pub(crate) fn read_any(bytes: &[u8]) {
         reader.push(bytes);
         while let Ok(Some(message)) = reader.next() {
             _ = (message.field("a[0].b"), message.cookies().count());
+            _ = (read_multipart(&message), graphql_operation(&message.data()));
+            _ = Captures::of(&message).get(message.header("c").unwrap_or("link /{} after a"));
         }
     }
 }

@@ -28,7 +28,7 @@ pub(super) struct Client<'a> {
     pass: u64,
     position: usize,
     /// The values of ordinary and captured placeholders.
-    values: BTreeMap<&'a str, Value>,
+    values: BTreeMap<String, Value>,
     ever_captured: BTreeSet<&'a str>,
     cookies: Cookies,
     /// The positions of the `once` requests that are done.
@@ -53,7 +53,6 @@ impl<'a> Client<'a> {
         list: &'a RequestList,
         launch: &Launch,
     ) -> Self {
-        let values = launch.command.iter().map(|it| it.to_string_lossy().into());
         Self {
             system,
             host,
@@ -62,7 +61,7 @@ impl<'a> Client<'a> {
             deadline: Some(0),
             pass: 1,
             position: 0,
-            values: list.arguments.iter().map(String::as_str).zip(values).collect(),
+            values: system.program(host).list_values(&launch.command),
             ever_captured: BTreeSet::new(),
             cookies: BTreeMap::new(),
             done: BTreeSet::new(),
@@ -128,7 +127,13 @@ impl<'a> Client<'a> {
             Message::default()
         });
         request.keep_cookies(&response, &mut self.cookies);
-        let is_success = (200..400).contains(&response.status);
+        let mut is_success = (200..400).contains(&response.status);
+        // A GraphQL error does not say whether the operation took effect.
+        if request.hidden_error(&response).is_some() {
+            (is_success, self.may_have_effect, self.disturbed_pass) =
+                (false, true, Some(self.pass));
+            self.events.push_back(Event::Rejected(connection));
+        }
         let is_unknown = !(200..500).contains(&response.status) || response.status == 408;
         let is_transient = is_unknown || response.status == 429;
         self.may_have_effect |= is_sent && is_unknown;
@@ -164,12 +169,13 @@ impl<'a> Client<'a> {
 
     /// Replaces the request's captured values. Returns whether the response had all of them.
     fn capture(&mut self, response: Option<&Message>) -> bool {
-        let Request { captures, method, path, .. } = self.request();
-        for (name, field) in captures {
+        let request @ Request { captures, method, path, .. } = self.request();
+        let values = request.capture(response.unwrap_or(&Message::default()), &|it| self.value(it));
+        for ((name, value), (_, field)) in values.into_iter().zip(captures) {
             self.values.remove(&**name);
             let Some(response) = response else { continue };
-            if let Some(value) = response.field(field) {
-                self.values.insert(name, value);
+            if let Some(value) = value {
+                self.values.insert(name.clone(), value);
                 self.ever_captured.insert(name);
             } else if !self.ever_captured.contains(&**name) {
                 let why = format!(
@@ -189,6 +195,9 @@ impl<'a> Client<'a> {
         for _ in &self.list.requests {
             self.position = (self.position + 1) % self.list.requests.len();
             self.pass += u64::from(self.position == 0);
+            if self.position == 0 && self.list.starts_new_sessions {
+                self.cookies.clear();
+            }
             if self.done.contains(&self.position) {
                 continue;
             }
@@ -234,8 +243,8 @@ impl<'a> Client<'a> {
     fn value(&self, name: &str) -> Value {
         // A second login must use the same IDs as the signup before it.
         let pass = if self.request().is_once { 0 } else { self.pass };
-        let id = generated::id(self.system, self.host, pass, name);
-        id.or_else(|| self.values.get(name).cloned()).unwrap_or_default()
+        let id = || generated::id(self.system, self.host, pass, name);
+        self.values.get(name).cloned().or_else(id).unwrap_or_default()
     }
 
     fn request(&self) -> &'a Request {

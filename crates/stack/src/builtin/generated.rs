@@ -12,6 +12,11 @@ const NUMBERS_PER_HOST: u64 = 10_000_000;
 /// A host's nth ID in the format that the placeholder asks for, or `None` for other placeholders.
 pub(crate) fn id(system: &System, host: HostId, nth: u64, placeholder: &str) -> Option<Value> {
     let number = (host.0 as u64 + 1) * NUMBERS_PER_HOST + nth;
+    // A request list that needs several UUIDs numbers them.
+    let (placeholder, number) = match placeholder.strip_prefix("uuid-") {
+        Some(index) => ("uuid", number + (u64::from(index.parse::<u16>().ok()?) << 32)),
+        None => (placeholder, number),
+    };
     Some(match placeholder {
         "unique" => format!("{}-{nth}", system.name(host)).into(),
         "number" => number.into(),

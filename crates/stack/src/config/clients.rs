@@ -1,5 +1,10 @@
 //! Reads an entry of `[clients]`, which is either a command or a list of HTTP requests.
 
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
 use toml::Spanned;
 
 use super::builtin::{Builtin, GENERATED_IDS, Request, RequestList};
@@ -8,16 +13,21 @@ use super::fields::{Entry, Fields, Parsed};
 use super::model::{Command, Program, Role, System};
 use super::template::{Template, is_in_names};
 use crate::fault::FaultKind;
-use crate::http::placeholders;
+use crate::http::{Body, Content, graphql_operation, placeholders};
 use crate::time::{MS, SECOND};
 
 const COMMAND_KEYS: [&str; 5] = ["run", "env", "repeat", "copies", "region"];
 const RETRY_KEYS: [&str; 3] = ["retries", "timeout", "backoff"];
-const METHODS: [&str; 6] = ["get", "post", "put", "patch", "delete", "head"];
+pub(crate) const METHODS: [&str; 6] = ["get", "post", "put", "patch", "delete", "head"];
+const REQUEST_KEYS: [&str; 9] =
+    ["name", "id", "once", "capture", "expect", "multipart", "file", "cookies", "graphql"];
+const UPLOAD_MAX: u64 = 16 << 20;
 const INSTANCE_PLACEHOLDERS: [&str; 3] = ["id", "index", "seed"];
 
 pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Program> {
-    let list_keys = [&["copies", "region", "requests", "headers"], &RETRY_KEYS[..]].concat();
+    let list_keys =
+        [&["copies", "region", "requests", "headers", "new-session", "env-file"], &RETRY_KEYS[..]]
+            .concat();
     let fields = entry
         .program()?
         .only_with_context("a client", &[&COMMAND_KEYS, &list_keys[2..]].concat())?;
@@ -51,7 +61,8 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
         INSTANCE_PLACEHOLDERS.contains(&name)
             || name.split('.').next().is_some_and(|it| system.target(it).is_some())
     };
-    let mut list = RequestList { requests: Vec::new(), arguments: Vec::new() };
+    let starts_new_sessions = client.read("new-session", Entry::boolean)?.unwrap_or(false);
+    let mut list = RequestList { starts_new_sessions, ..RequestList::default() };
     let mut defined = Vec::from(GENERATED_IDS.map(String::from));
     let captures = items.iter().filter_map(|it| it.get_ref().get("capture")?.get_ref().as_table());
     let mut pending = Vec::from_iter(captures.flat_map(|it| Fields::of(it).0).map(|it| it.key));
@@ -59,11 +70,13 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
         let entry = Entry { key: "a request", at: item.span().start, value: item.get_ref() };
         let request = request(system, client, entry, &pending)?;
         for name in request.uses.iter().filter(|it| !defined.contains(it)) {
-            if !is_argument(name) {
+            let is_uuid = name.strip_prefix("uuid-").is_some_and(|it| it.parse::<u16>().is_ok());
+            if is_argument(name) {
+                list.arguments.push(name.clone());
+            } else if !is_uuid && !name.starts_with("env.") {
                 let known = defined.iter().map(String::as_str).chain(INSTANCE_PLACEHOLDERS);
                 return Err(entry.error(unknown_placeholder(name, known)));
             }
-            list.arguments.push(name.clone());
         }
         for (name, _) in &request.captures {
             if is_argument(name) || GENERATED_IDS.contains(&&**name) {
@@ -87,8 +100,7 @@ fn request(
     entry: Entry<'_>,
     pending: &[&str],
 ) -> Parsed<Request> {
-    let keys =
-        [&METHODS[..], &content::KEYS, &["name", "id", "once", "capture", "expect"], &RETRY_KEYS];
+    let keys = [&METHODS[..], &content::KEYS, &REQUEST_KEYS, &RETRY_KEYS];
     let fields = entry.table()?.only("a request", &keys.concat())?;
     let [url] = Vec::from_iter(METHODS.iter().filter_map(|it| fields.get(it)))[..] else {
         return Err(
@@ -104,6 +116,11 @@ fn request(
     let mut uses = [placeholders(&path), content.placeholders()].concat();
     let operation = operation(&fields, &uses)?;
     uses.extend(operation.iter().flat_map(|it| placeholders(&it.1)));
+    let captures =
+        fields.table("capture")?.0.into_iter().map(capture).collect::<Parsed<Vec<_>>>()?;
+    let cookies = fields.table("cookies")?.0.into_iter().map(|it| Ok((it.key.into(), it.word()?)));
+    let cookies = cookies.collect::<Parsed<Vec<_>>>()?;
+    uses.extend(captures.iter().chain(&cookies).flat_map(|it| placeholders(&it.1)));
     let setting = |key| fields.get(key).or(client.get(key));
     let timeout =
         setting("timeout").map_or(Ok(2 * SECOND), |it| match it.time()? {
@@ -119,10 +136,12 @@ fn request(
         method: url.key.to_ascii_uppercase(),
         machine,
         path,
+        graphql: fields.read("graphql", |it| graphql(it, &content))?.flatten(),
         content,
         operation,
         is_once: fields.read("once", Entry::boolean)?.unwrap_or(false),
-        captures: fields.table("capture")?.0.into_iter().map(capture).collect::<Parsed<_>>()?,
+        captures,
+        cookies,
         uses,
         retries,
         timeout,
@@ -135,6 +154,39 @@ fn request(
 pub(super) fn webhook(system: &System, entry: Entry<'_>) -> Parsed<Request> {
     entry.table()?.only("a webhook", &[&METHODS[..], &content::KEYS].concat())?;
     request(system, &Fields::default(), entry, &[])
+}
+
+/// Reads a request list's uploads, and checks that its env files define the variables that it uses.
+pub(super) fn load(program: &mut Program, root: &Path) -> Result<()> {
+    let Some(Builtin::Client(list)) = &mut program.builtin else { return Ok(()) };
+    for request in &mut list.requests {
+        let uses = request.uses.iter().filter(|it| !list.arguments.contains(it));
+        for name in uses.filter_map(|it| it.strip_prefix("env.")) {
+            ensure!(
+                program.context.variables.contains_key(name),
+                "{} uses {{env.{name}}}, but no env-file defines {name}",
+                program.name
+            );
+        }
+        for (path, contents) in &mut request.content.files {
+            let mut bytes = Vec::new();
+            File::open(root.join(path))
+                .and_then(|it| it.take(UPLOAD_MAX + 1).read_to_end(&mut bytes))
+                .with_context(|| format!("failed to read the upload {path}"))?;
+            ensure!(bytes.len() as u64 <= UPLOAD_MAX, "{path} is larger than the limit of 16 MiB");
+            *contents = bytes.into();
+        }
+    }
+    Ok(())
+}
+
+fn graphql(entry: Entry<'_>, content: &Content) -> Parsed<Option<String>> {
+    let name = match &content.body {
+        Some(Body::Json(body)) => graphql_operation(body),
+        _ => None,
+    };
+    let why = "a GraphQL request needs its query or mutation in json.query";
+    entry.boolean()?.then(|| name.ok_or_else(|| entry.error(why))).transpose()
 }
 
 fn statuses(entry: Entry<'_>) -> Parsed<Vec<u16>> {

@@ -30,10 +30,18 @@ pub(super) fn read(owner: &Fields<'_>, fields: &Fields<'_>) -> Parsed<Content> {
             ("json", None) => Body::Json(json(entry)?),
             ("form", _) => Body::Form(entry.table().and_then(|_| json(entry))?),
             ("body", _) => Body::Text(entry.word()?),
+            ("multipart", _) => {
+                entry.table()?.0.into_iter().try_for_each(|it| add_uploads(&mut content, it))?;
+                Body::Multipart(json(entry)?)
+            }
+            ("file", _) => {
+                content.files.insert(entry.text()?.into(), [].into());
+                Body::File(entry.text()?.into())
+            }
             _ => continue,
         };
         if content.body.replace(body).is_some() {
-            return Err(entry.error("use only one of json, form and body"));
+            return Err(entry.error("use only one of json, form and body, or an upload"));
         }
     }
     Ok(content)
@@ -42,6 +50,20 @@ pub(super) fn read(owner: &Fields<'_>, fields: &Fields<'_>) -> Parsed<Content> {
 pub(super) fn unknown_placeholder<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {
     let choices = choices(name, known);
     format!("unknown placeholder {{{name}}}; {choices} (write {{{{{name}}}}} for literal braces)")
+}
+
+/// Notes the files in a multipart field. They are read later.
+fn add_uploads(content: &mut Content, field: Entry<'_>) -> Parsed<()> {
+    for item in field.value.as_array().into_iter().flatten() {
+        add_uploads(content, Entry { value: item.get_ref(), ..field })?;
+    }
+    if field.value.is_table() {
+        let upload = field.table()?.only("an upload", &["file", "name", "type"])?;
+        let path = upload.get("file").and_then(|it| it.value.as_str());
+        let path = path.ok_or_else(|| field.error("an upload needs a path: file = \"...\""))?;
+        content.files.extend((!path.is_empty()).then(|| (path.into(), [].into())));
+    }
+    Ok(())
 }
 
 fn json(entry: Entry<'_>) -> Parsed<Value> {

@@ -60,12 +60,22 @@ impl Message {
 
     /// Finds a field such as `items.0.id` in the body or query, or `header.NAME` or `cookie.NAME`.
     pub(crate) fn field(&self, name: &str) -> Option<Value> {
-        let in_head = match name.split_once('.') {
-            Some(("header", name)) => self.header(name),
-            Some(("cookie", name)) => self.cookies().find(|it| it.0 == name).map(|it| it.1),
+        self.head_field(name).or_else(|| find(&self.data(), name).or(find(&self.query(), name)))
+    }
+
+    pub(super) fn head_field(&self, name: &str) -> Option<Value> {
+        let value = match name.split_once('.')? {
+            ("header", name) => self.header(name),
+            ("cookie", name) => self.cookies().find(|it| it.0 == name).map(|it| it.1),
             _ => None,
         };
-        in_head.map(Value::from).or_else(|| find(&self.data(), name).or(find(&self.query(), name)))
+        value.map(Value::from)
+    }
+
+    /// Where a response sends the client. Scripts such as htmx use headers like `HX-Redirect`.
+    pub(crate) fn location(&self) -> Option<&str> {
+        let scripted = self.headers.iter().find(|it| it.0.ends_with("-redirect"));
+        self.header("location").or(scripted.map(|it| &*it.1))
     }
 
     /// The end of a sentence about a field that the message lacks. It lists names but no values.
@@ -89,7 +99,7 @@ fn form(text: &str) -> Value {
 }
 
 /// `a.b` and `a[b]` mean the same, because forms spell nested fields with brackets.
-fn find(data: &Value, name: &str) -> Option<Value> {
+pub(super) fn find(data: &Value, name: &str) -> Option<Value> {
     fn parts(name: &str) -> impl Iterator<Item = &str> {
         name.split(['.', '[', ']']).filter(|it| !it.is_empty())
     }

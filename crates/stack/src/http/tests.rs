@@ -42,10 +42,15 @@ fn values_survive_a_round_trip_through_every_part_of_a_request() {
     let lookup: Lookup<'_> = &|_| value.into();
     let (data, route) = (json!({ "a": { "b": "{x}" } }), Route::parse("PUT /*/{p}").unwrap());
     for body in [Body::Json(data.clone()), Body::Form(data)] {
-        let content = Content { headers: vec![("Key".into(), "{x}".into())], body: Some(body) };
+        let content = Content {
+            headers: vec![("Key".into(), "{x}".into())],
+            body: Some(body),
+            ..Content::default()
+        };
         let (headers, body) = content.render(&[("key", "default")], lookup);
         let url = expand_url("/a b/{x}?q={x}", lookup);
-        let text = format!("PUT {url} HTTP/1.1\r\n{headers}\r\n{body}");
+        let text =
+            format!("PUT {url} HTTP/1.1\r\n{headers}\r\n{}", String::from_utf8(body).unwrap());
         let request = &read(Reader::default(), &text.repeat(2)).unwrap()[1];
         assert!(route.matches(request) && !Route::parse("PUT /*").unwrap().matches(request));
         for name in ["a.b", "a[b]", "p", "q"] {

@@ -12,7 +12,7 @@ use super::decoder::{
     Response, StreamId, TEXT_MAX, report_passwords, text_of,
 };
 use super::signature::{Resource, Signature};
-use crate::http::{Framing, HEADERS_MAX, is_bodiless};
+use crate::http::{Framing, HEADERS_MAX, OPERATION_HEADER, is_bodiless};
 use crate::ids::Side;
 
 pub(super) const PROTOCOL: Protocol = Protocol {
@@ -51,7 +51,8 @@ pub(super) fn request(
     let (method, target) = (text_of(method.as_bytes()), text_of(target.as_bytes()));
     let path = Resource::Path(target.split('?').next().unwrap_or("").into());
     let key = header(headers, "idempotency-key").map(|key| format!(" [{key}]"));
-    let reads = ["GET", "HEAD", "OPTIONS"].contains(&&*method);
+    let method = header(headers, OPERATION_HEADER).unwrap_or(method);
+    let reads = ["GET", "HEAD", "OPTIONS"].contains(&&*method) || method.starts_with("query ");
     let class = if reads { CallClass::Read } else { CallClass::Write };
     let text = format!("{method} {target}{}", key.unwrap_or_default());
     Request {
@@ -177,6 +178,7 @@ impl Decoder for Http {
             body.content.report_passwords(events);
             events.push(ProtocolEvent::Request(Request {
                 text: body.content.after(&request.text),
+                payload: body.content.payload(),
                 ..request
             }));
         }

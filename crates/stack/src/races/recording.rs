@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::vary::{SERIAL, walk};
 use crate::config::Request;
-use crate::http::{Body, Content, Message, placeholders};
+use crate::http::{Body, Content, Message, escape, placeholders};
 use crate::record::bare;
 use crate::snapshot::words;
 
@@ -164,21 +164,5 @@ fn map_values(
         Value::Object(ref fields) if !fields.is_empty() => Some(Body::Form(data)),
         _ => Some(Body::Text(escape(&text))),
     };
-    (path, Content { headers, body })
-}
-
-/// Doubles the braces that would otherwise form a placeholder.
-fn escape(text: &str) -> String {
-    let mut escaped = String::new();
-    for (position, piece) in text.split('{').enumerate() {
-        let is_placeholder = |name| placeholders(&format!("{{{name}}}")) == [name];
-        escaped += &match piece.split_once('}') {
-            _ if position == 0 => piece.into(),
-            Some((name, rest)) if is_placeholder(name) && !escaped.ends_with(['$', '%']) => {
-                format!("{{{{{name}}}}}{rest}")
-            }
-            _ => format!("{{{piece}"),
-        };
-    }
-    escaped
+    (path, Content { headers, body, ..Content::default() })
 }

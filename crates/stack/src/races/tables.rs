@@ -96,7 +96,7 @@ pub(crate) fn parse(
 
 /// Whether a table records attempts rather than results: `audit_log` or `django_session`, but not
 /// `checkout_sessions`.
-fn is_bookkeeping(table: &str) -> bool {
+pub(crate) fn is_bookkeeping(table: &str) -> bool {
     const LOGINS: [&str; 7] = ["auth", "django", "http", "login", "spring", "user", "web"];
     let mut words = words(table);
     match words.pop().unwrap_or_default().trim_end_matches('s') {

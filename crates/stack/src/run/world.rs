@@ -35,6 +35,7 @@ use crate::config::{Installed, Role, System};
 use crate::http::Route;
 use crate::ids::{HostId, ProgramId};
 use crate::patterns::Patterns;
+use crate::protocol::Outcome;
 use crate::record::{Call, EntryKind, Record};
 
 const WARNINGS_MAX: usize = 20;
@@ -211,7 +212,8 @@ impl<'a> World<'a> {
             Event::Thread(connection, side, thread) => {
                 self.calls.on_thread((connection, side), thread);
             }
-            Event::Expected(connection) => self.calls.accept(&mut self.record, connection),
+            Event::Expected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Success),
+            Event::Rejected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Rejected),
             Event::Unexpected { host, message, may_be_fault } => {
                 return Some(WorldEvent::Unexpected { host, message, may_be_fault });
             }

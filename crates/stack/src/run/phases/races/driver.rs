@@ -9,7 +9,7 @@ use super::database::Database;
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
 use crate::config::{Builtin, Cookies, Request, Target};
-use crate::http::Message;
+use crate::http::{Message, placeholders};
 use crate::ids::{ConnectionId, HostId, ProgramId};
 use crate::pair::Pair;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
@@ -18,7 +18,7 @@ use crate::races::step::Step;
 use crate::races::tables::Lines;
 use crate::races::trial::{A, Reply, Trials};
 use crate::races::vary::SERIAL;
-use crate::record::bare;
+use crate::record::{Call, bare};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 use crate::time::MS;
@@ -26,6 +26,8 @@ use crate::time::MS;
 /// IDs have six digits that are unlikely to appear elsewhere. Each user gets a block of them.
 const FIRST_ID: u64 = 371_203;
 const IDS_PER_USER: u64 = 20;
+/// Trials treat a GraphQL error as a rejection with this status.
+const GRAPHQL_ERROR: u16 = 422;
 
 pub(super) struct Driver<'r, 'a> {
     pub(super) run: &'r mut Run<'a>,
@@ -102,12 +104,8 @@ impl<'r, 'a> Driver<'r, 'a> {
 
     pub(super) fn new_user(&mut self, client: ProgramId, side: usize) -> User {
         let program = &self.run.system.programs[client];
-        let (host, mut values) = (program.hosts[side % program.hosts.len()], BTreeMap::new());
-        if let Some(Builtin::Client(list)) = &program.builtin {
-            let arguments =
-                self.run.world.arguments(host).into_iter().map(|it| it.to_string_lossy().into());
-            values.extend(list.arguments.iter().cloned().zip(arguments));
-        }
+        let host = program.hosts[side % program.hosts.len()];
+        let values = program.list_values(&self.run.world.arguments(host));
         self.users += 1;
         let first = FIRST_ID + self.users * IDS_PER_USER;
         let labels = if side == A { ["", " at login"] } else { [" of B", " of B at login"] };
@@ -150,8 +148,11 @@ impl<'r, 'a> Driver<'r, 'a> {
     ) -> Result<(Reply, Message), Halt> {
         self.run
             .until(self.run.system.recovery, |run| run.world.requests.get(id).response.is_some())?;
-        let (request, requests) = (&self.steps[step].request, &mut self.run.world.requests);
-        let response = requests.finish(id);
+        let (request, requests) = (&self.steps[step].request.clone(), &mut self.run.world.requests);
+        let mut response = requests.finish(id);
+        if request.hidden_error(&response).is_some() {
+            response.status = GRAPHQL_ERROR;
+        }
         let reply = Reply {
             call: requests.get(id).call,
             status: response.status,
@@ -160,11 +161,12 @@ impl<'r, 'a> Driver<'r, 'a> {
             is_allowed: request.allows(response.status),
         };
         request.keep_cookies(&response, &mut user.cookies);
-        for (name, field) in &request.captures {
+        let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
+        let ids = BTreeMap::from_iter(uses.map(|it| (it.clone(), self.value(user, request, &it))));
+        let lookup = |name: &str| ids.get(name).cloned().flatten().unwrap_or_default();
+        for (name, value) in request.capture(&response, &lookup) {
             user.values.remove(name);
-            user.values.extend(
-                response.field(field).filter(|_| reply.is_success()).map(|it| (name.clone(), it)),
-            );
+            user.values.extend(value.filter(|_| reply.is_success()).map(|it| (name.clone(), it)));
         }
         Ok((reply, response))
     }
@@ -241,8 +243,7 @@ impl<'r, 'a> Driver<'r, 'a> {
                 (call.kind.signature.to_string(), (&call.text, call.result_text()));
             let is_replayed = stub.idempotency_key.is_some() && sent.contains(&exchange);
             if !is_replayed && self.activity.is_work(call) && !system.races.ignores(&name) {
-                let body =
-                    call.text.splitn(3, ' ').nth(2).and_then(|it| serde_json::from_str(it).ok());
+                let body = sent_fields(call);
                 facts.push(Fact::new(
                     FactKind::Called,
                     &name,
@@ -272,6 +273,16 @@ impl<'r, 'a> Driver<'r, 'a> {
         self.ids.add(number.to_string(), &format!("{}{label}", placeholder.replace(name, SERIAL)));
         Some(value)
     }
+}
+
+/// The fields of a call to a stub. The body of an email changes too freely to be compared.
+fn sent_fields(call: &Call) -> Option<Row> {
+    if call.is_mail() {
+        let (to, subject) = call.text.split_once(" to ")?.1.split_once(" \"")?;
+        let fields = [("to", to), ("subject", subject.trim_end_matches('"'))];
+        return Some(Row::from_iter(fields.map(|(name, value)| (name.into(), value.into()))));
+    }
+    serde_json::from_str(call.text.splitn(3, ' ').nth(2)?).ok()
 }
 
 /// The status, the start of a redirect, and the names and flags at the top of a JSON body.

@@ -1,0 +1,34 @@
+//! The options with which `init` adds a client to a `system.toml`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args};
+
+#[derive(Args, Default, PartialEq, Eq, Debug)]
+#[command(next_help_heading = "Add a client to a system.toml", group = ArgGroup::new("source"))]
+pub(crate) struct NewClient {
+    /// Start the system, and record the requests that you send to it
+    #[arg(long, group = "source")]
+    pub(crate) record: bool,
+    /// Read the requests from a browser's HAR export
+    #[arg(long, group = "source", value_name = "FILE")]
+    pub(crate) har: Option<PathBuf>,
+    /// Generate requests from an OpenAPI file, or a path on your service such as /openapi.json
+    #[arg(long, group = "source", value_name = "PATH")]
+    pub(crate) openapi: Option<String>,
+    /// The name of the client to add or replace
+    #[arg(long, requires = "source", value_name = "NAME")]
+    pub(crate) client: Option<String>,
+    /// The service that gets the requests, if there are several
+    #[arg(long, requires = "source", value_name = "NAME")]
+    pub(crate) machine: Option<String>,
+    /// The local port to record on
+    #[arg(long, requires = "source", conflicts_with_all = ["har", "openapi"])]
+    pub(crate) port: Option<u16>,
+    /// Your app's address in the HAR file, such as `http://localhost:3000`
+    #[arg(long, requires = "source", conflicts_with_all = ["record", "openapi"], value_name = "URL")]
+    pub(crate) origin: Option<String>,
+    /// Run your programs as ordinary processes, as 'splitbrain chaos' does
+    #[arg(long, requires = "source")]
+    pub(crate) real_time: bool,
+}

@@ -1,0 +1,62 @@
+//! Changes the text of a `system.toml`, and keeps the user's comments and layout.
+
+use std::ops::Range;
+
+use toml::de::{DeTable, DeValue};
+
+/// Removes a client, whether it is written inline or as tables.
+pub(super) fn without_client(text: &str, client: &str) -> String {
+    let Ok(file) = DeTable::parse(text) else { return text.into() };
+    let found = file.get_ref().get("clients").and_then(|it| it.get_ref().get(client));
+    let (mut spans, mut kept) = (Vec::new(), String::new());
+    found.into_iter().for_each(|it| collect_spans(it, &mut spans));
+    spans.sort_by_key(|it| std::cmp::Reverse(it.start));
+    let (mut end, mut removed_until, mut comments) = (0, 0, String::new());
+    let mut is_inside = false;
+    for line in text.split_inclusive('\n') {
+        let start = end;
+        end += line.len();
+        while let Some(span) = spans.pop_if(|it| it.start < end) {
+            removed_until = removed_until.max(span.end);
+        }
+        if start < removed_until {
+            (is_inside, comments) = (true, String::new());
+        } else if is_inside && (line.trim().is_empty() || line.trim().starts_with('#')) {
+            comments += line;
+        } else {
+            if is_inside && kept.ends_with("\n\n") && comments.starts_with('\n') {
+                kept.pop();
+            }
+            kept += &(std::mem::take(&mut comments) + line);
+            is_inside = false;
+        }
+    }
+    (kept + &comments).trim_end().to_owned() + "\n"
+}
+
+/// Sets `time` under `[test]`. Returns `None` if that table is written in an unusual way.
+pub(super) fn with_time(text: &str, seconds: u64) -> Option<String> {
+    let (file, time) = (DeTable::parse(text).ok()?, format!("\"{seconds}s\""));
+    let line = format!("\ntime = {time} # long enough for two passes through the request list");
+    let Some(test) = file.get_ref().get("test") else {
+        return Some(format!("{text}\n[test]{line}\n"));
+    };
+    let (range, new) = match test.get_ref().get("time") {
+        Some(old) => (old.span(), time),
+        None => {
+            let rest = Some(&text[test.span().start..]).filter(|it| it.starts_with('['))?;
+            let end = test.span().start + rest.find('\n')?;
+            (end..end, line)
+        }
+    };
+    Some([&text[..range.start], &new, &text[range.end..]].concat())
+}
+
+fn collect_spans(value: &toml::Spanned<DeValue<'_>>, spans: &mut Vec<Range<usize>>) {
+    spans.push(value.span());
+    match value.get_ref() {
+        DeValue::Table(table) => table.values().for_each(|it| collect_spans(it, spans)),
+        DeValue::Array(items) => items.iter().for_each(|it| collect_spans(it, spans)),
+        _ => {}
+    }
+}

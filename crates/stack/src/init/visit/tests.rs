@@ -1,0 +1,202 @@
+//! Made-up visits, and the lists that they must produce.
+
+use std::collections::BTreeSet;
+
+use super::exchange::{Exchange, Visit};
+use super::replay::compare;
+use super::sources::Sources;
+use super::{edit, translate::translate};
+use crate::config::{self, Request};
+use crate::http::Message;
+use crate::init::har::Entry;
+use crate::run::Reply;
+
+const SYSTEM: &str = "[machines]\nweb = 'serve'\n";
+
+/// `start|name: value|...|body`, where a body that isn't JSON or HTML is a form.
+fn message(text: &str) -> Message {
+    let parts = Vec::from_iter(text.split('|'));
+    let (method, target) = parts[0].split_once(' ').unwrap_or_default();
+    let (body, headers) = parts[1..].split_last().unwrap_or((&"", &[]));
+    let mut headers = Vec::from_iter(headers.iter().map(|it| it.split_once(": ").unwrap()));
+    if body.starts_with(char::is_alphabetic) {
+        headers.push(("content-type", "application/x-www-form-urlencoded"));
+    }
+    Message {
+        method: method.into(),
+        target: target.into(),
+        status: parts[0].parse().unwrap_or(0),
+        headers: headers.into_iter().map(|it| (it.0.into(), it.1.into())).collect(),
+        body: body.as_bytes().into(),
+    }
+}
+
+fn exchange(text: &str) -> Exchange {
+    let (request, response) = text.split_once(" => ").unwrap();
+    let (request, response) = (message(request), message(response));
+    let (machine, origin) = ("web".into(), "http://shop.test".into());
+    Exchange { machine, origin, request, response, tables: BTreeSet::new() }
+}
+
+/// The list must contain each expected text, unless that starts with `!`.
+#[track_caller]
+fn check(exchanges: &[&str], expected: &[&str]) {
+    let mut visit = Visit::default();
+    exchanges.iter().for_each(|it| visit.add(exchange(it)));
+    let sources = Sources::new(&visit.exchanges);
+    let list = translate(&visit.exchanges, &sources, &["web"], &BTreeSet::new()).draft.to_toml("v");
+    let text = format!("{SYSTEM}{list}");
+    assert_eq!(config::config_error(&text), None, "{list}");
+    assert_eq!(edit::without_client(&text, "v"), SYSTEM);
+    for it in expected {
+        assert_eq!(list.contains(it.trim_start_matches('!')), !it.starts_with('!'), "{it}\n{list}");
+    }
+}
+
+#[test]
+fn a_csrf_token_is_found_wherever_frameworks_put_it() {
+    for (response, expression) in [
+        ("<INPUT value='k3J9xQ2mPz81LwVb&#43;' type=hidden name=_csrf>", "input _csrf"),
+        ("<meta name=csrf-token content=k3J9xQ2mPz81LwVb+>", "meta csrf-token"),
+        ("<script>a = { csrf: 'k3J9xQ2mPz81LwVb+' }</script>", "text csrf: '{}'"),
+        ("set-cookie: XSRF=k3J9xQ2mPz81LwVb%2B; Path=/|", "cookie.XSRF as decoded"),
+        ("content-type: text/html|", "input _csrf"),
+        (
+            "<form action=/a><input type=hidden name=_csrf value=x></form><form action=/pay><input type=hidden name=_csrf value=k3J9xQ2mPz81LwVb+>",
+            "input _csrf in /pay",
+        ),
+    ] {
+        check(
+            &[
+                &format!("GET / => 200|{response}"),
+                "POST /pay|a=1&_csrf=k3J9xQ2mPz81LwVb%2B => 200",
+            ],
+            &[&format!("capture.csrf = \"{expression}\""), "_csrf = \"{csrf}\"", "!k3J9"],
+        );
+    }
+}
+
+#[test]
+fn equal_ids_are_told_apart_by_their_names() {
+    check(
+        &[
+            r#"GET /products => 200|[{"id":1}]"#,
+            r#"POST /projects|{} => 201|{"data":{"id":1,"owner":{"id":1}}}"#,
+            "POST /projects/1/tasks|{} => 302|location: http://shop.test/tasks/1/|",
+            r#"PUT /tasks/1.json?page=1|{"projectId":"1","task":1,"product":1,"count":1} => 200"#,
+        ],
+        &[
+            "/projects/{project}/tasks",
+            "/tasks/{task}.json?page=1",
+            "\"data.id as string\"",
+            "\"location /tasks/{}/ as number\"",
+            "json.product = 1",
+            "json.count = 1",
+        ],
+    );
+}
+
+#[test]
+fn a_new_item_is_found_in_a_list_by_its_title() {
+    for (list, expression) in [
+        ("<a href=/notes/1>Old</a><a href=/notes/2>Buy milk</a>", "link /notes/{} before"),
+        ("<p>Old<a href=/notes/1></a><p>Buy milk<a href=/notes/2></a>", "link /notes/{} after"),
+        (r#"[{"id":1},{"id":2,"title":"Buy milk"}]"#, "*.id with"),
+    ] {
+        check(
+            &[
+                "POST /notes|title=Buy+milk => 204",
+                &format!("GET /notes => 200|{list}"),
+                "DELETE /notes/2 => 204",
+            ],
+            &[&format!("\"{expression} Buy milk {{number}}\""), "/notes/{note}"],
+        );
+    }
+    check(
+        &[
+            "POST /new|title=Buy+milk => 302|location: /posts/buy-milk|",
+            "GET /posts/buy-milk => 200",
+        ],
+        &["/posts/{post}"],
+    );
+}
+
+#[test]
+fn credentials_never_reach_the_list() {
+    for request in [
+        "POST /login|user%5Bemail%5D=hunter%40a.test&user%5Bpassword%5D=hunter2",
+        r#"POST /signup|{"user":{"password1":"hunter2","note":null}}"#,
+        r#"POST /graphql|{"query":"mutation { login(password: \"hunter2\") { id } }"}"#,
+        "POST /soap|<a><Password>hunter2</Password></a>",
+        "GET /a?api_key=hunter2",
+        "GET /a|authorization: Basic hunter2|cookie: old=hunter2|x-api-key: hunter3|",
+        "POST /a|referer: http://shop.test/reset?token=hunter2|a=1",
+    ] {
+        check(&[&format!("{request} => 200")], &["{env.", "!hunter", "!shop.test"]);
+    }
+}
+
+#[test]
+fn graphql_errors_and_assets_are_left_out() {
+    check(
+        &[
+            "GET /app.js => 200",
+            r#"POST /q|{"query":"mutation {broken}"} => 200|{"errors":[{"message":"no"}]}"#,
+            r#"POST /q|{"query":"mutation {createNote{id}}"} => 200|{"data":{"createNote":{"id":"7"}}}"#,
+            r#"POST /q|{"query":"mutation {deleteNote(id: 7)}"} => 200|{}"#,
+        ],
+        &["!app.js", "!broken", "createNote{{id}}", "(id: {note})", "graphql = true"],
+    );
+}
+
+#[test]
+fn only_the_apps_own_origin_is_taken_from_a_har_file() {
+    let hosts = [
+        "www.shop.test",
+        "api.shop.test",
+        "api.shop.test",
+        "t.ads.test",
+        "t.ads.test",
+        "t.ads.test",
+    ];
+    let entries = hosts.map(|host| Entry {
+        origin: format!("https://{host}"),
+        request: message("POST /"),
+        response: message("200"),
+    });
+    let visit = Visit::from_har(entries.into(), None, "web").unwrap();
+    assert_eq!(visit.exchanges[0].origin, "https://api.shop.test");
+    assert_eq!(visit.dropped["other hosts"], 4);
+}
+
+#[test]
+fn a_replay_must_match_the_status_redirect_and_tables() {
+    let tables = |names: &str| names.split_whitespace().map(String::from).collect();
+    let recorded = exchange("POST /pay => 302|location: /orders/1|");
+    let recorded = Exchange { tables: tables("orders tags sessions"), ..recorded };
+    for (response, written, pass, differs) in [
+        ("302|location: /orders/2|", "orders tags", 1, false),
+        ("302|location: /orders/2|", "orders", 1, true),
+        ("302|location: /orders/2|", "orders", 2, false),
+        ("302|location: /orders/2|", "sessions", 2, true),
+        ("302|location: /orders/new|", "orders tags", 1, true),
+        ("200", "orders tags", 1, true),
+    ] {
+        let reply = Reply { response: message(response), tables: tables(written), error: None };
+        let found = compare(&Request::default(), Some(&recorded), &reply, pass);
+        assert_eq!(found.is_some(), differs, "{response} {written} {pass}");
+    }
+}
+
+#[test]
+fn edits_keep_the_rest_of_the_file() {
+    let rest = "\n# Mine\n[test] # too\nsettle = '1s'\n";
+    let text = format!("[clients.v]\n# TODO\nrequests = [\n  {{ get = '/' }},\n]\n{rest}");
+    assert_eq!(edit::without_client(&text, "v"), rest);
+    assert_eq!(edit::without_client("[clients]\nv = 'a'\nw = 'b'", "v"), "[clients]\nw = 'b'\n");
+    let text = edit::with_time(&edit::with_time(rest, 3).unwrap(), 4).unwrap();
+    assert!(
+        text.contains("# too\ntime = \"4s\" #") && text.ends_with("\nsettle = '1s'\n"),
+        "{text}"
+    );
+}

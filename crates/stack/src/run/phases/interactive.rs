@@ -1,0 +1,100 @@
+//! A fault-free run whose HTTP requests come from the caller instead of from the clients.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::startup::bring_up_all;
+use crate::backend::{Backend, RawRequest, Signal};
+use crate::check::cause;
+use crate::fault::Recipe;
+use crate::http::Message;
+use crate::ids::{CallId, ConnectionId, HostId};
+use crate::protocol::{CallClass, Resource};
+use crate::run::coordinator::{Environment, Run};
+use crate::run::result::Halt;
+use crate::run::startup_errors::with_logs;
+use crate::run::world::TICK;
+
+pub(crate) struct LiveSystem<'a> {
+    run: Run<'a>,
+}
+
+pub(crate) struct Reply {
+    /// The status is 0 if there was no response.
+    pub(crate) response: Message,
+    /// The SQL tables that the request changed before it responded.
+    pub(crate) tables: BTreeSet<String>,
+    /// The last error that a server reported to the service.
+    pub(crate) error: Option<String>,
+}
+
+/// Starts the machines, with their wall clocks this far ahead.
+pub(crate) fn interact<T>(
+    environment: Environment<'_>,
+    backend: &mut dyn Backend,
+    clock_shift_ms: i64,
+    work: impl FnOnce(&mut LiveSystem<'_>) -> Result<T, Halt>,
+) -> Result<T, Halt> {
+    let system = environment.system;
+    system.hosts.keys().for_each(|it| backend.signal(it, Signal::ShiftClock(clock_shift_ms)));
+    let recipe = Recipe::fault_free(system.file.clone(), u64::from(clock_shift_ms != 0));
+    let mut live = LiveSystem { run: Run::new(environment, &recipe, recipe.behavior(), backend) };
+    let result = bring_up_all(&mut live.run).and_then(|()| work(&mut live));
+    result.map_err(|halt| with_logs(&live.run.world, halt))
+}
+
+impl LiveSystem<'_> {
+    pub(crate) fn now(&self) -> u64 {
+        self.run.world.now()
+    }
+
+    pub(crate) fn advance(&mut self, time: u64) -> Result<(), Halt> {
+        self.run.advance(time)
+    }
+
+    /// Pauses for as long as a request list does between two requests.
+    pub(crate) fn wait_for_turn(&mut self) -> Result<(), Halt> {
+        self.advance(TICK - self.now() % TICK)
+    }
+
+    pub(crate) fn placeholders(&mut self, client: HostId) -> BTreeMap<String, Value> {
+        self.run.system.program(client).list_values(&self.run.world.arguments(client))
+    }
+
+    pub(crate) fn send(&mut self, request: RawRequest) -> ConnectionId {
+        self.run.world.hosts[request.from].is_running = true;
+        self.run.world.request(request)
+    }
+
+    /// Returns whether the request has ended.
+    pub(crate) fn wait(&mut self, id: ConnectionId, timeout: u64) -> Result<bool, Halt> {
+        self.run.until(timeout, |run| run.world.requests.get(id).response.is_some())
+    }
+
+    pub(crate) fn finish(&mut self, id: ConnectionId) -> Reply {
+        let world = &mut self.run.world;
+        let (response, request) = (world.requests.finish(id), world.requests.get(id).call);
+        let record = &world.record;
+        let later = (request.map_or(usize::MAX, |it| it.0 + 1)..record.calls.len()).map(CallId);
+        let own = later.filter(|it| Some(record.root(*it)) == request).map(|it| &record.calls[it]);
+        let (mut tables, mut error) = (BTreeSet::new(), None);
+        for call in own {
+            if call.is_error() {
+                error = Some(cause::describe(world.system, call));
+            } else if let Resource::Table(name) = &call.kind.signature.resource
+                && call.class > CallClass::Read
+                && call.kind.signature.commit.is_none()
+                && call.response.as_ref().is_some_and(|it| it.rows != Some(0))
+            {
+                tables.insert(name.clone());
+            }
+        }
+        error.iter_mut().for_each(|it| record.secrets.hide(it));
+        Reply { response, tables, error }
+    }
+
+    pub(crate) fn logs(&self) -> crate::logs::LogFiles {
+        self.run.world.record.log_files(self.run.system)
+    }
+}
