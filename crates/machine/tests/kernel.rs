@@ -122,7 +122,7 @@ fn msync_saves_only_the_mapped_file_except_in_old_recipes() {
 fn denials_are_named_and_retry_loops_are_paced() {
     let (_, output, effects) = probe("denied", REVISION);
     assert_eq!(output, "True\n".repeat(4));
-    for expected in ["IPv6", "chroot (EPERM)", "127.0.0.1:81", "10.0.0.9:81", "db.invalid"] {
+    for expected in ["family 10", "chroot (EPERM)", "127.0.0.1:81", "10.0.0.9:81", "db.invalid"] {
         let is_named =
             |effect: &Effect| matches!(effect, Effect::Denied(what) if what.contains(expected));
         assert!(effects.iter().any(is_named), "{expected}");

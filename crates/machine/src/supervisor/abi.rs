@@ -4,7 +4,7 @@
 //! definitions, so they are right on every architecture.
 
 use std::mem::offset_of;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
 use nix::libc;
 
@@ -105,6 +105,7 @@ structs! {
     Pollfd = pollfd { fd: i32, events: u16, revents: u16 }
     Linger = linger { l_onoff: i32, l_linger: i32 }
     SockaddrIn = sockaddr_in { sin_family: u16, sin_port: [u8; 2], sin_addr: [u8; 4] }
+    SockaddrIn6 = sockaddr_in6 { sin6_family: u16, sin6_port: [u8; 2], sin6_addr: [u8; 16] }
     SockaddrNl = sockaddr_nl { nl_family: u16, nl_pid: u32 }
     Nlmsghdr = nlmsghdr {
         nlmsg_len: u32, nlmsg_type: u16, nlmsg_flags: u16, nlmsg_seq: u32, nlmsg_pid: u32,
@@ -129,6 +130,9 @@ pub(super) const SUN_PATH: u64 = offset_of!(libc::sockaddr_un, sun_path) as u64;
 
 /// The offset of the sender's address length in a `msghdr`.
 pub(super) const MSG_NAMELEN: u64 = offset_of!(libc::msghdr, msg_namelen) as u64;
+
+/// The offset of the number of bytes sent in an `mmsghdr`.
+pub(super) const MSG_LEN: u64 = offset_of!(libc::mmsghdr, msg_len) as u64;
 
 /// The offset of `si_pid`, `si_uid` and `si_status` in a `siginfo_t`, which libc keeps private.
 pub(super) const SIGINFO_CHILD: u64 = 16;
@@ -172,6 +176,27 @@ impl SockaddrIn {
     pub(super) fn address(self) -> Option<SocketAddrV4> {
         let (ip, port) = (Ipv4Addr::from(self.sin_addr), u16::from_be_bytes(self.sin_port));
         (i32::from(self.sin_family) == libc::AF_INET).then(|| SocketAddrV4::new(ip, port))
+    }
+}
+
+impl SockaddrIn6 {
+    /// Returns `None` for other address families.
+    pub(super) fn address(self) -> Option<SocketAddr> {
+        let address = SocketAddr::from((self.sin6_addr, u16::from_be_bytes(self.sin6_port)));
+        (i32::from(self.sin6_family) == libc::AF_INET6).then_some(address)
+    }
+}
+
+/// Encodes a `sockaddr_in` or a `sockaddr_in6`.
+pub(super) fn sockaddr(address: SocketAddr) -> Vec<u8> {
+    match address {
+        SocketAddr::V4(address) => SockaddrIn::new(address).to_bytes(),
+        SocketAddr::V6(address) => SockaddrIn6 {
+            sin6_family: rustix::net::AddressFamily::INET6.as_raw(),
+            sin6_port: address.port().to_be_bytes(),
+            sin6_addr: address.ip().octets(),
+        }
+        .to_bytes(),
     }
 }
 

@@ -7,6 +7,7 @@
 
 mod bridge;
 pub(super) mod dns;
+mod family;
 mod interfaces;
 pub(super) mod netlink;
 mod network;
@@ -19,8 +20,9 @@ mod tcp;
 mod timers;
 mod unix;
 
+pub(super) use family::Family;
 pub(super) use interfaces::Interface;
 pub(super) use network::Network;
 pub(super) use pacing::Pacing;
-pub(super) use services::{Service, Services};
+pub(super) use services::{Service, Services, UdpSocket};
 pub(super) use socket::{SocketId, SocketState, timer_option};

@@ -128,7 +128,7 @@ def unsupported():
 
 def denied():
     """Says for each kind of failure whether retrying it lets time pass."""
-    failure(lambda: socket.socket(socket.AF_INET6))
+    failure(lambda: socket.socket(socket.AF_INET6, socket.SOCK_RAW))
     failure(lambda: os.chroot("."))
     for address in ("127.0.0.1", 81), ("10.0.0.9", 81), ("db.invalid", 81), "missing":
         family = socket.AF_UNIX if address == "missing" else socket.AF_INET

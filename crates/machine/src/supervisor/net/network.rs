@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::MaybeUninit;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::os::fd::OwnedFd;
 
 use nix::libc;
@@ -12,6 +12,7 @@ use rustix::io::{Errno, Result};
 use rustix::net::{self, SocketAddrUnix};
 
 use super::bridge::Bridge;
+use super::family::Family;
 use super::ports::Ports;
 use super::socket::{Socket, SocketId, SocketState};
 use super::table::SocketTable;
@@ -114,8 +115,9 @@ impl Network {
     }
 
     /// Treats a program's new Unix socket as a TCP socket from now on.
-    pub(crate) fn register(&mut self, file: &Descriptor) -> SocketId {
+    pub(crate) fn register(&mut self, file: &Descriptor, family: Family) -> SocketId {
         let id = self.sockets.add(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0));
+        self.socket(id).family = family;
         self.sockets.set_inode(id, file.stat.st_ino);
         id
     }
@@ -125,7 +127,7 @@ impl Network {
         &mut self,
         file: &Descriptor,
         listener: SocketId,
-    ) -> Option<SocketAddrV4> {
+    ) -> Option<SocketAddr> {
         let bridge = SocketAddrUnix::try_from(net::getpeername(&file.fd).ok()??).ok()?;
         let name = str::from_utf8(bridge.abstract_name()?).ok()?;
         let id = SocketId(name.strip_prefix("end ")?.parse().ok()?);
@@ -134,7 +136,9 @@ impl Network {
         if self.behavior.inherits_socket_options {
             self.inherit_options(id, listener);
         }
-        peer
+        let family = self.sockets[listener].family.with_peer(self.sockets[id].family);
+        self.socket(id).family = family;
+        peer.map(|peer| family.join(peer))
     }
 
     pub(crate) fn inherit_options(&mut self, id: SocketId, from: SocketId) {
@@ -186,7 +190,9 @@ impl Network {
         }
         let is_shared =
             self.behavior.shares_ports && self.socket(id).is_enabled(libc::SO_REUSEPORT);
-        self.socket(id).local = self.ports.bind(fd, address, is_shared.then_some(id))?;
+        let reserved = self.socket(id).reserved_address(address);
+        let port = self.ports.bind(fd, reserved, is_shared.then_some(id))?.port();
+        self.socket(id).local = SocketAddrV4::new(*address.ip(), port);
         Ok(())
     }
 
@@ -322,18 +328,23 @@ impl Network {
         let client =
             self.sockets.get(SocketId(route.number)).filter(|_| route.peer == self.machine);
         let requested = client.and_then(|client| client.peer).map_or(self.address(), |to| *to.ip());
+        let families = match client.map(|client| client.family) {
+            Some(Family::Ipv6) => [Family::Ipv6, Family::Ipv4],
+            _ => [Family::Ipv4, Family::Ipv6],
+        };
         let [ip, peer_ip] = match requested == self.address() {
             true => [requested, wire::address(route.peer)],
             false => [Ipv4Addr::LOCALHOST; 2],
         };
         let id = self.sockets.add(SocketAddrV4::new(ip, route.server_port));
         self.socket(id).peer = Some(SocketAddrV4::new(peer_ip, client_port));
+        self.socket(id).family = families[0];
         let fd = unix::socket()?;
         net::bind(&fd, &unix::name(&format!("end {}", id.0)))?;
         // Servers that listen only on loopback are reachable too, as they are in real-time runs.
         let addresses = [requested, ip, Ipv4Addr::UNSPECIFIED, Ipv4Addr::LOCALHOST];
-        let mut addresses =
-            addresses.into_iter().map(|ip| SocketAddrV4::new(ip, route.server_port));
+        let addresses = addresses.map(|ip| SocketAddrV4::new(ip, route.server_port));
+        let mut addresses = families.iter().flat_map(|family| addresses.map(|it| family.join(it)));
         if !addresses.any(|address| self.ports.connect(&fd, address)) {
             self.sockets.discard(id);
             return Err(Errno::CONNREFUSED);

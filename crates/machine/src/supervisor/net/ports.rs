@@ -1,7 +1,7 @@
 //! TCP ports. A bound port is the name of a Unix socket, so the kernel frees it on `close`.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::ops::Range;
 use std::os::fd::OwnedFd;
 
@@ -19,7 +19,7 @@ pub(super) struct Ports {
     /// Whether every ephemeral port has been handed out once.
     pub(super) has_wrapped: bool,
     /// The sockets that share an address through `SO_REUSEPORT`. Some may be closed.
-    groups: BTreeMap<SocketAddrV4, VecDeque<SocketId>>,
+    groups: BTreeMap<SocketAddr, VecDeque<SocketId>>,
 }
 
 impl Ports {
@@ -33,14 +33,14 @@ impl Ports {
     pub(super) fn bind(
         &mut self,
         fd: &OwnedFd,
-        address: SocketAddrV4,
+        address: SocketAddr,
         member: Option<SocketId>,
-    ) -> Result<SocketAddrV4> {
+    ) -> Result<SocketAddr> {
         if address.port() != 0 {
             return self.claim(fd, address, member).map(|()| address);
         }
         for _ in EPHEMERAL {
-            let address = SocketAddrV4::new(*address.ip(), self.next_ephemeral());
+            let address = SocketAddr::new(address.ip(), self.next_ephemeral());
             if !self.is_shared(address) {
                 match self.claim(fd, address, member) {
                     Err(Errno::ADDRINUSE) => {}
@@ -52,7 +52,7 @@ impl Ports {
     }
 
     /// Connects `fd` to a listener on this address, if there is one. Group members take turns.
-    pub(super) fn connect(&mut self, fd: &OwnedFd, address: SocketAddrV4) -> bool {
+    pub(super) fn connect(&mut self, fd: &OwnedFd, address: SocketAddr) -> bool {
         let accepts = |member| net::connect(fd, &name(address, member)).is_ok();
         if let Some(group) = self.groups.get_mut(&address)
             && let Some(index) = group.iter().position(|member| accepts(Some(*member)))
@@ -63,12 +63,7 @@ impl Ports {
         accepts(None)
     }
 
-    fn claim(
-        &mut self,
-        fd: &OwnedFd,
-        address: SocketAddrV4,
-        member: Option<SocketId>,
-    ) -> Result<()> {
+    fn claim(&mut self, fd: &OwnedFd, address: SocketAddr, member: Option<SocketId>) -> Result<()> {
         let is_shared = self.is_shared(address);
         let conflicts = if member.is_some() { is_taken(&name(address, None)) } else { is_shared };
         if conflicts {
@@ -82,14 +77,14 @@ impl Ports {
     }
 
     /// Whether a group still has open sockets. Forgets the closed ones.
-    fn is_shared(&mut self, address: SocketAddrV4) -> bool {
+    fn is_shared(&mut self, address: SocketAddr) -> bool {
         let Some(group) = self.groups.get_mut(&address) else { return false };
         group.retain(|member| is_taken(&name(address, Some(*member))));
         !group.is_empty()
     }
 }
 
-fn name(address: SocketAddrV4, member: Option<SocketId>) -> SocketAddrUnix {
+fn name(address: SocketAddr, member: Option<SocketId>) -> SocketAddrUnix {
     match member {
         Some(SocketId(id)) => unix::name(&format!("port {address} {id}")),
         None => unix::name(&format!("port {address}")),

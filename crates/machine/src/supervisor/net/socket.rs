@@ -1,12 +1,13 @@
 //! A TCP socket as its program sees it.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddrV4;
+use std::net::{SocketAddr, SocketAddrV4};
 use std::ops::RangeInclusive;
 
 use nix::libc;
 use rustix::io::Errno;
 
+use super::family::Family;
 use super::timers::{Keepalive, Timeouts};
 use crate::supervisor::abi::{Layout, Linger};
 use crate::supervisor::clock::{MILLISECOND, SECOND};
@@ -21,6 +22,7 @@ const RETRANSMISSION_TIMEOUT: u64 = 924_600 * MILLISECOND;
 pub(crate) struct SocketId(pub(super) u32);
 
 pub(crate) struct Socket {
+    pub(crate) family: Family,
     pub(crate) local: SocketAddrV4,
     pub(crate) peer: Option<SocketAddrV4>,
     pub(crate) state: SocketState,
@@ -41,8 +43,19 @@ pub(crate) enum SocketState {
 
 impl Socket {
     pub(super) const fn new(local: SocketAddrV4) -> Self {
-        let state = SocketState::Unconnected;
-        Self { local, peer: None, state, error: None, options: BTreeMap::new() }
+        let (family, state) = (Family::Ipv4, SocketState::Unconnected);
+        Self { family, local, peer: None, state, error: None, options: BTreeMap::new() }
+    }
+
+    /// The address that binding reserves. A dual-stack socket takes the IPv4 wildcard address,
+    /// whereas one that is limited to IPv6 can have the same port as an IPv4 socket.
+    pub(super) fn reserved_address(&self, address: SocketAddrV4) -> SocketAddr {
+        let option = self.option::<i32>(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY);
+        let is_dual_stack = address.ip().is_unspecified() && option.unwrap_or(0) == 0;
+        match self.family {
+            Family::Ipv6 if !is_dual_stack => self.family.join(address),
+            _ => address.into(),
+        }
     }
 
     /// Whether closing the socket resets the connection.

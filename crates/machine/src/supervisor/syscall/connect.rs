@@ -1,26 +1,28 @@
 //! `connect`, for TCP, UDP and Unix sockets.
 
-use std::net::SocketAddrV4;
-
 use nix::libc;
 use rustix::io::Errno;
 use rustix::net::sockopt::{Timeout, set_socket_timeout, socket_timeout};
 use syscalls::Sysno;
 
+use super::addresses::{ip_address, ipv4_address};
 use super::blocking::{is_interrupted, pace_failure};
 use super::handler::{Outcome, Result, check, descriptor};
-use super::paths;
-use super::sockets::{has_socket_timed_out, ipv4_address, tcp_address, warn_if_udp};
+use super::sockets::{has_socket_timed_out, warn_if_udp};
+use super::{paths, udp};
 use crate::supervisor::abi::{SUN_PATH, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::net::{Service, SocketId, SocketState, dns};
+use crate::supervisor::net::{Family, Service, SocketId, SocketState, dns};
 use crate::supervisor::tracee::Call;
 
 pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
     let file = descriptor(kernel, call, call.args[0])?;
     if let Some(id) = kernel.network.find(&file) {
         return connect_tcp(kernel, call, id, &file);
+    }
+    if let Some(socket) = kernel.services.udp(&file) {
+        return udp::connect(kernel, call, &file, socket);
     }
     match ipv4_address(call, call.args[1])? {
         // Let the program send its query, so that the warning can name the host.
@@ -48,7 +50,7 @@ fn connect_tcp(kernel: &mut Kernel, call: &mut Call, id: SocketId, file: &Descri
     }
     let is_new = socket.state == SocketState::Unconnected;
     if is_new {
-        start_handshake(kernel, call, id, file, tcp_address(call)?)?;
+        start_handshake(kernel, call, id, file)?;
     }
     let (is_blocking, is_interrupted) = (file.is_blocking()?, is_interrupted(kernel, call)?);
     let timed_out = kernel.behavior.times_out_connect
@@ -75,8 +77,12 @@ fn start_handshake(
     call: &Call,
     id: SocketId,
     file: &Descriptor,
-    to: SocketAddrV4,
 ) -> Result<()> {
+    let address = ip_address(call, call.args[1], kernel.network.socket(id).family)?;
+    let Some((family, to)) = Family::split(address) else {
+        return refuse(kernel, call, &address.to_string(), Errno::NETUNREACH);
+    };
+    kernel.network.socket(id).family = family;
     match kernel.network.at(kernel.clock).connect(id, &file.fd, to) {
         Err(Errno::NETUNREACH) => return refuse(kernel, call, &to.to_string(), Errno::NETUNREACH),
         result => result?,
@@ -118,7 +124,8 @@ fn replace_socket(
     for direction in [Timeout::Recv, Timeout::Send] {
         set_socket_timeout(&new.fd, direction, socket_timeout(&old.fd, direction)?)?;
     }
-    let new_id = kernel.network.register(&new);
+    let family = kernel.network.socket(old_id).family;
+    let new_id = kernel.network.register(&new, family);
     kernel.network.inherit_options(new_id, old_id);
     Ok(())
 }

@@ -14,7 +14,7 @@ use nix::errno::Errno;
 use nix::sys::signal::Signal;
 
 use super::table;
-use crate::supervisor::abi::{SockaddrIn, Timeval, int};
+use crate::supervisor::abi::{SockaddrIn, SockaddrIn6, Timeval, int};
 use crate::supervisor::tracee::{Call, Memory, Observer, Tid};
 use crate::wire::Effect;
 
@@ -135,7 +135,11 @@ fn format_arg(memory: Memory, kind: char, value: u64) -> String {
         'l' => Some(value.cast_signed().to_string()),
         'o' => Some(format!("0{:o}", int(value))),
         'p' => memory.path(value).ok().map(|path| format!("{path:?}")),
-        'a' => memory.load(value).ok().and_then(SockaddrIn::address).map(|to| to.to_string()),
+        'a' => {
+            let ipv6 = memory.load(value).ok().and_then(SockaddrIn6::address);
+            let ipv4 = memory.load(value).ok().and_then(SockaddrIn::address);
+            ipv6.or(ipv4.map(Into::into)).map(|to| to.to_string())
+        }
         _ => None,
     };
     decoded.unwrap_or_else(|| format!("{value:#x}"))

@@ -8,8 +8,8 @@ use rustix::net::sockopt::Timeout;
 
 use super::blocking::{Pending, note_partial_transfer, pending_signals};
 use super::handler::{Error, Outcome, Result, check, descriptor};
-use super::{sockets, system};
-use crate::supervisor::abi::{Iovec, Layout, MSG_NAMELEN, Msghdr, SockaddrNl, int, size};
+use super::{addresses, sockets, system};
+use crate::supervisor::abi::{Iovec, Layout, MSG_NAMELEN, Msghdr, SockaddrNl, int, size, sockaddr};
 use crate::supervisor::descriptor::{Descriptor, readiness};
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::Service;
@@ -80,7 +80,8 @@ fn receive_from(
     let address = match kernel.services.find(file) {
         _ if sender == 0 => return Ok(Outcome::Continue),
         Some(Service::Netlink { .. }) => SockaddrNl::new(0).to_bytes(), // the kernel
-        _ if kernel.network.find(file).is_some() => Vec::new(),         // TCP reports no sender
+        Some(Service::Udp(socket)) => socket.name_server.map(sockaddr).unwrap_or_default(),
+        _ if kernel.network.find(file).is_some() => Vec::new(), // TCP reports no sender
         _ => return Ok(Outcome::Continue),
     };
     let capacity: u32 = call.memory.load(sender_length)?;
@@ -88,7 +89,7 @@ fn receive_from(
     let result = kernel.threads.execute(call)?;
     call.memory.store(sender_length, &capacity)?;
     if result >= 0 {
-        sockets::return_bytes(call, sender, sender_length, &address)?;
+        addresses::return_bytes(call, sender, sender_length, &address)?;
     }
     Ok(Outcome::Continue)
 }
@@ -104,7 +105,7 @@ pub(super) fn accept(kernel: &mut Kernel, call: &mut Call) -> Result {
     let accepted = descriptor(kernel, call, check(accepted)?)?;
     let peer = kernel.network.at(kernel.clock).register_accepted(&accepted, listener);
     if let Some(peer) = peer.filter(|_| address != 0) {
-        sockets::return_address(call, peer)?;
+        addresses::return_address(call, peer)?;
     }
     Ok(Outcome::Continue)
 }

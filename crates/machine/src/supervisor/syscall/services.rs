@@ -3,28 +3,26 @@
 use rustix::io::Errno;
 use rustix::net::SendFlags;
 
-use super::blocking::pace_failure;
 use super::handler::{Outcome, Result};
+use super::udp;
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::net::{Interface, Service, dns, netlink};
+use crate::supervisor::net::{Interface, Service, netlink};
 use crate::supervisor::tracee::Call;
 
+/// `destination` points to an address, or is null.
 pub(super) fn send(
     kernel: &mut Kernel,
     call: &Call,
     file: &Descriptor,
     service: Service,
+    destination: u64,
     message: &[u8],
 ) -> Result {
-    let Service::Netlink { port } = service else {
-        let name = dns::queried_name(message).unwrap_or_else(|| "an invalid name".into());
-        let lookup = format!("a DNS lookup of {name}");
-        kernel
-            .effects
-            .warn(format!("{lookup} failed because only simulated hostnames can be resolved"));
-        pace_failure(kernel, call);
-        return Err(kernel.effects.deny(&lookup, Errno::CONNREFUSED).into());
+    let port = match service {
+        Service::Netlink { port } => port,
+        Service::Dns => return udp::reject_query(kernel, call, message),
+        Service::Udp(socket) => return udp::send(kernel, call, file, socket, destination, message),
     };
     let interfaces = Interface::all(kernel.network.address());
     if let Some(response) = netlink::respond(message, port, &interfaces) {

@@ -1,18 +1,17 @@
 //! Calls that create, bind and configure sockets.
 
-use std::net::SocketAddrV4;
-
 use nix::libc;
 use rustix::io::Errno;
 use rustix::net::sockopt::{self, Timeout};
 
+use super::addresses::{bind_address, ipv4_address, return_address, return_bytes};
 use super::blocking::has_timed_out;
 use super::handler::{Outcome, Result, check, descriptor};
-use super::paths;
-use crate::supervisor::abi::{Layout, SUN_PATH, SockaddrIn, SockaddrNl, int, register};
+use super::{paths, udp};
+use crate::supervisor::abi::{Layout, SUN_PATH, SockaddrNl, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::net::{Service, SocketState, dns, timer_option};
+use crate::supervisor::net::{Family, Service, SocketState, timer_option};
 use crate::supervisor::tracee::{Call, IfMapped};
 use crate::wire::Effect;
 
@@ -22,15 +21,32 @@ const OPTION_SIZE_MAX: usize = 256;
 
 pub(super) fn socket(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [family, kind, protocol, ..] = call.args;
-    let denied = match (int(family), int(kind) & SOCK_TYPE_MASK) {
-        // The real network namespace is empty, so a UDP socket reaches nothing.
-        (libc::AF_UNIX, _) | (libc::AF_INET, libc::SOCK_DGRAM) => return Ok(Outcome::Continue),
-        (libc::AF_INET, libc::SOCK_STREAM) => {
+    let ip_family = match int(family) {
+        libc::AF_INET => Some(Family::Ipv4),
+        libc::AF_INET6 if kernel.behavior.has_ipv6_sockets => Some(Family::Ipv6),
+        _ => None,
+    };
+    let is_udp = matches!(int(protocol), 0 | libc::IPPROTO_UDP);
+    match (ip_family, int(kind) & SOCK_TYPE_MASK) {
+        (Some(family), libc::SOCK_STREAM) => {
             let file = create_unix_socket(kernel, call, int(kind))?;
-            kernel.network.register(&file);
-            return Ok(Outcome::Continue);
+            kernel.network.register(&file, family);
         }
-        (libc::AF_INET6, _) => "an IPv6 socket".into(),
+        (Some(family), libc::SOCK_DGRAM) if is_udp && kernel.behavior.has_name_server => {
+            let file = create_unix_socket(kernel, call, int(kind))?;
+            kernel.services.add_udp(&file, family)?;
+        }
+        _ => return other_socket(kernel, call),
+    }
+    Ok(Outcome::Continue)
+}
+
+fn other_socket(kernel: &mut Kernel, call: &Call) -> Result {
+    let [family, kind, protocol, ..] = call.args;
+    let denied = match (int(family), int(kind) & SOCK_TYPE_MASK) {
+        // The real network namespace is empty, so a datagram reaches nothing.
+        (libc::AF_UNIX, _) | (libc::AF_INET, libc::SOCK_DGRAM) => return Ok(Outcome::Continue),
+        (libc::AF_INET6, _) if !kernel.behavior.has_ipv6_sockets => "an IPv6 socket".into(),
         (libc::AF_NETLINK, _)
             if int(protocol) == libc::NETLINK_ROUTE && kernel.behavior.has_network_interfaces =>
         {
@@ -60,10 +76,15 @@ pub(super) fn bind(kernel: &mut Kernel, call: &mut Call) -> Result {
         }
         return Ok(Outcome::SUCCESS);
     }
+    if let Some(socket) = kernel.services.udp(&file) {
+        return udp::bind(kernel, call, &file, socket);
+    }
     let Some(id) = kernel.network.find(&file) else {
         return bind_natively(kernel, call);
     };
-    kernel.network.bind(id, &file.fd, tcp_address(call)?)?;
+    let (family, address) = bind_address(call, kernel.network.socket(id).family)?;
+    kernel.network.socket(id).family = family;
+    kernel.network.bind(id, &file.fd, address)?;
     Ok(Outcome::SUCCESS)
 }
 
@@ -93,15 +114,7 @@ pub(super) fn listen(kernel: &mut Kernel, call: &mut Call) -> Result {
 /// Warns if `address`, which was passed for a non-TCP socket, points to an IPv4 address.
 pub(super) fn warn_if_udp(kernel: &mut Kernel, call: &Call, address: u64) -> Result<()> {
     let Some(address) = ipv4_address(call, address)? else { return Ok(()) };
-    match address.port() {
-        0 => {}
-        dns::PORT => kernel
-            .effects
-            .warn("a DNS lookup failed because only simulated hostnames can be resolved".into()),
-        _ => kernel
-            .effects
-            .warn(format!("UDP is not simulated, so packets to {address} are dropped")),
-    }
+    udp::warn(kernel, address.into());
     Ok(())
 }
 
@@ -110,16 +123,23 @@ pub(super) fn getsockname(kernel: &mut Kernel, call: &mut Call) -> Result {
     if let Some(Service::Netlink { port }) = kernel.services.find(&file) {
         return return_bytes(call, call.args[1], call.args[2], &SockaddrNl::new(port).to_bytes());
     }
+    if let Some(socket) = kernel.services.udp(&file) {
+        return return_address(call, socket.family.join(socket.local));
+    }
     let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
-    return_address(call, kernel.network.socket(id).local)
+    let socket = kernel.network.socket(id);
+    return_address(call, socket.family.join(socket.local))
 }
 
 pub(super) fn getpeername(kernel: &mut Kernel, call: &mut Call) -> Result {
     let file = descriptor(kernel, call, call.args[0])?;
+    if let Some(socket) = kernel.services.udp(&file) {
+        return return_address(call, socket.peer.ok_or(Errno::NOTCONN)?);
+    }
     let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
     let socket = kernel.network.socket(id);
     let peer = socket.peer.filter(|_| socket.state == SocketState::Connected);
-    return_address(call, peer.ok_or(Errno::NOTCONN)?)
+    return_address(call, socket.family.join(peer.ok_or(Errno::NOTCONN)?))
 }
 
 pub(super) fn setsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
@@ -127,6 +147,9 @@ pub(super) fn setsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
     let (file, option) = (descriptor(kernel, call, fd)?, (int(level), int(name)));
     if int(level) == libc::SOL_NETLINK && kernel.services.find(&file).is_some() {
         return Ok(Outcome::SUCCESS); // interfaces never change, so there is nothing to subscribe to
+    }
+    if kernel.services.udp(&file).is_some() && !udp::is_native_option(option) {
+        return Ok(Outcome::SUCCESS);
     }
     let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
     if matches!(option, (libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO)) {
@@ -147,6 +170,9 @@ pub(super) fn setsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
 pub(super) fn getsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, level, name, buffer, length, _] = call.args;
     let (file, option) = (descriptor(kernel, call, fd)?, (int(level), int(name)));
+    if let Some(value) = kernel.services.udp(&file).and_then(|it| udp::option(it, option)) {
+        return return_bytes(call, buffer, length, &value.to_bytes());
+    }
     let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
     let socket = kernel.network.socket(id);
     if let Some(value) = socket.options.get(&option) {
@@ -157,7 +183,7 @@ pub(super) fn getsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
             _ = sockopt::socket_error(&file.fd)?; // clears the Unix socket's own error
             socket.error.take().map_or(0, Errno::raw_os_error)
         }
-        (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
+        (libc::SOL_SOCKET, libc::SO_DOMAIN) => socket.family.domain(),
         (libc::SOL_SOCKET, libc::SO_PROTOCOL) => libc::IPPROTO_TCP,
         (libc::SOL_SOCKET, _) => return Ok(Outcome::Continue),
         (libc::IPPROTO_TCP, libc::TCP_INFO) => {
@@ -183,26 +209,4 @@ pub(super) fn has_socket_timed_out(
     let applies = call.is_first_attempt && file.kind().is_socket();
     let timeout = if applies { sockopt::socket_timeout(&file.fd, direction)? } else { None };
     Ok(has_timed_out(kernel, call, timeout.and_then(|time| time.as_nanos().try_into().ok())))
-}
-
-/// Fills the second and third arguments, as `getsockname` and `accept` do.
-pub(super) fn return_address(call: &Call, address: SocketAddrV4) -> Result {
-    return_bytes(call, call.args[1], call.args[2], &SockaddrIn::new(address).to_bytes())
-}
-
-/// Fills a buffer whose capacity is stored at `length`, and stores the value's full size there.
-pub(super) fn return_bytes(call: &Call, buffer: u64, length: u64, value: &[u8]) -> Result {
-    let capacity = call.memory.load::<u32>(length)? as usize;
-    call.memory.write(buffer, &value[..value.len().min(capacity)])?;
-    call.memory.store(length, &int(value.len() as u64))?;
-    Ok(Outcome::SUCCESS)
-}
-
-pub(super) fn tcp_address(call: &Call) -> Result<SocketAddrV4> {
-    Ok(call.memory.load::<SockaddrIn>(call.args[1])?.address().ok_or(Errno::AFNOSUPPORT)?)
-}
-
-/// Reads an address of unknown family, which may be shorter than an IPv4 address.
-pub(super) fn ipv4_address(call: &Call, address: u64) -> Result<Option<SocketAddrV4>> {
-    Ok(call.memory.load(address).if_mapped()?.and_then(SockaddrIn::address))
 }

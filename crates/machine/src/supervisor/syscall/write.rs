@@ -8,7 +8,7 @@ use rustix::net::sockopt::Timeout;
 use super::blocking::{is_interrupted, note_partial_transfer};
 use super::handler::{Error, Outcome, Result, descriptor};
 use super::{files, services, sockets};
-use crate::supervisor::abi::{Iovec, Msghdr, int, size};
+use crate::supervisor::abi::{Iovec, MSG_LEN, Msghdr, int, size};
 use crate::supervisor::descriptor::{Descriptor, readiness};
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::Service;
@@ -47,7 +47,7 @@ fn write_at(kernel: &mut Kernel, call: &mut Call, source: Source, offset: Option
     if file.kind().is_file() {
         return files::write(kernel, call, &file, offset, total_length(&source.buffers(call)?));
     }
-    if let Some(outcome) = send_to_service(kernel, call, &file, source)? {
+    if let Some(outcome) = send_to_service(kernel, call, &file, source, 0)? {
         return Ok(outcome);
     }
     if offset.is_some() || !may_block(kernel, call, &file, 0)? {
@@ -59,6 +59,9 @@ fn write_at(kernel: &mut Kernel, call: &mut Call, source: Source, offset: Option
 pub(super) fn sendto(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, buffer, length, flags, destination, _] = call.args;
     let file = descriptor(kernel, call, fd)?;
+    if let Some(outcome) = send_udp(kernel, call, &file, Source::Buffer)? {
+        return Ok(outcome);
+    }
     // TCP ignores the destination, but the Unix socket would reject it.
     if destination != 0 && kernel.network.find(&file).is_some() {
         let outcome = send(kernel, call, &file, Source::Buffer, int(flags), |_| Ok(false))?;
@@ -76,6 +79,9 @@ pub(super) fn sendto(kernel: &mut Kernel, call: &mut Call) -> Result {
 pub(super) fn sendmsg(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, message, flags, ..] = call.args;
     let file = descriptor(kernel, call, fd)?;
+    if let Some(outcome) = send_udp(kernel, call, &file, Source::Message)? {
+        return Ok(outcome);
+    }
     if kernel.network.find(&file).is_none() && call.is_first_attempt {
         sockets::warn_if_udp(kernel, call, call.memory.load::<Msghdr>(message)?.msg_name)?;
     }
@@ -85,12 +91,18 @@ pub(super) fn sendmsg(kernel: &mut Kernel, call: &mut Call) -> Result {
     })
 }
 
-/// Not supported, but glibc sends its DNS queries this way.
+/// Only supported for UDP, because glibc sends its DNS queries this way. Sends the first message.
 pub(super) fn sendmmsg(kernel: &mut Kernel, call: &mut Call) -> Result {
     if let Some(fd) = kernel.threads.duplicate(call.pid, int(call.args[0]))? {
         let file = Descriptor::new(fd)?;
         if kernel.services.find(&file) == Some(Service::Dns) {
-            send_to_service(kernel, call, &file, Source::Message)?;
+            send_to_service(kernel, call, &file, Source::Message, 0)?;
+        }
+        if int(call.args[2]) != 0
+            && let Some(Outcome::Return(length)) = send_udp(kernel, call, &file, Source::Message)?
+        {
+            call.memory.store(call.args[1] + MSG_LEN, &int(length.unsigned_abs()))?;
+            return Ok(Outcome::count(1));
         }
     }
     Err(kernel.effects.deny("the system call sendmmsg", Errno::NOSYS).into())
@@ -106,7 +118,7 @@ fn send(
     flags: i32,
     has_extras: impl FnOnce(&Call) -> Result<bool>,
 ) -> Result {
-    if let Some(outcome) = send_to_service(kernel, call, file, source)? {
+    if let Some(outcome) = send_to_service(kernel, call, file, source, 0)? {
         return Ok(outcome);
     }
     if !may_block(kernel, call, file, flags)? {
@@ -119,16 +131,32 @@ fn send(
     })
 }
 
-/// Returns `None` if the file is not a netlink or DNS socket.
-fn send_to_service(
+/// Handles a call that can have a destination. Returns `None` if the file is not a UDP socket.
+fn send_udp(
     kernel: &mut Kernel,
     call: &Call,
     file: &Descriptor,
     source: Source,
 ) -> Result<Option<Outcome>> {
+    let destination = match source {
+        _ if kernel.services.udp(file).is_none() => return Ok(None),
+        Source::Message => call.memory.load::<Msghdr>(call.args[1])?.msg_name,
+        _ => call.args[4],
+    };
+    send_to_service(kernel, call, file, source, destination)
+}
+
+/// Returns `None` if the file is not a netlink or UDP socket.
+fn send_to_service(
+    kernel: &mut Kernel,
+    call: &Call,
+    file: &Descriptor,
+    source: Source,
+    destination: u64,
+) -> Result<Option<Outcome>> {
     let Some(service) = kernel.services.find(file) else { return Ok(None) };
     let message = next_chunk(call, &source.buffers(call)?)?;
-    services::send(kernel, call, file, service, &message).map(Some)
+    services::send(kernel, call, file, service, destination, &message).map(Some)
 }
 
 pub(super) fn sendfile(kernel: &mut Kernel, call: &mut Call) -> Result {
