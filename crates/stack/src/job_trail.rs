@@ -4,13 +4,21 @@
 //! ID that the client sent. They do contain something that the service wrote when it queued the
 //! job, such as a generated job ID or the encoded payload. A value from those writes identifies the
 //! job unless it was also sent earlier or for another request, like a queue name or a timeout.
+//!
+//! A serial ID such as `4` is too common a value for that, so `serial` also looks at its context.
 
-use std::collections::BTreeSet;
+mod serial;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serial::SerialKey;
 
 use crate::config::{Role, System};
 use crate::ids::CallId;
-use crate::protocol::{Flow, Outcome};
-use crate::record::{Entry, EntryKind, Record, values};
+use crate::protocol::{CallClass, Flow, Outcome};
+use crate::record::{Call, Entry, EntryKind, Record, values};
 
 /// Shorter values match by accident too often.
 const ID_LENGTH_MIN: usize = 6;
@@ -19,28 +27,19 @@ pub(crate) struct JobTrail<'a> {
     system: &'a System,
     record: &'a Record,
     calls: &'a [CallId],
-    ids: BTreeSet<&'a str>,
+    /// The client requests among those calls.
+    requests: BTreeSet<CallId>,
+    /// The background calls that worked on their jobs.
+    pub(crate) job_calls: BTreeSet<CallId>,
 }
 
 impl<'a> JobTrail<'a> {
     /// Starts from the calls that a finding is about.
     pub(crate) fn new(system: &'a System, record: &'a Record, calls: &'a [CallId]) -> Self {
         let is_request = |call: &CallId| system.role(record.calls[*call].from) == Role::Client;
-        let ids_in =
-            |call: CallId| values(&record.calls[call].text).filter(|it| it.len() >= ID_LENGTH_MIN);
         let requests = BTreeSet::from_iter(calls.iter().copied().filter(is_request));
-        let (own, others): (Vec<_>, Vec<_>) =
-            record.calls.keys().partition(|it| requests.contains(&record.root(*it)));
-        let mut ids = BTreeSet::from_iter(own.into_iter().flat_map(ids_in));
-        // A long number that a service adds is usually a timestamp.
-        ids.retain(|it| it.parse::<u64>().is_err());
-        let is_unrelated =
-            |it: &CallId| Some(it) < requests.first() || is_request(&record.root(*it));
-        for id in others.into_iter().filter(is_unrelated).flat_map(ids_in) {
-            ids.remove(id);
-        }
-        ids.extend(requests.into_iter().flat_map(ids_in));
-        Self { system, record, calls, ids }
+        let trail = Self { system, record, calls, requests, job_calls: BTreeSet::new() };
+        Self { job_calls: trail.follow(), ..trail }
     }
 
     /// Whether a fault hit one of the calls, its job, or its server while it was pending.
@@ -57,70 +56,86 @@ impl<'a> JobTrail<'a> {
         })
     }
 
+    /// Whether a call comes from a worker, or delivers a job to one.
+    pub(crate) fn is_background(&self, id: CallId) -> bool {
+        let (calls, call) = (&self.record.calls, &self.record.calls[id]);
+        match self.system.role(calls[self.record.root(id)].from) {
+            // A worker may be listed as a client, but it is not the client that queued the job.
+            Role::Client => {
+                call.parent.is_none()
+                    && self.requests.iter().any(|it| calls[*it].kind.from != call.kind.from)
+            }
+            role => role != Role::Check,
+        }
+    }
+
     fn handles_job(&self, call: CallId) -> bool {
+        let (calls, root) = (&self.record.calls, self.record.root(call));
         // If a broker delivered the job, the delivery stands for all the calls that it caused.
-        let root = &self.record.calls[self.record.root(call)];
-        let call = if root.flow == Flow::Delivery { root } else { &self.record.calls[call] };
-        let mut senders = self.calls.iter().map(|it| &self.record.calls[*it]);
-        // A worker may be listed as a client, but it is not the client that queued the job.
-        let is_worker = self.system.role(root.from) != Role::Client
-            || call.parent.is_none() && senders.any(|it| it.kind.from != call.kind.from);
-        is_worker && call.values().any(|it| self.ids.contains(it))
+        let start = if calls[root].flow == Flow::Delivery { root } else { call };
+        let mut inputs = self.requests.iter().flat_map(|it| values(&calls[*it].text));
+        let is_used =
+            |id: &str| id.len() >= ID_LENGTH_MIN && calls[start].values().any(|it| it == id);
+        [call, start].iter().any(|it| self.job_calls.contains(it))
+            || self.is_background(start) && inputs.any(is_used)
+    }
+
+    fn follow(&self) -> BTreeSet<CallId> {
+        let Some(&first) = self.requests.first() else { return BTreeSet::new() };
+        let start = self.record.calls[first].sent;
+        let later = self.record.calls.iter_enumerated();
+        let later = later.filter(|it| it.1.ended.is_none_or(|end| end >= start));
+        let (own, mut others): (Vec<_>, Vec<_>) =
+            later.partition(|it| self.requests.contains(&self.record.root(it.0)));
+        let own = Vec::from_iter(own.into_iter().map(|it| it.1));
+        others.retain(|it| it.1.class > CallClass::Housekeeping && self.is_background(it.0));
+        let ids = self.unique_ids(first, &own);
+        let with_id = others.iter().filter(|it| it.1.values().any(|it| ids.contains(it)));
+        let mut found = BTreeSet::from_iter(with_id.map(|it| it.0));
+        for key in SerialKey::generated_by(&own) {
+            key.follow(&others, &mut found);
+        }
+        // A commit has no values, but belongs to the job if a write in its transaction does.
+        let mut is_pending = BTreeMap::new();
+        for (id, call) in others {
+            let is_pending = is_pending.entry(call.connection).or_insert(false);
+            if call.kind.signature.commit.is_some() || call.kind.signature.verb == "ROLLBACK" {
+                found.extend(std::mem::take(is_pending).then_some(id));
+            }
+            *is_pending |= call.class == CallClass::UncommittedWrite && found.contains(&id);
+        }
+        found
+    }
+
+    /// The values in the requests' own calls that identify them.
+    fn unique_ids(&self, first: CallId, own: &[&'a Call]) -> BTreeSet<&'a str> {
+        let writes = own.iter().filter(|it| it.class > CallClass::Read);
+        let written = BTreeSet::from_iter(writes.flat_map(|it| it.values()));
+        let mut ids = BTreeSet::from_iter(own.iter().flat_map(|it| values(&it.text)));
+        ids.extend(&written);
+        ids.retain(|it| it.len() >= ID_LENGTH_MIN && !is_timestamp(it));
+        for (id, call) in self.record.calls.iter_enumerated() {
+            let root = self.record.root(id);
+            let is_request = self.system.role(self.record.calls[root].from) == Role::Client;
+            if id >= first && (!is_request || self.requests.contains(&root)) {
+                continue;
+            }
+            // A later request may poll the job's status, and an earlier `BLPOP` may return the job.
+            let is_poll = id >= first && call.class == CallClass::Read;
+            let is_other_write = is_request && call.class > CallClass::Read;
+            let result = if is_other_write { call.result_text() } else { "" };
+            for value in values(&call.text).chain(values(result)) {
+                if !is_poll || !written.contains(value) {
+                    ids.remove(value);
+                }
+            }
+        }
+        ids
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::backend::scripted::{Input, Script};
-    use crate::config::parse;
-    use crate::testing::{execute, lost_response, recipe};
-    use crate::time::MS;
-
-    /// The app queues each order under a job ID that the client never sees.
-    fn queue() -> Script {
-        let (mut order, mut pending, mut queued, mut taken) = (100, None, 100, 100);
-        Box::new(move |io, name, input| match (name, input) {
-            ("client", Input::Start | Input::Response(_)) => {
-                order += 1;
-                io.request("app", &format!("POST /orders/order-{order}"));
-            }
-            ("app", Input::Request(connection, _)) => {
-                pending = Some(connection);
-                io.request("db", &format!("POST /push?queue=shard-1&job=job-{order}"));
-            }
-            ("app", Input::Response(_)) => {
-                queued = order;
-                io.respond(pending.take().unwrap(), 200);
-            }
-            ("worker", Input::Start | Input::Timer) => {
-                if taken < queued {
-                    taken += 1;
-                    io.request("db", &format!("POST /take?queue=shard-1&job=job-{taken}"));
-                }
-                io.set_timer(10 * MS);
-            }
-            ("db", Input::Request(connection, _)) => io.respond(connection, 200),
-            _ => {}
-        })
-    }
-
-    #[test]
-    fn only_the_fault_that_hit_the_job_is_linked_to_its_request() {
-        let file = "machines = { db = 'x', app = 'x {db}', worker = 'x {db}' }\nclients.client = 'x {app}'";
-        let system = parse(file).unwrap();
-        let faults = [2, 3, 4].map(|nth| lost_response("worker → db: POST /take", nth));
-        let mut record = execute(&system, queue(), &recipe(faults.into())).ok().unwrap().record;
-        let calls = ["order-103", "job-103"]
-            .map(|id| record.calls.position(|it| it.text.contains(id)).unwrap());
-        let [earlier, hit] = ["job-101", "job-103"]
-            .map(|id| record.calls.rposition(|it| it.text.contains(id)).unwrap());
-        for (named, parent) in [(&calls[..1], None), (&calls, None), (&calls, Some(earlier))] {
-            record.calls[hit].parent = parent;
-            let trail = JobTrail::new(&system, &record, named);
-            let faults =
-                record.entries.iter().filter(|it| matches!(it.kind, EntryKind::Fault { .. }));
-            assert_eq!(Vec::from_iter(faults.map(|it| trail.is_hit_by(it))), [false, true, false]);
-        }
-    }
+/// Whether a word is a long number, or starts with a date.
+fn is_timestamp(word: &str) -> bool {
+    word.parse::<u64>().is_ok()
+        || matches!(word.as_bytes(), [b'1' | b'2', _, _, _, b'-', _, _, b'-', ..])
 }

@@ -16,7 +16,7 @@ use crate::fault::{Fault, Probe, Recipe};
 use crate::findings::{Findings, Group, accepted, other_findings};
 use crate::options::Options;
 use crate::patterns::Patterns;
-use crate::report::{Example, Size, Summary, Verdict};
+use crate::report::{Example, Size, Summary, Verdict, early_timeline};
 use crate::run::{Halt, Mode, RunResult, SetupResult, Warning};
 use crate::search::{Coverage, Search, Sweep, culprits, fails_alike, shrink};
 use crate::suggest::Samples;
@@ -39,6 +39,8 @@ pub(crate) enum Progress<'a> {
         seed: u64,
         message: &'a str,
     },
+    /// The redacted timeline of the first failure, which is about to be shrunk.
+    Timeline(&'a [String]),
     /// The finding, and the number of the shrinker's run.
     Shrinking(&'a str, u32),
     Races,
@@ -264,6 +266,9 @@ impl<'s> Pipeline<'_, 's> {
             (found, false)
         } else {
             (self.progress)(Progress::Found { id: original.id(), seed, message: &message });
+            if results.examples.is_empty() && self.options.shrink > 0 {
+                (self.progress)(Progress::Timeline(&early_timeline(system, &found)));
+            }
             self.shrink(found)
         };
         // A shrunk run is too short to show how much is lost, or that a worker has stopped.
@@ -304,7 +309,7 @@ impl<'s> Pipeline<'_, 's> {
         let mut runs = 0;
         let mut attempt = |recipe: &Recipe, is_quick| {
             runs += 1;
-            (self.progress)(Progress::Shrinking(failure.id(), runs));
+            (self.progress)(Progress::Shrinking(failure.id(), runs.min(self.options.shrink)));
             (runs <= self.options.shrink).then(|| run(recipe, is_quick).ok())?
         };
         let Some(smaller) = shrink(self.system, &found, &mut |it| attempt(it, true)) else {

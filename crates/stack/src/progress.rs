@@ -13,6 +13,7 @@ use crate::pipeline::Progress;
 use crate::report::COLUMNS;
 
 const RACES: &str = "  looking for race conditions";
+const SHRINKING: &str = "Shrinking this run to the faults and requests that cause the failure.";
 const REFRESH: Duration = Duration::from_millis(500);
 /// The time left is estimated only after this many faults.
 const SAMPLE_MIN: u64 = 50;
@@ -89,6 +90,11 @@ impl<'a> StatusLine<'a> {
             Progress::Found { id, seed, message } => {
                 return self
                     .print(&shown(&format!("found {id} at seed {seed}: {message}"), COLUMNS));
+            }
+            // With `--json`, standard error holds the report, which the calling program may show.
+            Progress::Timeline(lines) if lines.is_empty() || self.options.json => return,
+            Progress::Timeline(lines) => {
+                return self.print(&format!("\n{}\n\n{SHRINKING}\n", lines.join("\n")));
             }
             Progress::Warning(text) => {
                 return self

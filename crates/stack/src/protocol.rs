@@ -5,7 +5,7 @@
 //!             2. After bytes that don't fit the protocol, the connection is opaque: its calls are
 //!                known only by their size.
 //! READ NEXT   protocol/decoder.rs → signature.rs → http.rs → sql.rs → postgres.rs → redis.rs →
-//!             mysql.rs → amqp.rs → http2.rs
+//!             mysql.rs → amqp.rs → http2.rs → smtp.rs
 
 mod amqp;
 mod decoder;
@@ -15,6 +15,7 @@ mod mysql;
 mod postgres;
 mod redis;
 mod signature;
+mod smtp;
 mod sql;
 #[cfg(test)]
 mod tests;
@@ -27,6 +28,7 @@ pub(crate) use decoder::{
 };
 use decoder::{DecodeError, Decoder};
 pub(crate) use signature::{Resource, Signature};
+pub(crate) use smtp::PROTOCOL as SMTP;
 
 use crate::ids::Side;
 use crate::secrets::Secrets;
@@ -39,6 +41,7 @@ pub(crate) const PROTOCOLS: &[Protocol] = &[
     mysql::PROTOCOL,
     postgres::PROTOCOL,
     redis::PROTOCOL,
+    SMTP,
 ];
 
 /// The size of the largest message that is decoded.
@@ -159,6 +162,11 @@ impl ConnectionDecoder {
             _ => None,
         }
     }
+}
+
+/// Whether a packet is a TLS `ClientHello`, or PostgreSQL's `SSLRequest`.
+pub(crate) const fn is_tls_request(bytes: &[u8]) -> bool {
+    matches!(bytes, [0x16, 3, _, _, _, 1, ..] | [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f])
 }
 
 /// Decodes and redacts the packets of one connection, for the fuzzer. `true` marks those from the

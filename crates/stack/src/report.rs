@@ -22,7 +22,9 @@ mod verdict;
 pub(crate) use bug_report::embedded_recipe;
 pub(crate) use files::{RECIPE, STORY, listing, new_run, save, save_logs, saved_recipe};
 pub(crate) use junit::Junit;
-pub(crate) use screen::{COLUMNS, Screen, labelled, replay_label, run_number, timeline_lines};
+pub(crate) use screen::{
+    COLUMNS, Screen, early_timeline, labelled, replay_label, run_number, timeline_lines,
+};
 pub(crate) use summary::Summary;
 pub(crate) use telemetry::telemetry;
 pub(crate) use verdict::{Example, Size, Verdict, display_label};

@@ -77,8 +77,10 @@ impl Failure {
     pub(crate) fn mentioned(&self, system: &System, record: &Record) -> Vec<CallId> {
         const ROOTS_MAX: usize = 5;
         let mut all = Vec::new();
-        for word in values(&self.finding.sentence).filter(|it| system.target(it).is_none()).take(20)
-        {
+        // The count that a verdict appends contains no IDs.
+        let count = self.count.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
+        let sentence = self.finding.sentence.strip_suffix(&count).unwrap_or(&self.finding.sentence);
+        for word in values(sentence).filter(|it| system.target(it).is_none()).take(20) {
             let has_it = |at: &CallId| {
                 let Call { sent, text, .. } = &record.calls[*at];
                 *sent >= record.begin
@@ -129,6 +131,16 @@ pub(crate) enum CheckResult {
     Passed,
     Failed(Failure),
     Undecided(String),
+}
+
+impl CheckResult {
+    /// Starts a failure's message with the name of its check.
+    pub(crate) fn named(mut self, name: &str) -> Self {
+        if let Self::Failed(Failure { finding, .. }) = &mut self {
+            finding.sentence = format!("{name}: {}", finding.sentence);
+        }
+        self
+    }
 }
 
 /// Explains why a check found no successful operation to examine.

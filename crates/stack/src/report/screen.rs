@@ -11,6 +11,7 @@ use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
 use crate::check::Failure;
 use crate::check::race::{Contrast, RACE_ERROR, Race};
+use crate::config::System;
 use crate::findings::{describe, title};
 use crate::run::RunResult;
 use crate::suggest::Suggestion;
@@ -38,9 +39,20 @@ pub(crate) struct Screen<'a> {
 
 /// The timeline of a failure, for a program that shows it in a report of its own.
 pub(crate) fn timeline_lines(verdict: &Verdict<'_>) -> Vec<String> {
+    verdict.failure().map(|it| plain_timeline(verdict.system, it.0)).unwrap_or_default()
+}
+
+/// The timeline of a run that is not part of a verdict, and so has not been redacted yet.
+pub(crate) fn early_timeline(system: &System, result: &RunResult) -> Vec<String> {
+    let mut result = result.clone();
+    result.record.hide_secrets();
+    plain_timeline(system, &result)
+}
+
+fn plain_timeline(system: &System, result: &RunResult) -> Vec<String> {
     const ROWS: usize = 15;
-    let Some((result, failure)) = verdict.failure() else { return Vec::new() };
-    let rows = timeline(&Formatter::new(verdict.system, result), failure, ROWS);
+    let Some(failure) = &result.failure else { return Vec::new() };
+    let rows = timeline(&Formatter::new(system, result), failure, ROWS);
     lines(&rows, COLUMNS).into_iter().map(|it| it.1).collect()
 }
 

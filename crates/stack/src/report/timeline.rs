@@ -15,7 +15,7 @@ use crate::config::Role;
 use crate::ids::CallId;
 use crate::job_trail::JobTrail;
 use crate::protocol::{CallClass, Flow};
-use crate::record::{Call, EntryKind};
+use crate::record::{Call, Entry, EntryKind};
 use crate::time::MS;
 
 /// The scores for a fault, an item named in the finding, a request hit by a fault, and a nearby
@@ -47,7 +47,12 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
     scores.named(failure, &mentioned);
     // The last request is irrelevant if the finding is about background work.
     let is_of_requests = mentioned.is_empty() || mentioned.iter().any(|it| scores.is_request(*it));
-    let hit = scores.faults();
+    let named = Vec::from_iter(scores.all.keys().filter_map(|item| match item {
+        Item::Call(call) => Some(*call),
+        Item::Entry(_) => None,
+    }));
+    let trail = JobTrail::new(formatter.system, &formatter.result.record, &named);
+    let hit = scores.faults(&named, &trail);
     if failure.operations.is_empty()
         && !failure.is_about_deploy()
         && (is_of_requests || !hit.is_empty())
@@ -58,6 +63,7 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
         scores.other_side();
     }
     scores.consequences(failure);
+    scores.job(&trail);
     scores.deploy();
     let mut items = Vec::from_iter(scores.all.into_iter().filter(|it| it.1 >= LEAST));
     items.sort_by_key(|(item, score)| (std::cmp::Reverse(*score), *item));
@@ -132,17 +138,21 @@ impl Scores<'_> {
     }
 
     /// Returns the requests that faults have hit.
-    fn faults(&mut self) -> Vec<CallId> {
+    fn faults(&mut self, named: &[CallId], trail: &JobTrail<'_>) -> Vec<CallId> {
         let (record, mut hit) = (&self.formatter.result.record, Vec::new());
-        let named = Vec::from_iter(self.all.keys().filter_map(|item| match item {
-            Item::Call(call) => Some(*call),
-            Item::Entry(_) => None,
-        }));
-        let trail = JobTrail::new(self.formatter.system, record, &named);
         let result = self.formatter.result;
         let distinct = result.fired.iter().filter(|it| self.formatter.repeats(**it).0 == 0).count();
         let is_shrunk = distinct <= if result.recipe.is_long() { 3 } else { 2 };
         let ages = self.fault_ages();
+        // Once a fault has hit the job itself, the worker's other jobs are only a distraction.
+        let hits_job = |it: &Entry| match it.kind {
+            EntryKind::Fault { call: Some(hit), .. } => trail.job_calls.contains(&hit),
+            _ => false,
+        };
+        let hides_other_jobs = !is_shrunk && record.entries.iter().any(hits_job);
+        let is_hidden = |it: CallId| {
+            hides_other_jobs && trail.is_background(it) && !trail.job_calls.contains(&it)
+        };
         for (at, entry) in record.entries.iter().enumerate() {
             let EntryKind::Fault { fault, call, .. } = entry.kind else { continue };
             if result.recipe.deploy() == Some(fault) {
@@ -158,6 +168,9 @@ impl Scores<'_> {
             let lasts = self.formatter.result.recipe.fault(fault).duration();
             let span = entry.at..=entry.at.saturating_add(lasts);
             let is_meanwhile = named.iter().any(|it| span.contains(&self.calls[*it].sent));
+            if !is_cause && !is_meanwhile && call.is_some_and(is_hidden) {
+                continue;
+            }
             let unrelated = (NEAR - 20).saturating_sub(ages.get(&at).copied().unwrap_or(0));
             let other = if is_meanwhile { NEAR } else { unrelated };
             self.give(Item::Entry(at), if is_cause { FAULT } else { other });
@@ -176,10 +189,21 @@ impl Scores<'_> {
             }
             // Background work has no parent request, so show the preceding calls instead.
             if is_cause && !self.is_request(root) && self.calls[root].flow != Flow::Delivery {
-                self.calls_before(call);
+                self.calls_before(call, is_hidden);
             }
         }
         hit
+    }
+
+    /// Scores how a worker picked up the job, and its last writes, which show how far it got.
+    fn job(&mut self, trail: &JobTrail<'_>) {
+        let (calls, mut job) = (self.calls, trail.job_calls.iter().copied());
+        let first = job.next();
+        let writes = job.rev().filter(|it| calls[*it].class > CallClass::Read);
+        let scores = [[NEAR - 4; 3], [NEAR - 18; 3]].concat();
+        for (call, score) in first.into_iter().chain(writes).zip(scores) {
+            self.give(Item::Call(call), score);
+        }
     }
 
     /// Numbers the fault entries of a long run, starting with the latest. There are too many to
@@ -194,12 +218,13 @@ impl Scores<'_> {
     }
 
     /// Scores the background calls that the same program made just before this one.
-    fn calls_before(&mut self, call: CallId) {
+    fn calls_before(&mut self, call: CallId, is_hidden: impl Fn(CallId) -> bool) {
         let is_own = |it: &CallId| {
             self.calls[*it].from == self.calls[call].from && self.calls[*it].parent.is_none()
         };
         let before = Vec::from_iter((0..call.0).map(CallId).rev().filter(is_own).take(4));
-        before.into_iter().for_each(|it| self.give(Item::Call(it), NEAR - self.discount(it)));
+        let before = before.into_iter().filter(|it| !is_hidden(*it));
+        before.for_each(|it| self.give(Item::Call(it), NEAR - self.discount(it)));
     }
 
     /// Scores the last changes that a deploy made before the chosen calls ended.
@@ -393,7 +418,7 @@ mod tests {
         recipe.set_episodes(('g'..='p').map(episode));
         let result = execute(&system, script, &recipe).ok().unwrap();
         let rows = timeline(&Formatter::new(&system, &result), &Failure::new("ID", "x".into()), 8);
-        let is_fault = |it: &crate::record::Entry| matches!(it.kind, EntryKind::Fault { .. });
+        let is_fault = |it: &Entry| matches!(it.kind, EntryKind::Fault { .. });
         let last = result.record.entries.iter().rposition(is_fault).unwrap();
         let position = rows.iter().position(|it| it.entry == last).unwrap();
         assert_eq!(result.fired.len(), 10);

@@ -1,8 +1,10 @@
 //! Explains why a program failed to start, with advice for the most common errors.
 
+use super::last_calls::last_calls;
 use super::result::Halt;
 use super::world::World;
 use crate::check::cause;
+use crate::config::Role;
 use crate::ids::HostId;
 use crate::logs::error_in;
 use crate::time::duration;
@@ -20,10 +22,7 @@ const HINTS: &[(&[&str], &str)] = &[
         &["access denied for user"],
         "set `user` and `password` on the preset to the values that your program uses.",
     ),
-    (
-        &["ssl is not enabled on the server"],
-        "presets don't use TLS. Add ?sslmode=disable to the database URL.",
-    ),
+    (&["ssl is not enabled on the server"], TLS),
     (
         &["refused", "127.0.0.1"],
         "each server has its own address. Pass it to your program with a placeholder such as {db.host}. If localhost is hard-coded, add `publish = PORT` to the server and use sim.",
@@ -34,6 +33,7 @@ const HINTS: &[(&[&str], &str)] = &[
     (&["sh: ", " not found"], INSTALL),
 ];
 
+const TLS: &str = "presets don't use TLS. Turn it off, as with ?sslmode=disable in a URL.";
 const DATABASE: &str = "set `database` on the preset to create that database.";
 const INSTALL: &str = "install the project's dependencies and build it first. To use a virtual environment or node_modules/.bin, add it to `path`.";
 
@@ -46,11 +46,17 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
     lines.extend(earlier.map(|it| format!("It logged: {it}")));
     lines.push(if last.is_empty() { "It printed nothing." } else { "Its last output:" }.into());
     lines.extend(last.iter().map(|line| format!("  {line}")));
+    if !matches!(world.system.role(host), Role::Client | Role::Check) {
+        let calls = last_calls(world, host);
+        lines.extend((!calls.is_empty()).then(|| "Its last calls:".into()));
+        lines.extend(calls.iter().map(|line| format!("  {line}")));
+    }
     lines.extend(cause::denied(world.system, &world.record, host).map(|it| format!("note: {it}")));
     lines.extend(
         world.warnings.values().filter(|it| !it.is_empty()).map(|it| format!("warning: {it}")),
     );
-    lines.extend(find_hint(&output.last_lines(usize::MAX)).map(|it| format!("help: {it}")));
+    let hint = find_hint(&output.last_lines(usize::MAX)).or_else(|| network_hint(world, host));
+    lines.extend(hint.map(|it| format!("help: {it}")));
     Halt::error(lines.join("\n  "))
 }
 
@@ -85,6 +91,15 @@ pub(super) fn with_logs(world: &World<'_>, halt: Halt) -> Halt {
         logs.values_mut().chain([&mut message]).for_each(|it| world.system.secrets.hide(it));
     }
     Halt::Error(message, logs)
+}
+
+/// Advice for a program that does not print why its last connection failed.
+fn network_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
+    if world.calls.was_denied_tls(world.calls.opened_by(host).last()?.0) {
+        return Some(TLS);
+    }
+    let call = world.calls_of(host).next_back().filter(|it| !it.has_succeeded())?;
+    find_hint(&[call.result_text()]).filter(|_| world.system.program(call.to).preset.is_some())
 }
 
 fn find_hint(output: &[&str]) -> Option<&'static str> {

@@ -69,6 +69,7 @@ pub(super) struct Reply {
     /// `None` unless the response has a result set.
     rows: Option<Rows>,
     affected: u64,
+    insert_id: Option<u64>,
     error: Option<Response>,
 }
 
@@ -97,6 +98,7 @@ impl Reply {
             secrecy,
             rows: None,
             affected: 0,
+            insert_id: None,
             error: None,
         }
     }
@@ -149,7 +151,11 @@ impl Reply {
             && verbs.any(|it| ["INSERT", "UPDATE", "DELETE", "REPLACE"].contains(&it));
         let rows = self.rows.as_ref().map(|it| it.count).or(counts_rows.then_some(self.affected));
         let text = self.rows.unwrap_or_default().summary(rows);
-        Response { rows, ..Response::new(text_of(text.as_bytes()), Outcome::Success) }
+        Response {
+            rows,
+            insert_id: self.insert_id,
+            ..Response::new(text_of(text.as_bytes()), Outcome::Success)
+        }
     }
 
     fn on_header(&mut self, mut body: &[u8], capabilities: u64) -> Option<bool> {
@@ -190,7 +196,8 @@ impl Reply {
     }
 
     fn on_ok(&mut self, mut body: &[u8]) -> Option<bool> {
-        let (affected, _insert_id) = (length(&mut body)?, length(&mut body)?);
+        let (affected, insert_id) = (length(&mut body)?, length(&mut body)?);
+        self.insert_id = self.insert_id.or((insert_id > 0).then_some(insert_id));
         self.affected = self.affected.saturating_add(affected);
         Some(self.end_result(body.try_get_u16_le().ok()?))
     }

@@ -16,7 +16,7 @@ use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId, Side};
 use crate::patterns::Patterns;
 use crate::protocol::{
     CallClass, ConnectionDecoder, Flow, Outcome, ProtocolEvent, Request, Response, Signature,
-    StreamId,
+    StreamId, is_tls_request,
 };
 use crate::record::{
     Call, CallKind, EntryKind, Line, NO_RESPONSE, Operation, Record, Step, values,
@@ -46,6 +46,9 @@ struct Connection {
     named: ProgramId,
     decoder: ConnectionDecoder,
     is_connecting: bool,
+    opened: u64,
+    /// Whether the last thing that the caller sent was a request for TLS.
+    awaits_tls: bool,
     /// The calls that the server has not responded to.
     pending: VecDeque<(StreamId, CallId)>,
     /// The calls that the caller is still waiting for.
@@ -96,6 +99,18 @@ impl<'a> CallTracker<'a> {
     /// The calls that a host has made since it started.
     pub(crate) fn made_by(&self, host: HostId) -> &[CallId] {
         &self.hosts[host].calls
+    }
+
+    /// The connections that a host has opened, each with its start time.
+    pub(crate) fn opened_by(&self, host: HostId) -> impl Iterator<Item = (ConnectionId, u64)> {
+        let own = self.connections.iter().filter(move |it| it.1.hosts[Side::Caller] == host);
+        own.map(|(id, connection)| (*id, connection.opened))
+    }
+
+    /// Whether the caller asked a preset for TLS, and did not continue without it.
+    pub(crate) fn was_denied_tls(&self, id: ConnectionId) -> bool {
+        let Connection { awaits_tls, named, .. } = self.connections[&id];
+        awaits_tls && self.system.programs[named].preset.is_some()
     }
 
     /// The calls that a host is still waiting for.
@@ -159,6 +174,7 @@ impl<'a> CallTracker<'a> {
             ),
             named,
             is_connecting: true,
+            opened: now,
             opened_for: self.current_request(now, hosts[Side::Caller]),
             ..Connection::default()
         };
@@ -185,6 +201,9 @@ impl<'a> CallTracker<'a> {
     }
 
     pub(super) fn decode(&mut self, (id, from): Endpoint, bytes: &[u8]) -> Vec<ProtocolEvent> {
+        if from == Side::Caller {
+            self.connection(id).awaits_tls = is_tls_request(bytes);
+        }
         let mut events = self.connection(id).decoder.feed(from, bytes);
         for event in events.iter_mut().filter(|_| self.behavior.names_calls_by_spelling) {
             if let ProtocolEvent::Request(request) = event
@@ -284,10 +303,10 @@ impl<'a> CallTracker<'a> {
         self.fail_connect(record, id, NO_RESPONSE);
     }
 
-    /// Counts the last response on a connection as a success, whatever its status.
-    pub(super) fn accept(&self, record: &mut Record, id: ConnectionId) {
+    /// Sets the outcome of the last response on a connection, whatever its status.
+    pub(super) fn set_outcome(&self, record: &mut Record, id: ConnectionId, outcome: Outcome) {
         if let Some(call) = self.connections[&id].last_response {
-            record.calls[call].response.iter_mut().for_each(|it| it.outcome = Outcome::Success);
+            record.calls[call].response.iter_mut().for_each(|it| it.outcome = outcome);
         }
     }
 
@@ -393,7 +412,7 @@ impl<'a> CallTracker<'a> {
         (connection, side): Endpoint,
         request: Request,
     ) -> CallId {
-        let Request { mut signature, text, class, is_blocking, flow, .. } = request;
+        let Request { mut signature, text, payload, class, is_blocking, flow, .. } = request;
         let [from, to] = [side, side.peer()].map(|it| self.connections[&connection].hosts[it]);
         let Connection { hosts: [caller, _], named, .. } = self.connections[&connection];
         let programs = [self.system.hosts[caller].program, named];
@@ -416,6 +435,7 @@ impl<'a> CallTracker<'a> {
             protocol: self.connections[&connection].decoder.protocol(),
             kind: CallKind { from: programs[side], to: programs[side.peer()], signature },
             text,
+            payload: payload.into(),
             class,
             sent: record.now,
             response: None,
