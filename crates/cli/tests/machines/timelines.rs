@@ -47,7 +47,7 @@ fn the_timeline_before_shrinking_follows_one_job_into_the_worker() {
     let text = check(&here, "sim system.toml --seed 1 --faults crash --shrink 1", 1, &[]);
     let (_, early) = text.split_once("found ONCE-LOST at seed 1: c's add c-").expect(&text);
     let job = early.split(' ').next().unwrap();
-    let updates = Vec::from_iter(early.lines().filter(|it| it.contains("db  update jobs")));
-    assert!(updates.len() == 1 && updates[0].ends_with(&format!("id = {job}")), "{text}");
+    assert!(early.contains(&format!("update jobs set taken = true where id = {job} ")), "{text}");
+    assert_eq!(early.matches("update jobs").count(), 1, "{text}");
     assert!(early.contains("password=***") && !text.contains("sesame"), "{text}");
 }
