@@ -6,18 +6,22 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use saphyr_parser::{Event, Parser, ScalarStyle, StrInput, Tag};
+use serde_json::Value;
 
 use super::project::regex;
 
 const DEPTH_MAX: usize = 32;
 /// The limit for the tree with its aliases expanded, in approximate bytes.
 const SIZE_MAX: usize = 4 << 20;
+const JSON_SIZE_MAX: usize = 64 << 20;
 
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) enum Yaml {
     #[default]
     Null,
     Text(String),
+    /// An unquoted number or boolean, which only `to_json` tells from a string.
+    Typed(Value),
     List(Vec<Self>),
     Map(Vec<(String, Self)>),
     /// Compose's `!override` or `!reset`: a value that replaces an earlier one instead of merging.
@@ -29,16 +33,34 @@ struct Loader<'a> {
     anchors: BTreeMap<usize, Yaml>,
     line: usize,
     size: usize,
+    is_for_json: bool,
 }
 
 /// Returns each document in the file. An error starts with the line number.
 pub(super) fn parse(text: &str) -> Result<Vec<Yaml>, String> {
+    load(text, false)
+}
+
+/// Returns the first document, with its numbers and booleans.
+pub(super) fn to_json(text: &str) -> Result<Value, String> {
+    Ok(load(text, true)?.first().map(Yaml::json).unwrap_or_default())
+}
+
+fn load(text: &str, is_for_json: bool) -> Result<Vec<Yaml>, String> {
     // YAML would treat it as part of a key or value. It usually comes from copying a web page.
-    if let Some(at) = text.lines().position(|it| regex!(r"^ *(-|[\w-]+:)?\xA0").is_match(it)) {
+    if let Some(at) = text
+        .lines()
+        .position(|it| it.contains('\u{a0}') && regex!(r"^ *(-|[\w-]+:)?\xA0").is_match(it))
+    {
         return Err(format!("{}: the line has a non-breaking space; use a plain space", at + 1));
     }
-    let mut loader =
-        Loader { parser: Parser::new_from_str(text), anchors: BTreeMap::new(), line: 1, size: 0 };
+    let mut loader = Loader {
+        parser: Parser::new_from_str(text),
+        anchors: BTreeMap::new(),
+        line: 1,
+        size: 0,
+        is_for_json,
+    };
     loader.list(0).map_err(|why| format!("{}: {why}", loader.line))
 }
 
@@ -50,11 +72,7 @@ impl Loader<'_> {
             let Some(next) = self.parser.next() else { return Ok(None) };
             self.line = next.as_ref().map_or_else(|it| it.marker().line(), |it| it.1.start.line());
             break match next.map_err(|it| format!("invalid YAML: {}", it.info()))?.0 {
-                Event::Scalar(text, style, anchor, tag) => {
-                    let is_null = style == ScalarStyle::Plain
-                        && ["", "~", "null", "Null", "NULL"].contains(&&*text);
-                    (if is_null { Yaml::Null } else { Yaml::Text(text.into()) }, anchor, tag)
-                }
+                Event::Scalar(text, style, anchor, tag) => (self.scalar(&text, style), anchor, tag),
                 Event::SequenceStart(anchor, tag) => {
                     (Yaml::List(self.list(depth + 1)?), anchor, tag)
                 }
@@ -79,6 +97,18 @@ impl Loader<'_> {
         }))
     }
 
+    fn scalar(&self, text: &str, style: ScalarStyle) -> Yaml {
+        match text {
+            _ if style != ScalarStyle::Plain => Yaml::Text(text.into()),
+            "" | "~" | "null" | "Null" | "NULL" => Yaml::Null,
+            _ if !self.is_for_json => Yaml::Text(text.into()),
+            _ => text
+                .to_ascii_lowercase()
+                .parse()
+                .map_or_else(|_| Yaml::Text(text.into()), Yaml::Typed),
+        }
+    }
+
     fn list(&mut self, depth: usize) -> Result<Vec<Yaml>, String> {
         std::iter::from_fn(|| self.node(depth).transpose()).collect()
     }
@@ -86,7 +116,10 @@ impl Loader<'_> {
     fn map(&mut self, depth: usize) -> Result<Yaml, String> {
         let (mut entries, mut merged, mut keys) = (Vec::new(), Vec::new(), BTreeSet::new());
         while let Some(key) = self.node(depth)? {
-            let key = key.text().ok_or("a key must be a string")?.to_owned();
+            let key = match key {
+                Yaml::Typed(value) => value.to_string(),
+                _ => key.text().ok_or("a key must be a string")?.to_owned(),
+            };
             if key != "<<" && !keys.insert(key.clone()) {
                 return Err(format!("the key {key:?} appears twice"));
             }
@@ -102,10 +135,14 @@ impl Loader<'_> {
 
     fn count(&mut self, node: &Yaml, depth: usize) -> Result<(), String> {
         self.size += size_of::<Yaml>() + node.text().map_or(0, str::len);
+        let size_max = if self.is_for_json { JSON_SIZE_MAX } else { SIZE_MAX };
         if depth > DEPTH_MAX {
             return Err(format!("the YAML is nested more than {DEPTH_MAX} levels deep"));
-        } else if self.size > SIZE_MAX {
-            return Err("the YAML expands to more than the limit of 4 MiB".into());
+        } else if self.size > size_max {
+            return Err(format!(
+                "the YAML expands to more than the limit of {} MiB",
+                size_max >> 20
+            ));
         }
         match node.untagged() {
             Yaml::List(items) => items.iter().try_for_each(|it| self.count(it, depth + 1)),
@@ -145,6 +182,17 @@ impl Yaml {
             Self::Null => &[],
             Self::List(items) => items,
             other => std::slice::from_ref(other),
+        }
+    }
+
+    fn json(&self) -> Value {
+        match self {
+            Self::Null => Value::Null,
+            Self::Text(text) => text.as_str().into(),
+            Self::Typed(value) => value.clone(),
+            Self::List(items) => items.iter().map(Self::json).collect(),
+            Self::Map(entries) => entries.iter().map(|it| (&it.0, it.1.json())).collect(),
+            Self::Replace(inner) => inner.json(),
         }
     }
 }
