@@ -3,48 +3,48 @@
 //! A project already says how to run it, in its Compose file, Dockerfile, Procfile or manifest.
 //! Those files describe containers, whereas splitbrain runs programs directly on the host,
 //! so images become presets, container paths become project paths, and addresses become
-//! placeholders. Whatever the files leave open is guessed from the source code, and marked as a
-//! guess. Nothing in the project is executed.
+//! placeholders. Whatever has no translation becomes a TODO, and a convention that fills a gap is
+//! marked as a guess. Drafting executes nothing in the project.
 //!
 //! `project` gives access to the files, and `yaml`, `compose`, `dockerfile` and `shell` parse them.
-//! `servers`, `apps`, `variables`, `migrations`, `suites` and `requests` each work out one part of
+//! `servers`, `apps`, `variables`, `migrations`, `mail` and `omissions` each work out one part of
 //! the result, which `draft` assembles in a `document`.
 
 mod apps;
-mod basic_auth;
-mod bodies;
+mod client_draft;
 mod commands;
 mod compose;
 mod dockerfile;
 mod document;
 mod draft;
+mod har;
 mod inventory;
 mod languages;
-mod localhost;
+mod mail;
 mod migrations;
+mod omissions;
+mod openapi;
 mod project;
-mod requests;
-mod routes;
 mod sensitive;
 mod servers;
 mod shell;
-mod suites;
-mod tables;
 #[cfg(test)]
 mod tests;
 mod variables;
-mod warp;
+mod visit;
 mod yaml;
 
 use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
+use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_lab::write_out;
 
 use crate::config::STARTER;
 use project::Project;
+pub use visit::{ClientOptions, ClientSource};
 
 /// Drafts `file` from the project in its directory, or writes a template if there is no project.
 pub fn init(file: &Path) -> Result<u8> {
@@ -57,6 +57,9 @@ pub fn init(file: &Path) -> Result<u8> {
     File::create_new(file)
         .and_then(|mut new| new.write_all(draft.as_ref().map_or(STARTER, |it| &it.text).as_bytes()))
         .with_context(|| format!("failed to create {name}"))?;
+    if let Some((client, requests)) = draft.as_ref().and_then(|it| it.client.as_ref()) {
+        requests.save_files(directory, client)?;
+    }
     write_out(&match draft {
         Some(draft) => draft.summary(&name.to_string()),
         None => format!(
@@ -64,6 +67,25 @@ pub fn init(file: &Path) -> Result<u8> {
         ),
     })?;
     Ok(0)
+}
+
+/// Adds a request list to `file`, which is drafted first if it does not exist.
+pub fn init_client(file: &Path, mut options: ClientOptions, stop: &AtomicBool) -> Result<u8> {
+    if file.symlink_metadata().is_err() {
+        init(file)?;
+        options.client.get_or_insert("visitor".into());
+    }
+    visit::add_client(file, &options, stop)
+}
+
+/// Drafts a client for the machine `web` from an OpenAPI description, for fuzzing.
+pub fn client_from_openapi(text: &str) -> Result<String> {
+    Ok(openapi::draft_client(text, "web")?.to_toml("visitor"))
+}
+
+/// Returns the request targets in a HAR file, for fuzzing.
+pub fn targets_in_har(bytes: &[u8]) -> Result<Vec<String>> {
+    Ok(har::parse(bytes.into())?.into_iter().map(|it| it.request.target).collect())
 }
 
 /// Drafts a `system.toml` from the paths and contents of a project's files, for fuzzing.

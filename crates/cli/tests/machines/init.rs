@@ -30,14 +30,16 @@ fn a_draft_finds_the_double_charge_after_two_edits() {
     }
     write(&here, "compose.yaml", COMPOSE);
     write(&here, "api/Dockerfile", "FROM python\nWORKDIR /app\nCOPY . .\nCMD python /app/app.py");
-    check(&here, "init system.toml", 0, &["compose.yaml, api/Dockerfile", "python3 app.py"]);
-    let draft = read(here.join("system.toml"))
-        .replace(
-            r#"get = "{web}/""#,
-            r#"name = "create", post = "{web}/charge", json = { id = "{unique}", amount = 1 }"#,
-        )
-        .replace("# created-once", "created-once")
-        .replace("name from accounts", "id from charges");
+    check(
+        &here,
+        "init system.toml",
+        0,
+        &["compose.yaml, api/Dockerfile", "python3 app.py", "--record"],
+    );
+    let draft = read(here.join("system.toml")).replace(
+        r#"get = "{web}/""#,
+        r#"name = "create", post = "{web}/charge", json = { id = "{unique}", amount = 1 }"#,
+    ) + "[checks]\nonce = { exactly-once = 'create', sql = 'select id from charges' }";
     write(&here, "system.toml", &draft);
     check(
         &here,
@@ -45,6 +47,29 @@ fn a_draft_finds_the_double_charge_after_two_edits() {
         1,
         &["ONCE-DUPLICATE"],
     );
+}
+
+#[test]
+fn a_drafted_task_gets_its_variables_and_its_own_database() {
+    let here = folder("init-task");
+    let compose = "
+services:
+  db: {image: postgres}
+  web: {build: ., command: serve, depends_on: {load: {condition: service_completed_successfully}}}
+  load:
+    image: postgres
+    command: /load.sh
+    volumes: [./load.sh:/load.sh]
+    environment: [URL=postgres://db/billing, QUEUE=new $NAME]";
+    let script = r#"
+if [ "$DEMO" ]; then QUEUE=demo; fi
+echo "$QUEUE in $(psql -At "$URL" -c 'select current_database()')"
+exit 1"#;
+    write(&here, "compose.yaml", compose);
+    write(&here, "load.sh", script);
+    write(&here, ".env", "NAME=orders");
+    check(&here, "init system.toml", 0, &["sh load.sh"]);
+    check(&here, "sim system.toml", 3, &["new orders in billing"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 
 use super::commands::{Startup, Translator};
-use super::compose::{Compose, Service, Value};
+use super::compose::{Build, Origin, Service, Value};
 use super::dockerfile::{self, Image};
 use super::languages::{Package, ancestors, is_manifest};
 use super::project::{Project, depth, file_name, is_test, join, parent, regex};
@@ -14,6 +14,8 @@ use crate::dotenv::Variables;
 #[derive(Default)]
 pub(super) struct App {
     pub(super) name: String,
+    /// Whether it runs once, before the others start.
+    pub(super) is_task: bool,
     pub(super) service: Service,
     pub(super) image: Image,
     pub(super) package: Package,
@@ -26,13 +28,16 @@ pub(super) struct App {
     pub(super) loaded: Variables,
     /// The variables that it would have in its container.
     pub(super) variables: BTreeMap<String, Value>,
+    /// The variables that its source code reads, with their defaults.
+    pub(super) defaults: Variables,
+    pub(super) todos: Vec<String>,
 }
 
 /// Describes a project that does not run in Compose as if it did. Also returns its Procfile.
 pub(super) fn without_compose(project: &Project) -> Result<(Vec<Service>, Option<String>)> {
     let app = |name: &str, directory: &str| Service {
         name: name.into(),
-        context: Some(directory.into()),
+        build: Build { context: Some(directory.into()), ..Build::default() },
         ..Service::default()
     };
     if let Some(file) = project.first("", &["Procfile"]) {
@@ -68,16 +73,16 @@ pub(super) fn without_compose(project: &Project) -> Result<(Vec<Service>, Option
 
 /// The image of a service with its volumes mounted, and the path of its Dockerfile.
 pub(super) fn image(project: &Project, service: &Service) -> Result<(Image, Option<String>)> {
-    let context = service.context.as_deref();
-    let file = context.and_then(|it| match &service.dockerfile {
+    let context = service.build.context.as_deref();
+    let file = context.and_then(|it| match &service.build.dockerfile {
         Some(name) => project.first(it, &[name]),
         None => project.first(it, &["Dockerfile", "dockerfile", "Containerfile"]),
     });
-    let mut image = match file.as_ref().zip(context) {
-        Some((file, context)) => {
-            dockerfile::read(project, file, context, service.target.as_deref())?
-        }
-        None => Image::default(),
+    let file = file.filter(|_| service.build.dockerfile_inline.is_none());
+    let mut image = match (&file, &service.build.dockerfile_inline) {
+        (Some(file), _) => dockerfile::read(project, file, project.read(file)?, &service.build)?,
+        (_, Some(text)) => dockerfile::read(project, "dockerfile_inline", text, &service.build)?,
+        _ => Image::default(),
     };
     image.paths.extend(service.mounts.clone());
     if let Some(directory) = &service.working_dir {
@@ -97,8 +102,17 @@ pub(super) fn directory(project: &Project, service: &Service, image: &Image) -> 
     let candidates = image
         .host_path(".")
         .into_iter()
-        .chain(copied.map(|it| parent(it.1).into()).filter(|_| service.context.is_some()));
-    candidates.chain(service.context.clone()).find(|it| project.under(it).next().is_some())
+        .chain(copied.map(|it| parent(it.1).into()).filter(|_| service.build.context.is_some()));
+    candidates.chain(service.build.context.clone()).find(|it| project.under(it).next().is_some())
+}
+
+pub(super) fn container_command(service: &Service, image: &Image) -> String {
+    let default = image.command.as_deref().filter(|_| service.entrypoint.is_none());
+    let parts = [
+        service.entrypoint.as_deref().or(image.entrypoint.as_deref()),
+        service.command.as_deref().or(default),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(" ").trim().into()
 }
 
 /// Splits an absolute SQLite path or URL into its scheme and a path in the data directory.
@@ -117,39 +131,42 @@ impl App {
         dockerfile: Option<&String>,
     ) {
         let is_own = self.service.command.is_some() || self.service.entrypoint.is_some();
-        self.source = if is_own { file } else { dockerfile }.cloned();
-        let line = self.container_command();
-        self.startup = self.translator(project).translate(&line);
-        let is_task = self.startup.server.is_empty() && !self.startup.migrations.is_empty();
-        let is_unusable =
-            regex!(r"^(/|(tail|pm2|supervisord)\b|(bash|sh)?$)").is_match(&self.startup.server);
-        if is_task || !is_unusable && !self.package.is_compiled() {
+        self.source = dockerfile.filter(|_| !is_own).or(file).cloned();
+        let (line, translator) =
+            (container_command(&self.service, &self.image), self.translator(project));
+        self.startup =
+            if self.is_task { translator.task(&line) } else { translator.translate(&line) };
+        self.is_task |= self.startup.server.is_empty() && !self.startup.setup.is_empty();
+        let declared = self.startup.server.clone();
+        let is_unusable = regex!(r"^(/|(tail|pm2|supervisord)\b|(bash|sh)?$)").is_match(&declared);
+        let is_binary = self.package.is_compiled() && !regex!("^(ba)?sh ").is_match(&declared);
+        if self.is_task || !is_unusable && !is_binary {
             return;
         }
-        self.source = None;
-        let Some(mut usual) = self.package.start_command(project, &self.name) else { return };
-        if let Some((program, arguments)) = self.startup.server.split_once(' ')
-            && self.package.is_compiled()
-            && program.contains('/')
-        {
-            usual.extend([" ", arguments]);
+        let Some(mut usual) = self.package.start_command(project, &self.name) else {
+            self.todos.extend(
+                (!declared.is_empty())
+                    .then(|| "this command may only work in the container.".into()),
+            );
+            return;
+        };
+        let binary = regex!(r"^(go run [^-]\S*|java -jar \S+|\S*/\S+)").find(&declared);
+        if let Some(binary) = binary.filter(|_| is_binary).map(|it| it.as_str()) {
+            for command in
+                self.startup.setup.iter_mut().filter(|it| it.starts_with(&format!("{binary} ")))
+            {
+                command.replace_range(..binary.len(), &usual);
+            }
+            usual += &declared[binary.len()..];
+        } else if !declared.is_empty() {
+            self.todos.push(format!("the container runs `{declared}` instead. Carry over its options, and add a machine for any worker that it starts."));
         }
         self.directory.clone_from(&self.package.directory);
         let startup = self.translator(project).translate(&usual);
         self.startup.server = startup.server;
-        self.startup.migrations.extend(startup.migrations);
-        self.startup.skipped.extend(startup.skipped);
+        self.startup.setup.extend(startup.setup);
+        self.startup.todos.extend(startup.todos);
         self.source = usual.starts_with("npm").then(|| self.package.manifest.clone());
-    }
-
-    pub(super) fn container_command(&self) -> String {
-        let Self { service, image, .. } = self;
-        let default = image.command.as_deref().filter(|_| service.entrypoint.is_none());
-        let parts = [
-            service.entrypoint.as_deref().or(image.entrypoint.as_deref()),
-            service.command.as_deref().or(default),
-        ];
-        Vec::from_iter(parts.into_iter().flatten()).join(" ")
     }
 
     pub(super) fn translator<'a>(&'a self, project: &'a Project) -> Translator<'a> {
@@ -161,31 +178,56 @@ impl App {
         }
     }
 
-    pub(super) fn load_variables(&mut self, project: &Project, compose: &Compose) -> Result<()> {
-        self.env_files =
-            self.service.env_files.iter().filter_map(|it| project.env_file(it)).collect();
-        if self.env_files.is_empty() {
-            let mut usual =
-                ancestors(&self.directory).flat_map(|it| [join(it, ".env"), join(it, "app.env")]);
-            self.env_files.extend(usual.find_map(|it| project.env_file(&it)));
+    /// As in Compose, `environment` overrides `env_file`, which overrides the image.
+    pub(super) fn load_variables(&mut self, project: &Project) -> Result<()> {
+        let service = &self.service;
+        for file in &service.env_files {
+            match project.env_file(file) {
+                _ if !project.has(file) && service.optional_files.contains(file) => {}
+                Some(found) => self.env_files.push(found),
+                None => self.todos.push(format!(
+                    "the env file {file} is missing. Set its variables under [env]."
+                )),
+            }
         }
-        let interpolates = self.service.environment.values().any(|it| it.is_private)
-            || self.container_command().contains("${")
-            || self.env_files.iter().any(|it| project.text(it).contains('$'));
-        if let Some(file) =
-            compose.env_file.as_ref().filter(|it| interpolates && !self.env_files.contains(it))
-        {
-            self.env_files.insert(0, file.clone());
+        let mut usual =
+            ancestors(&self.directory).flat_map(|it| [join(it, ".env"), join(it, "app.env")]);
+        let mut nearby =
+            usual.find_map(|it| project.env_file(&it)).filter(|_| self.env_files.is_empty());
+        self.env_files.extend(nearby.take_if(|_| !service.is_in_compose));
+        let outer = project.variables(&service.variable_files, &Variables::new())?;
+        let declared = project.variables(&self.env_files, &outer)?;
+        let interpolates =
+            service.environment.values().any(|it| matches!(it.origin, Origin::Reference(_)))
+                || [&service.command, &service.entrypoint]
+                    .into_iter()
+                    .flatten()
+                    .any(|it| it.contains("${"))
+                || declared != project.variables(&self.env_files, &Variables::new())?;
+        for file in service.variable_files.iter().rev().filter(|_| interpolates) {
+            if !self.env_files.contains(file) {
+                self.env_files.insert(0, file.clone());
+                self.todos.push(format!("the service gets all of {file}, whereas Compose only uses it to fill in ${{NAME}}. Check that its other variables do no harm."));
+            }
         }
-        for file in &self.env_files {
-            self.loaded.extend(project.variables(file, &self.loaded)?);
+        self.loaded = project.variables(&self.env_files, &Variables::new())?;
+        // Many programs load .env themselves, so its addresses have to be overridden as well.
+        nearby.take_if(|it| {
+            self.env_files.contains(it)
+                || file_name(it) != ".env" && !service.environment.is_empty()
+        });
+        self.todos.extend(nearby.iter().map(|it| format!("Compose does not pass {it} to this service. If it needs those variables, set `env-file`.")));
+        let undeclared = project.variables(nearby.as_slice(), &outer)?;
+        for (variables, origin) in [
+            (&undeclared, Origin::EnvFile),
+            (&self.loaded, Origin::EnvFile),
+            (&self.image.env, Origin::Literal),
+            (&declared, Origin::EnvFile),
+        ] {
+            let value = |text: &String| Value { text: text.clone(), origin: origin.clone() };
+            self.variables.extend(variables.iter().map(|it| (it.0.clone(), value(it.1))));
         }
-        for (variables, is_private) in [(&self.image.env, false), (&self.loaded, true)] {
-            self.variables.extend(
-                variables.iter().map(|it| (it.0.clone(), Value { text: it.1.clone(), is_private })),
-            );
-        }
-        self.variables.extend(self.service.environment.clone());
+        self.variables.extend(service.environment.clone());
         Ok(())
     }
 
@@ -196,40 +238,23 @@ impl App {
 
     pub(super) fn is_worker(&self) -> bool {
         let pattern = regex!(
-            r"(^|[ /])(celery|rq|sidekiq|dramatiq|(rq)?worker|consumer|scheduler|clock|beat|cron)\b"
+            r"(^|[ /])(celery|rq|sidekiq|dramatiq|(rq)?worker|qcluster|run_huey|queue:work|horizon|consumer|scheduler|clock|beat|cron)\b"
         );
         pattern.is_match(&self.startup.server)
             || self.service.ports.is_empty()
                 && pattern.is_match(&self.name.replace(['-', '_'], " "))
     }
 
-    /// Its port if the command does not set one, and the source file if the port is a guess.
-    pub(super) fn port<'a>(&self, project: &'a Project) -> Option<(u16, Option<&'a str>)> {
+    /// Its declared port, unless the command sets one.
+    pub(super) fn port(&self) -> Option<u16> {
         if self.is_worker() || self.startup.server.contains("$PORT") {
             return None;
         }
         let names = ["PORT", "APP_PORT", "SERVER_PORT", "HTTP_PORT", "API_PORT"];
         let configured = names.iter().filter_map(|it| self.variables.get(*it)?.text.parse().ok());
-        let declared =
+        let mut declared =
             self.service.ports.iter().copied().chain(configured).chain(self.image.ports.clone());
-        let pattern = regex!(
-            r#"(?:[lL]isten\w*|[rR]un|bind|Start|SocketAddr::from)\((?:.*[:=, ])?(\d{4})\b|(?i:\bport) *:?=.*\b(\d{4})\b|"(?:0\.0\.0\.0)?:(\d{4})""#
-        );
-        let lines = project.grep(
-            &self.package.directory,
-            &[
-                "isten", "un(", "bind(", "Addr", "PORT", "port =", "port :=", "\":8", "\":3",
-                "0.0.0.0:",
-            ],
-        );
-        let in_code = lines.into_iter().filter_map(|(path, line)| {
-            Some((
-                pattern.captures(line)?.iter().skip(1).flatten().next()?.as_str().parse().ok()?,
-                Some(path),
-            ))
-        });
         // These belong to databases and debuggers.
-        let is_own = |it: &(u16, _)| ![0, 3306, 5432, 5672, 5678, 6379, 9229].contains(&it.0);
-        declared.map(|it| (it, None)).chain(in_code).find(is_own)
+        declared.find(|it| ![0, 3306, 5432, 5672, 5678, 6379, 9229].contains(it))
     }
 }

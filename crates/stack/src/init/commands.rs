@@ -2,7 +2,8 @@
 //!
 //! Wrappers such as `npm start` and entrypoint scripts are unwrapped, because they would repeat
 //! migrations and builds at every restart, and often don't forward signals. File watchers are
-//! removed, because they would hide crashes and poll the disk throughout a simulation.
+//! removed, because they would hide crashes and poll the disk throughout a simulation. A script
+//! with conditions is never taken apart.
 
 use super::dockerfile::Image;
 use super::languages::Package;
@@ -19,9 +20,9 @@ type Words = Vec<String>;
 pub(super) struct Startup {
     /// Empty if the command starts no server.
     pub(super) server: String,
-    pub(super) migrations: Vec<String>,
-    /// Other commands that the container runs first, which the draft leaves out.
-    pub(super) skipped: Vec<String>,
+    /// The commands that run before the server, such as migrations.
+    pub(super) setup: Vec<String>,
+    pub(super) todos: Vec<String>,
 }
 
 pub(super) struct Translator<'a> {
@@ -32,61 +33,105 @@ pub(super) struct Translator<'a> {
 }
 
 impl Translator<'_> {
+    /// The last command is the server, unless it is a migration.
     pub(super) fn translate(&self, line: &str) -> Startup {
+        self.split(line, |last| !is_migration(last))
+    }
+
+    /// Translates a task that runs once, and so has no server.
+    pub(super) fn task(&self, line: &str) -> Startup {
+        self.split(line, |_| false)
+    }
+
+    fn split(&self, line: &str, is_server: fn(&str) -> bool) -> Startup {
         let (mut startup, mut prefix) = (Startup::default(), String::new());
-        let is_routine = regex!(
-            r"^(set|echo|>&2|printf|sleep|if|then|elif|else|fi|while|until|do|done|exit|apk|chmod|chown|tsc|rimraf)\b|wait[-_]?for|/wait\b| (install|ci|build|collectstatic)\b"
-        );
-        for words in self.flatten(line, &mut { WRAPPERS_MAX }) {
+        // The setup commands share one shell, which must not repeat a `cd`.
+        let mut applied = 0;
+        let flat = self.flatten(line, &mut { WRAPPERS_MAX }, &mut startup.todos);
+        let mut commands =
+            flat.unwrap_or_else(|| vec![vec!["sh".into(), "-c".into(), quote(line)]]);
+        commands.retain(|it| {
+            !regex!(r"^(>&2 )?(set|echo|printf|sleep)( ([^>|]|>&)*)?$").is_match(&it.join(" "))
+        });
+        for (at, words) in commands.iter().enumerate() {
             let command = words.join(" ");
-            if ["cd", "export"].contains(&&*words[0]) || words.iter().all(|it| is_assignment(it)) {
+            let is_inline = regex!(r"\b(ba)?sh -\w*c ").is_match(&command);
+            if ["cd", "export", "unset"].contains(&&*words[0])
+                || words.iter().all(|it| is_assignment(it))
+            {
                 prefix.extend((command != "cd .").then(|| command + " && "));
-            } else if is_migration(&command) {
-                startup.migrations.push(format!("{prefix}{command}"));
-            } else if words[0] == "node" || !is_routine.is_match(&command) {
-                let server = format!("{prefix}{}", use_port(&without_watcher(words).join(" ")));
-                let earlier = std::mem::replace(&mut startup.server, server);
-                startup.skipped.extend(Some(earlier).filter(|it| !it.is_empty()));
-                startup.skipped.dedup();
+            } else if at + 1 == commands.len() && is_server(if is_inline { "" } else { &command }) {
+                let server = if is_inline {
+                    command
+                } else {
+                    use_port(&without_watcher(words.clone()).join(" "))
+                };
+                startup.server = format!("{prefix}{server}");
+            } else if !is_inline && prepares_container(words) {
+                startup.todos.push(format!("`{command}` was left out, because it builds the project or changes the container's files. If it is needed, run it before the test."));
+            } else {
+                startup.setup.push(format!("{}{command}", &prefix[applied..]));
+                applied = prefix.len();
             }
         }
         startup
     }
 
-    /// The same commands without their wrappers, for a task that runs once.
-    pub(super) fn task(&self, line: &str) -> String {
-        let commands = self.flatten(line, &mut { WRAPPERS_MAX });
-        let has_control_flow =
-            commands.iter().any(|it| ["fi", "done", "esac", "}"].contains(&&*it[0]));
-        if has_control_flow {
-            line.into()
-        } else {
-            Vec::from_iter(commands.iter().map(|it| it.join(" "))).join(" && ")
-        }
-    }
-
-    fn flatten(&self, script: &str, wrappers: &mut usize) -> Vec<Words> {
+    /// The commands without their wrappers, or `None` if the script has to stay whole.
+    fn flatten(
+        &self,
+        script: &str,
+        wrappers: &mut usize,
+        todos: &mut Vec<String>,
+    ) -> Option<Vec<Words>> {
+        // A machine only starts once its servers are ready.
+        let wait_loop = regex!(
+            r"\b(until |while ! ?)(nc|pg_isready|mysqladmin|< ?/dev/tcp)\b[^;\n]*[;\s]+do\s+((>&2 )?(sleep|echo) [^;\n]*[;\s]+)+done"
+        );
         let mut commands = Vec::new();
-        for words in shell::commands(script) {
+        for words in shell::commands(&wait_loop.replace_all(script, ""))? {
             let (assignments, command) =
                 words.split_at(words.iter().take_while(|it| is_assignment(it)).count());
-            match self.unwrap(command).filter(|it| *wrappers > 0 && it.len() <= SCRIPT_MAX) {
-                Some(inner) => {
-                    *wrappers -= 1;
-                    commands.extend(
-                        self.flatten(&inner, wrappers).iter().map(|it| [assignments, it].concat()),
-                    );
-                }
-                None => commands.push(
-                    words
-                        .iter()
-                        .enumerate()
-                        .map(|(at, it)| self.host_word(it, at == assignments.len()))
-                        .collect(),
-                ),
+            let inner = self.unwrap(command).filter(|it| *wrappers > 0 && it.len() <= SCRIPT_MAX);
+            *wrappers -= usize::from(inner.is_some());
+            let flat = inner.and_then(|it| self.flatten(&it, wrappers, todos));
+            let flat = flat.unwrap_or_else(|| self.keep_whole(command, wrappers, todos));
+            commands.extend(flat.iter().map(|it| [assignments, it].concat()));
+        }
+        Some(commands)
+    }
+
+    fn keep_whole(
+        &self,
+        command: &[String],
+        wrappers: &mut usize,
+        todos: &mut Vec<String>,
+    ) -> Vec<Words> {
+        let mut words =
+            Vec::from_iter(command.iter().enumerate().map(|(at, it)| self.host_word(it, at == 0)));
+        let at = usize::from(
+            command.first().is_some_and(|it| ["sh", "bash", "ash"].contains(&file_name(it))),
+        );
+        let Some((file, text)) = command.get(at).and_then(|it| self.find_script(it)) else {
+            return vec![words];
+        };
+        let arguments = command[at + 1..].join(" ");
+        let needs_root =
+            regex!(r"\b(gosu|su-exec|setpriv|adduser|useradd|usermod)\b").is_match(text);
+        if needs_root && text.contains("$@") && !arguments.is_empty() && *wrappers > 0 {
+            *wrappers -= 1;
+            if let Some(commands) = self.flatten(&arguments, wrappers, todos) {
+                todos.push(format!("{file} was left out, because it needs root. If it does anything that the service needs, add that under [setup]."));
+                return commands;
             }
         }
-        commands
+        todos.push(format!("{file} runs unchanged, because it is more than a list of commands. Check that it is safe to run outside a container, and that its paths and addresses work."));
+        let is_bash = words[0] == "bash" || regex!("^#!.*bash").is_match(text);
+        let flags =
+            regex!(r"^#!.*sh( -\w+)").captures(text).map_or(String::new(), |it| it[1].into());
+        let shell = format!("{}{flags}", if is_bash { "bash" } else { "sh" });
+        words.splice(..=at, [shell, quote(&relative(self.directory, &file))]);
+        vec![words]
     }
 
     /// The script that a wrapper would run.
@@ -101,50 +146,43 @@ impl Translator<'_> {
                 Some(unquote(script))
             }
             ("sh" | "bash" | "ash", [file, rest @ ..]) => self.shell_script(file, rest),
+            ("gosu" | "su-exec", [_, rest @ ..]) => Some(join(rest)),
             ("exec" | "npx" | "cross-env" | "env" | "tini" | "dumb-init", rest)
             | ("poetry" | "pipenv" | "uv" | "pdm", ["run", rest @ ..]) => {
-                Some(join(&rest[rest.iter().take_while(|it| it.starts_with('-')).count()..]))
+                // Any other option might take a value, or change what the command does.
+                let plain = ["--", "-g", "-s", "-y", "--yes", "--frozen", "--locked", "--no-sync"];
+                let start = rest.iter().take_while(|it| plain.contains(it)).count();
+                Some(join(&rest[start..])).filter(|it| !it.starts_with(['-', '>']))
             }
             ("nodemon", []) => self.package.nodemon_command(self.project),
-            // The last command counts as the server, but here the server is usually the first.
-            ("concurrently", rest) if rest.iter().all(|it| !it.starts_with('-')) => Some(
-                rest.iter()
-                    .rev()
-                    .map(|it| unquote(it).replace("npm:", "npm run ") + "\n")
-                    .collect(),
-            ),
             ("npm", ["start"]) if self.package.script("start").is_none() => {
                 Some("node server.js".into())
             }
             ("npm" | "yarn" | "pnpm", ["run", name, rest @ ..] | [name, rest @ ..]) => {
                 let before = self.package.script(&format!("pre{name}")).unwrap_or_default();
-                Some(format!("{before}\n{} {}", self.package.script(name)?, join(rest)))
+                Some(format!("{before} && {} {}", self.package.script(name)?, join(rest)))
             }
             _ => self.shell_script(program, arguments),
         }
     }
 
     fn shell_script(&self, file: &str, arguments: &[&str]) -> Option<String> {
-        if file_name(file).starts_with("wait") {
+        if regex!(r"^wait([-_.]|for|$)").is_match(file_name(file)) {
             let start = arguments.iter().position(|it| *it == "--").map_or(1, |at| at + 1);
             return Some(arguments.get(start..).unwrap_or_default().join(" "));
         }
+        let (text, arguments) = (self.find_script(file)?.1, arguments.join(" "));
+        Some(regex!(r#""?\$\{?@\}?"?"#).replacen(text, 4, regex_lite::NoExpand(&arguments)).into())
+    }
+
+    /// The path and text of the project's shell script that a command refers to.
+    fn find_script(&self, file: &str) -> Option<(String, &str)> {
         let on_path =
             self.image.paths.iter().find(|it| file_name(it.0) == file).map(|it| it.1.clone());
-        let mut paths = [self.image.host_path(file), Some(join(self.directory, file)), on_path]
-            .into_iter()
-            .flatten();
-        let text = self.project.text(&paths.find(|it| self.project.has(it))?);
-        let is_shell = file.ends_with(".sh") || regex!(r"^#!.*sh\b").is_match(text.lines().next()?);
-        if !is_shell || text.len() > SCRIPT_MAX {
-            return None;
-        }
-        let arguments = arguments.join(" ");
-        // Functions, here documents and `case` cannot be read line by line.
-        if regex!(r"<<|\besac\b|\(\) *\{").is_match(text) {
-            return Some(arguments).filter(|it| text.contains("$@") && !it.is_empty());
-        }
-        Some(regex!(r#""?\$\{?@\}?"?"#).replacen(text, 4, regex_lite::NoExpand(&arguments)).into())
+        let paths = [self.image.host_path(file), Some(join(self.directory, file)), on_path];
+        let path = paths.into_iter().flatten().find(|it| self.project.has(it))?;
+        let text = self.project.text(&path);
+        (file.ends_with(".sh") || regex!(r"^#!.*sh\b").is_match(text)).then_some((path, text))
     }
 
     fn host_word(&self, word: &str, is_program: bool) -> String {
@@ -171,11 +209,19 @@ fn is_assignment(word: &str) -> bool {
     word.contains('=') && regex!(r"^\w+=").is_match(word)
 }
 
-fn is_migration(command: &str) -> bool {
-    // `server --migrate` is still a server.
-    let command = &regex!(r" -\S+").replace_all(command, "");
-    !regex!(r"^(echo|printf|if|then|else|do|>&2)\b").is_match(command)
-        && regex!(r"\b(migrate|makemigrations|migration:run|loaddata|seed(_db)?|(create|init)[-_]?db|initial_data)\b|(alembic|aerich|db) .*upgrade|db[ :](push|prepare|setup)").is_match(command)
+fn prepares_container(words: &[String]) -> bool {
+    let command = &words[words.iter().take_while(|it| is_assignment(it)).count()..];
+    let tool = regex!(
+        r"^(apk|apt|apt-get|chmod|chown|cp|find|ln|mkdir|mv|rm|rimraf|sed|service|sudo|touch|tsc|cron|crond|nginx)( |$)|^(npm|yarn|pnpm|pip3?|bundle|composer|poetry|uv|go|cargo|nest|next|vite) (run )?(install|i|ci|sync|build)( |$)"
+    );
+    tool.is_match(&command.join(" "))
+        || command.iter().any(|it| it == ">" || regex!(r"^>[^&]").is_match(it))
+}
+
+pub(super) fn is_migration(command: &str) -> bool {
+    // `server --migrate` and `node seed/server.js` are still servers.
+    let command = &regex!(r" -\S+|\S*/").replace_all(command, " ");
+    regex!(r"(^|[ :])(migrate|makemigrations|migration:run|loaddata|seed(_db)?|(create|init)[-_]?db|initial_data)([ :]|(\.(py|js|ts|sh))?$)|(alembic|aerich|db) .*upgrade|db[ :](push|prepare|setup)").is_match(command)
 }
 
 fn without_watcher(words: Words) -> Words {
@@ -206,7 +252,9 @@ fn without_watcher(words: Words) -> Words {
     match Vec::from_iter(result.iter().map(|it| file_name(it)))[..] {
         [.., "node"] => result.push(".".into()),
         ["nest", "start", ..] => result = vec!["node dist/main".into()],
-        [_, "manage.py", "runserver", ..] => result.push("--noreload".into()),
+        ref names if names.windows(2).any(|it| it == ["manage.py", "runserver"]) => {
+            result.push("--noreload".into())
+        }
         ["flask", ..]
         | [_, "-m", "flask", ..]
         | ["fastapi", "dev", ..]

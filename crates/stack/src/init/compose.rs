@@ -3,11 +3,12 @@
 //! Each definition of a service is merged into the previous ones, as the Compose specification
 //! describes under "Merge and override". Variables come from `.env`, never from the user's shell.
 
-use std::collections::BTreeMap;
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, anyhow, ensure};
 
-use super::project::{Project, depth, file_name, join, parent};
+use super::project::{Project, depth, file_name, join, parent, regex};
 use super::yaml::{self, Yaml};
 use super::{sensitive, shell};
 use crate::dotenv::{Variables, interpolate};
@@ -17,13 +18,15 @@ const NAMES: [&str; 4] =
 const SERVICES_MAX: usize = 100;
 /// The limit for `include` and `extends` references, which also stops cycles.
 const REFERENCES_MAX: usize = 100;
+/// The limit for all uses of `${NAME}` together.
+const EXPANSION_MAX: usize = 4 << 20;
 
 #[derive(Default)]
 pub(super) struct Compose {
     pub(super) files: Vec<String>,
-    /// The file that provides the values for `${NAME}`.
-    pub(super) env_file: Option<String>,
-    pub(super) variables: Variables,
+    /// The files that provide the values for `${NAME}`.
+    variable_files: Vec<String>,
+    variables: Variables,
     pub(super) services: Vec<Service>,
 }
 
@@ -35,20 +38,25 @@ pub(super) struct Service {
     /// Its other host names.
     pub(super) aliases: Vec<String>,
     pub(super) image: String,
-    pub(super) context: Option<String>,
-    pub(super) dockerfile: Option<String>,
-    pub(super) target: Option<String>,
+    pub(super) build: Build,
     /// Shell commands, in which private variables remain as `${NAME}`.
     pub(super) command: Option<String>,
     pub(super) entrypoint: Option<String>,
     pub(super) working_dir: Option<String>,
     pub(super) environment: BTreeMap<String, Value>,
     pub(super) env_files: Vec<String>,
+    /// The env files that may be missing.
+    pub(super) optional_files: Vec<String>,
+    /// The files that provide the values for `${NAME}`. Compose does not pass them on.
+    pub(super) variable_files: Vec<String>,
     /// The ports inside the container.
     pub(super) ports: Vec<u16>,
     /// The first port on the host.
     pub(super) published: Option<u16>,
-    pub(super) has_secrets: bool,
+    /// The keys that affect its behavior, but have no translation.
+    pub(super) unused: BTreeSet<String>,
+    /// The container paths of the volumes that are not in the project.
+    pub(super) volumes: BTreeSet<String>,
     /// The host path for each container path.
     pub(super) mounts: BTreeMap<String, String>,
     pub(super) depends_on: Vec<String>,
@@ -58,17 +66,36 @@ pub(super) struct Service {
     pub(super) profiles: Vec<String>,
 }
 
+#[derive(Clone, Default)]
+pub(super) struct Build {
+    pub(super) context: Option<String>,
+    pub(super) dockerfile: Option<String>,
+    pub(super) dockerfile_inline: Option<String>,
+    pub(super) target: Option<String>,
+    pub(super) args: BTreeMap<String, Value>,
+}
+
 #[derive(Clone)]
 pub(super) struct Value {
     pub(super) text: String,
-    /// Whether part of it came from `.env` and might be a secret.
-    pub(super) is_private: bool,
+    pub(super) origin: Origin,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Origin {
+    Literal,
+    EnvFile,
+    /// It uses variables from `.env`, which might be secrets. This shell word computes it.
+    Reference(String),
+    /// It uses a variable that has neither a value nor a default.
+    Unset,
 }
 
 struct Loader<'a> {
     project: &'a Project,
     compose: Compose,
     references: usize,
+    expanded_bytes: Cell<usize>,
 }
 
 /// Returns no services if the project has no Compose file.
@@ -76,14 +103,13 @@ pub(super) fn read(project: &Project) -> Result<Compose> {
     let Some(file) = project.first("", &NAMES).or_else(|| unconventional(project)) else {
         return Ok(Compose::default());
     };
-    let env_file = project.env_file(&join(parent(&file), ".env"));
-    let variables = env_file.iter().map(|it| project.variables(it, &Variables::new())).next();
-    let compose = Compose {
-        variables: variables.transpose()?.unwrap_or_default(),
-        env_file,
-        ..Compose::default()
+    let mut loader = Loader {
+        project,
+        compose: Compose::default(),
+        references: 0,
+        expanded_bytes: Cell::new(0),
     };
-    let mut loader = Loader { project, compose, references: 0 };
+    loader.use_variables(Vec::from_iter(project.env_file(&join(parent(&file), ".env"))))?;
     let overlay = overlay(project, &file);
     let files = match loader.compose.variables.get("COMPOSE_FILE") {
         Some(list) => Vec::from_iter(list.split([':', ';']).map(|it| join(parent(&file), it))),
@@ -91,7 +117,29 @@ pub(super) fn read(project: &Project) -> Result<Compose> {
     };
     files.iter().try_for_each(|it| loader.load(it, parent(&files[0])))?;
     ensure!(!loader.compose.services.is_empty(), "{} has no entries under `services`", files[0]);
+    resolve_links(&mut loader.compose.services);
     Ok(loader.compose)
+}
+
+/// A link such as `db:database` is both a dependency and another host name.
+fn resolve_links(services: &mut [Service]) {
+    let mut aliases = Vec::new();
+    for link in services.iter_mut().flat_map(|it| &mut it.depends_on) {
+        if let Some((name, alias)) = link.clone().split_once(':') {
+            aliases.push((name.to_owned(), alias.to_owned()));
+            *link = name.into();
+        }
+    }
+    for service in services {
+        service
+            .aliases
+            .extend(aliases.iter().filter(|it| it.0 == service.name).map(|it| it.1.clone()));
+    }
+}
+
+/// Whether a key only concerns Docker itself, or is handled elsewhere.
+fn is_irrelevant(key: &str) -> bool {
+    regex!("^(x-.*|annotations|attach|cap_drop|develop|extends|init|label_file|labels|logging|platform|pull_policy|read_only|restart|security_opt|shm_size|stdin_open|tty|user)$").is_match(key)
 }
 
 /// The override file, or else a development file that is incomplete without `file`.
@@ -143,18 +191,22 @@ impl Service {
         file_name(&self.image).split([':', '@']).next().unwrap_or_default()
     }
 
+    pub(super) fn has_host(&self, host: &str) -> bool {
+        !host.is_empty() && (self.name == host || self.aliases.iter().any(|it| it == host))
+    }
+
     fn reset(&mut self, key: &str) {
         match key {
             "image" => self.image.clear(),
-            "build" => (self.context, self.dockerfile, self.target) = Default::default(),
+            "build" => self.build = Build::default(),
             "environment" => self.environment.clear(),
             "env_file" => self.env_files.clear(),
             "ports" => (self.ports, self.published) = Default::default(),
-            "volumes" => self.mounts.clear(),
+            "volumes" => (self.mounts, self.volumes) = Default::default(),
             "depends_on" => (self.depends_on, self.waits_for) = Default::default(),
             "deploy" => self.replicas = None,
             "profiles" => self.profiles.clear(),
-            _ => {}
+            _ => _ = self.unused.remove(key),
         }
     }
 }
@@ -176,10 +228,7 @@ impl Loader<'_> {
     fn load(&mut self, file: &str, base: &str) -> Result<()> {
         for document in self.documents(file)? {
             for entry in document.get("include").items() {
-                let paths = self.texts(entry.or_field("path"))?;
-                for path in &paths {
-                    self.load(&join(base, path), parent(&join(base, &paths[0])))?;
-                }
+                self.include(entry, base)?;
             }
             for (name, definition) in services(&document) {
                 let known = self.compose.services.iter().position(|it| it.name == *name);
@@ -188,6 +237,7 @@ impl Loader<'_> {
                     .filter(|_| !matches!(definition, Yaml::Replace(_)))
                     .unwrap_or_default();
                 (service.name, service.is_in_compose) = (name.clone(), true);
+                service.variable_files.clone_from(&self.compose.variable_files);
                 self.extend(&mut service, definition, file, base)?;
                 let all = &mut self.compose.services;
                 if *definition != Yaml::Replace(Box::default()) {
@@ -196,6 +246,34 @@ impl Loader<'_> {
                 ensure!(all.len() <= SERVICES_MAX, "{file} has more than {SERVICES_MAX} services");
             }
         }
+        Ok(())
+    }
+
+    /// An included project has its own variables, which those of the including project override.
+    fn include(&mut self, entry: &Yaml, base: &str) -> Result<()> {
+        let paths =
+            |list| anyhow::Ok(Vec::from_iter(self.texts(list)?.iter().map(|it| join(base, it))));
+        let (files, mut env_files) =
+            (paths(entry.or_field("path"))?, paths(entry.get("env_file"))?);
+        let first = files.first().context("an entry under `include` has no path")?;
+        let directory =
+            paths(entry.get("project_directory"))?.pop().unwrap_or(parent(first).into());
+        if env_files.is_empty() {
+            env_files.push(join(&directory, ".env"));
+        }
+        let outer = self.compose.variable_files.clone();
+        let own = env_files
+            .iter()
+            .filter_map(|it| self.project.env_file(it))
+            .filter(|it| !outer.contains(it));
+        self.use_variables(own.chain(outer.clone()).collect())?;
+        files.iter().try_for_each(|it| self.load(it, &directory))?;
+        self.use_variables(outer)
+    }
+
+    fn use_variables(&mut self, files: Vec<String>) -> Result<()> {
+        self.compose.variables = self.project.variables(&files, &Variables::new())?;
+        self.compose.variable_files = files;
         Ok(())
     }
 
@@ -234,18 +312,31 @@ impl Loader<'_> {
             "image" => service.image = self.text(value)?.unwrap_or_default(),
             "container_name" | "hostname" => service.aliases.extend(self.text(value)?),
             "build" if *value.untagged() != Yaml::Null => {
+                let build = &mut service.build;
                 let context = self.text(value.or_field("context"))?.map(|it| join(base, &it));
-                service.context = context.or(service.context.take()).or(Some(base.into()));
-                service.dockerfile =
-                    self.text(value.get("dockerfile"))?.or(service.dockerfile.take());
-                service.target = self.text(value.get("target"))?.or(service.target.take());
+                build.context = context.or(build.context.take()).or(Some(base.into()));
+                for (key, field) in [
+                    ("dockerfile", &mut build.dockerfile),
+                    ("dockerfile_inline", &mut build.dockerfile_inline),
+                    ("target", &mut build.target),
+                ] {
+                    *field = self.text(value.get(key))?.or(field.take());
+                }
+                self.assign(&mut build.args, value.get("args"))?;
             }
             "command" => service.command = self.command(value)?,
             "entrypoint" => service.entrypoint = self.command(value)?,
             "working_dir" => service.working_dir = self.text(value)?,
-            "environment" => self.environment(service, value)?,
+            "environment" => self.assign(&mut service.environment, value)?,
+            "networks" => {
+                for (_, network) in value.entries() {
+                    service.aliases.extend(self.texts(network.get("aliases"))?);
+                }
+            }
             "profiles" => service.profiles.extend(self.texts(value)?),
             "deploy" | "scale" => {
+                let limits = value.get("resources").entries().first();
+                service.unused.extend(limits.map(|_| "deploy.resources".into()));
                 let replicas = self.text(value.or_field("replicas"))?;
                 service.replicas = replicas.and_then(|it| it.parse().ok()).or(service.replicas);
             }
@@ -258,7 +349,11 @@ impl Loader<'_> {
                     }
                 }
             }
-            _ => value.items().iter().try_for_each(|it| self.append(service, key, it, base))?,
+            "env_file" | "ports" | "expose" | "volumes" => {
+                value.items().iter().try_for_each(|it| self.append(service, key, it, base))?;
+            }
+            _ if value.items().is_empty() || is_irrelevant(key) => {}
+            _ => _ = service.unused.insert(key.into()),
         }
         Ok(())
     }
@@ -266,8 +361,14 @@ impl Loader<'_> {
     fn append(&self, service: &mut Service, key: &str, item: &Yaml, base: &str) -> Result<()> {
         let field = |name| self.text(item.or_field(name)).map(Option::unwrap_or_default);
         match key {
-            "env_file" => service.env_files.push(join(base, &field("path")?)),
-            "secrets" => service.has_secrets = true,
+            "env_file" => {
+                let file = join(base, &field("path")?);
+                service
+                    .optional_files
+                    .extend((field("required")? == "false").then(|| file.clone()));
+                service.unused.extend(item.get("format").text().map(|_| "env_file.format".into()));
+                service.env_files.push(file);
+            }
             "ports" | "expose" => {
                 let mapping = field("target")?;
                 let published = mapping
@@ -281,10 +382,17 @@ impl Loader<'_> {
             }
             "volumes" => {
                 let both = format!("{}:{}", field("source")?, field("target")?);
-                if let [source, target, ..] = Vec::from_iter(both.split(':'))[..]
-                    && source.starts_with('.')
+                let mut parts = both.split(':');
+                let (source, target) =
+                    (parts.next().unwrap_or_default(), join("/", parts.next().unwrap_or_default()));
+                service.mounts.remove(&target);
+                service.volumes.remove(&target);
+                if source.starts_with('.')
+                    || field("type")? == "bind" && !source.starts_with(['/', '~'])
                 {
-                    service.mounts.insert(join("/", target), join(base, source));
+                    service.mounts.insert(target, join(base, source));
+                } else if source != target {
+                    service.volumes.insert(target);
                 }
             }
             _ => {}
@@ -292,27 +400,37 @@ impl Loader<'_> {
         Ok(())
     }
 
-    fn environment(&self, service: &mut Service, variables: &Yaml) -> Result<()> {
+    /// Merges a list or mapping of variables. A name on its own takes its value from `.env`.
+    fn assign(&self, values: &mut BTreeMap<String, Value>, variables: &Yaml) -> Result<()> {
         let listed = variables.items().iter().filter_map(Yaml::text);
         let listed =
             listed.map(|it| it.split_once('=').map_or((it, None), |it| (it.0, Some(it.1))));
         for (name, raw) in listed.chain(variables.entries().iter().map(|it| (&*it.0, it.1.text())))
         {
-            let value = match raw {
-                Some(raw) => {
-                    let text = self.expand(raw)?;
-                    Some(Value { is_private: text != self.expand_public(raw)?, text })
-                }
-                None => self
-                    .compose
-                    .variables
-                    .get(name)
-                    .map(|it| Value { text: it.clone(), is_private: true }),
-            };
-            service.environment.remove(name);
-            service.environment.extend(value.map(|it| (name.into(), it)));
+            let inherit =
+                |text| Value { text, origin: Origin::Reference(format!("\"${{{name}}}\"")) };
+            let value = raw
+                .map(|it| self.value(it))
+                .transpose()?
+                .or_else(|| self.lookup(name).map(inherit));
+            values.remove(name);
+            values.extend(value.map(|it| (name.into(), it)));
         }
         Ok(())
+    }
+
+    fn value(&self, raw: &str) -> Result<Value> {
+        let (text, public) = (self.expand(raw)?, self.expand_public(raw)?);
+        let required = regex!(r"\$\$|\$\{\w+:?[-+][^}]*|\$\{?([A-Za-z_]\w*)").captures_iter(raw);
+        let origin = if text != public {
+            let escaped = regex!(r#"["`\\$]"#).replace_all(&public, r"\$0").replace(r"\${", "${");
+            Origin::Reference(format!("\"{escaped}\""))
+        } else if required.filter_map(|it| it.get(1)).any(|it| self.lookup(it.as_str()).is_none()) {
+            Origin::Unset
+        } else {
+            Origin::Literal
+        };
+        Ok(Value { text, origin })
     }
 
     fn command(&self, value: &Yaml) -> Result<Option<String>> {
@@ -340,23 +458,40 @@ impl Loader<'_> {
     }
 
     fn expand(&self, text: &str) -> Result<String> {
-        let lookup = |name: &str| {
-            self.compose.variables.get(name).cloned().or((name == "PWD").then(|| ".".into()))
-        };
-        interpolate(text, &lookup).map_err(|why| anyhow!(why))
+        self.expand_with(text, &|name| self.lookup(name))
     }
 
     /// Expands only the variables that cannot be secrets.
     fn expand_public(&self, text: &str) -> Result<String> {
         let lookup = |name: &str| {
-            let value = self.compose.variables.get(name)?;
-            Some(if sensitive::is_harmless(name, value) {
-                value.clone()
+            let value = self.lookup(name)?;
+            Some(if name == "PWD" || sensitive::is_harmless(name, &value) {
+                value
             } else {
                 format!("${{{name}}}")
             })
         };
-        interpolate(text, &lookup).map_err(|why| anyhow!(why))
+        self.expand_with(text, &lookup)
+    }
+
+    fn expand_with(&self, text: &str, lookup: &dyn Fn(&str) -> Option<String>) -> Result<String> {
+        let result = interpolate(text, lookup).map_err(|why| anyhow!(why));
+        ensure!(
+            self.expanded_bytes.get() <= EXPANSION_MAX,
+            "the variables expand to more than the limit of 4 MiB"
+        );
+        result
+    }
+
+    fn lookup(&self, name: &str) -> Option<String> {
+        let value = self
+            .compose
+            .variables
+            .get(name)
+            .map(String::as_str)
+            .or((name == "PWD").then_some("."))?;
+        self.expanded_bytes.set(self.expanded_bytes.get() + value.len());
+        (self.expanded_bytes.get() <= EXPANSION_MAX).then(|| value.into())
     }
 }
 

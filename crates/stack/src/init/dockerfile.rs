@@ -1,17 +1,20 @@
 //! Works out what a Dockerfile's image would run, and where the project's files would be in it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use parse_dockerfile::{Command, Instruction, Source};
 
-use super::project::{Project, file_name, join};
+use super::compose::Build;
+use super::project::{Project, file_name, join, regex};
+use super::sensitive::{DUMMY, is_secret};
 use super::shell;
 use crate::dotenv::{Variables, interpolate};
 
 const INSTRUCTIONS_MAX: usize = 1_000;
 /// Longer values are left unexpanded, so that repeated `ENV` lines cannot grow exponentially.
 const VALUE_MAX: usize = 4_096;
+const VARIABLE_BYTES_MAX: usize = 64 << 10;
 
 #[derive(Clone, Default)]
 pub(super) struct Image {
@@ -23,25 +26,22 @@ pub(super) struct Image {
     pub(super) ports: Vec<u16>,
     /// The project path for each container path.
     pub(super) paths: BTreeMap<String, String>,
+    /// The commands in `RUN` that generate files from the project's code.
+    pub(super) build_steps: BTreeSet<String>,
     args: Variables,
 }
 
-/// Reads the stage `target`, or the last stage. `context` is the build context.
-pub(super) fn read(
-    project: &Project,
-    file: &str,
-    context: &str,
-    target: Option<&str>,
-) -> Result<Image> {
-    let parsed =
-        parse_dockerfile::parse(project.read(file)?).map_err(|why| anyhow!("{file}: {why}"))?;
+/// Reads the build's target stage, or the last stage. `file` names the `text` in errors.
+pub(super) fn read(project: &Project, file: &str, text: &str, build: &Build) -> Result<Image> {
+    let target = build.target.as_deref();
+    let parsed = parse_dockerfile::parse(text).map_err(|why| anyhow!("{file}: {why}"))?;
     ensure!(
         parsed.instructions.len() <= INSTRUCTIONS_MAX,
         "{file} has more than {INSTRUCTIONS_MAX} instructions"
     );
     let mut empty = Image { workdir: "/".into(), ..Image::default() };
     for arg in parsed.global_args() {
-        empty.args.extend(empty.assignments(&arg.arguments.value));
+        empty.declare(&arg.arguments.value, build).context(file.to_owned())?;
     }
     let mut stages = Vec::<(String, Image)>::new();
     for stage in parsed.stages() {
@@ -51,7 +51,7 @@ pub(super) fn read(
         if stage.instructions.iter().any(|it| matches!(it, Instruction::Entrypoint(_))) {
             image.command = None;
         }
-        stage.instructions.iter().for_each(|it| image.apply(it, project, context));
+        image.run_stage(stage.instructions, project, build, &stages).context(file.to_owned())?;
         stages.push((stage.from.as_.iter().map(|it| &*it.1.value).collect(), image));
     }
     let stage =
@@ -70,10 +70,43 @@ impl Image {
         })
     }
 
-    fn apply(&mut self, instruction: &Instruction<'_>, project: &Project, context: &str) {
+    fn run_stage(
+        &mut self,
+        instructions: &[Instruction<'_>],
+        project: &Project,
+        build: &Build,
+        stages: &[(String, Self)],
+    ) -> Result<()> {
+        let context = build.context.as_deref().unwrap_or_default();
+        let in_context = |path: &str| Some(join(context, path.trim_start_matches('/')));
+        for instruction in instructions {
+            match instruction {
+                Instruction::Arg(it) => self.declare(&it.arguments.value, build)?,
+                Instruction::Env(it) => self.env.extend(self.assignments(&it.arguments.value)?),
+                Instruction::Copy(it) => match it.options.iter().find(|it| it.name.value == "from")
+                {
+                    Some(flag) => {
+                        let name = flag.value.as_ref().map_or("", |it| &it.value);
+                        if let Some((_, from)) =
+                            stages.iter().find(|it| it.0.eq_ignore_ascii_case(name))
+                        {
+                            self.build_steps.extend(from.build_steps.clone());
+                            self.copy(&it.src, &it.dest.value, project, &|path| {
+                                from.host_path(&join("/", path))
+                            });
+                        }
+                    }
+                    None => self.copy(&it.src, &it.dest.value, project, &in_context),
+                },
+                Instruction::Add(it) => self.copy(&it.src, &it.dest.value, project, &in_context),
+                other => self.apply(other),
+            }
+        }
+        Ok(())
+    }
+
+    fn apply(&mut self, instruction: &Instruction<'_>) {
         match instruction {
-            Instruction::Arg(it) => self.args.extend(self.assignments(&it.arguments.value)),
-            Instruction::Env(it) => self.env.extend(self.assignments(&it.arguments.value)),
             Instruction::Cmd(it) => self.command = command(&it.arguments),
             Instruction::Entrypoint(it) => self.entrypoint = command(&it.arguments),
             Instruction::Workdir(it) => {
@@ -86,18 +119,28 @@ impl Image {
                         .extend(self.expand(&port.value).trim_end_matches("/tcp").parse::<u16>());
                 }
             }
-            Instruction::Copy(it) if it.options.iter().all(|flag| flag.name.value != "from") => {
-                self.copy(&it.src, &it.dest.value, project, context);
+            Instruction::Run(it) => {
+                let step = regex!(
+                    r"\b(manage\.py \w+|(npm|yarn|pnpm|bun) (run )?build[\w:-]*|\w+ assets:precompile|prisma generate)"
+                );
+                let line = command(&it.arguments).unwrap_or_default();
+                self.build_steps
+                    .extend(step.find_iter(&line).map(|it| format!("`{}`", it.as_str())));
             }
-            Instruction::Add(it) => self.copy(&it.src, &it.dest.value, project, context),
             _ => {}
         }
     }
 
-    fn copy(&mut self, sources: &[Source<'_>], to: &str, project: &Project, context: &str) {
+    fn copy(
+        &mut self,
+        sources: &[Source<'_>],
+        to: &str,
+        project: &Project,
+        locate: &dyn Fn(&str) -> Option<String>,
+    ) {
         for source in sources {
             let Source::Path(source) = source else { continue };
-            let from = join(context, self.expand(&source.value).trim_start_matches('/'));
+            let Some(from) = locate(&self.expand(&source.value)) else { continue };
             let mut inside = join(&self.workdir, &self.expand(to));
             if project.has(&from)
                 && (to.ends_with(['/', '.']) || to.ends_with(".d") || inside == self.workdir)
@@ -110,18 +153,35 @@ impl Image {
         }
     }
 
-    /// Parses `A=1 B=2`, or the older form `A 1`.
-    fn assignments(&self, text: &str) -> Variables {
-        match &shlex::split(text).unwrap_or_default()[..] {
-            [name, rest @ ..] if !name.contains('=') && !rest.is_empty() => {
-                [(name.clone(), self.expand(&rest.join(" ")))].into()
-            }
-            words => words
-                .iter()
-                .filter_map(|it| it.split_once('='))
-                .map(|it| (it.0.into(), self.expand(it.1)))
-                .collect(),
+    /// Applies an `ARG` instruction, whose defaults the build can override.
+    fn declare(&mut self, text: &str, build: &Build) -> Result<()> {
+        self.args.extend(self.assignments(text)?);
+        for name in text.split_whitespace().filter_map(|it| it.split('=').next()) {
+            let Some(value) = build.args.get(name) else { continue };
+            let text = if is_secret(name, &value.text) { DUMMY } else { &value.text };
+            self.args.insert(name.into(), text.into());
         }
+        Ok(())
+    }
+
+    /// Parses `A=1 B=2`, or the older form `A 1`.
+    fn assignments(&self, text: &str) -> Result<Variables> {
+        let mut words = shlex::split(text).unwrap_or_default();
+        if words.len() > 1 && !words[0].contains('=') {
+            words = vec![format!("{}={}", words[0], words[1..].join(" "))];
+        }
+        let mut bytes: usize =
+            self.env.iter().chain(&self.args).map(|it| it.0.len() + it.1.len()).sum();
+        let assign = |(name, value): (&str, &str)| {
+            let value = self.expand(value);
+            bytes += name.len() + value.len();
+            ensure!(
+                bytes <= VARIABLE_BYTES_MAX,
+                "the variables expand to more than the limit of 64 KiB"
+            );
+            Ok((name.into(), value))
+        };
+        words.iter().filter_map(|it| it.split_once('=')).map(assign).collect()
     }
 
     fn expand(&self, text: &str) -> String {

@@ -6,13 +6,15 @@ use anyhow::Result;
 use splitbrain_check::show::visible::shown;
 
 use super::apps::App;
-use super::document::{Document, GUESS, Names, TODO, inline, key, literal, wrap};
-use super::inventory::Inventory;
+use super::client_draft::ClientDraft;
+use super::commands::is_migration;
+use super::document::{Document, GUESS, Names, TODO, inline, key, wrap};
+use super::inventory::{Inventory, Skipped};
 use super::project::{Project, regex};
-use super::sensitive::DUMMY;
+use super::sensitive::{DUMMY, scrub};
 use super::servers::Server;
 use super::variables::{Environment, Rewriter};
-use super::{basic_auth, migrations, requests, routes, shell, suites};
+use super::{migrations, omissions, openapi, shell};
 
 /// Two instances are enough to show a race, and each further one slows down every run.
 const COPIES_MAX: u16 = 2;
@@ -20,6 +22,8 @@ const COPIES_MAX: u16 = 2;
 #[derive(Default)]
 pub(super) struct Draft {
     pub(super) text: String,
+    /// The name and requests of a client that was drafted from an OpenAPI description.
+    pub(super) client: Option<(String, ClientDraft)>,
     sources: Vec<String>,
     /// The name and a description of each program.
     rows: Vec<(String, String)>,
@@ -43,45 +47,33 @@ struct Writer<'a> {
     shared: Context,
     document: Document,
     steps: Names,
+    /// The TODOs that apply to every app, and so are only written once.
+    shared_todos: Vec<String>,
     rows: Vec<(String, String)>,
 }
 
 /// Returns `None` if the project has no program to test.
 pub(super) fn of(project: &Project) -> Result<Option<Draft>> {
     let mut inventory = Inventory::of(project)?;
-    let client = inventory.names.add("client");
+    let client = inventory.names.add("visitor");
     let Inventory { apps, servers, skipped, files, .. } = &inventory;
-    let Some(entry) = entry_point(project, apps) else { return Ok(None) };
-    let (shared, document, steps, rows) = Default::default();
-    let mut writer = Writer { project, inventory: &inventory, shared, document, steps, rows };
+    let Some(entry) = entry_point(apps) else { return Ok(None) };
+    let (shared, document, steps, shared_todos, rows) = Default::default();
+    let mut writer =
+        Writer { project, inventory: &inventory, shared, document, steps, shared_todos, rows };
     writer.header();
-    for server in servers {
-        server.write(&mut writer.document);
+    for (at, server) in servers.iter().enumerate() {
+        server.write(&mut writer.document, &servers[..at]);
+        omissions::of_service(&server.service).for_each(|it| writer.document.todo(&it));
         writer.rows.push((server.name.clone(), server.kind.title.into()));
     }
-    let mut suite_keys = Document::default();
-    let suite = suites::write(&mut suite_keys, project, entry);
-    // The user belongs in the test's own database, never in the project's development database.
-    let has_sql = servers.iter().any(|it| it.kind.is_sql()) || entry.sqlite().is_some();
-    let create_user =
-        basic_auth::create_user(project, entry).filter(|_| has_sql && suite.is_none());
-    for app in apps {
-        writer.machine(app, create_user.as_deref().filter(|_| app.name == entry.name));
-    }
+    apps.iter().for_each(|it| writer.machine(it));
+    writer.mail();
+    servers.iter().filter(|it| it.primary.is_none()).for_each(|it| writer.initialize(it));
     writer.setup();
-    if let Some(command) = create_user.as_ref().filter(|_| entry.sqlite().is_none()) {
-        writer.user(entry, command);
-    }
+    let requests = writer.client(&client, &entry.name);
     let Writer { mut document, mut rows, .. } = writer;
-    document.table(&format!("clients.{client}"));
-    document.0 += &suite_keys.0;
-    rows.push((
-        client,
-        suite.unwrap_or_else(|| {
-            requests::write(&mut document, project, entry, servers, create_user.is_some())
-        }),
-    ));
-    rows.extend(skipped.iter().map(|(name, reason)| (name.clone(), format!("left out: {reason}"))));
+    rows.extend(skipped.iter().map(|it| (it.name.clone(), format!("left out: {}", it.reason))));
     document.table("races");
     document.comment("Fail if overlapping requests leave different data than they do in sequence.");
     document.set("strict", true);
@@ -96,6 +88,7 @@ pub(super) fn of(project: &Project) -> Result<Option<Draft>> {
         apps.iter().filter_map(|it| regex!(r"\b(python|node|ruby):[\d.]+").find(&it.service.image));
     Ok(Some(Draft {
         text: document.0,
+        client: requests.map(|it| (client, it)),
         sources: distinct(files.iter().chain(own_files).cloned()),
         rows,
         preparation: distinct(preparation),
@@ -104,10 +97,10 @@ pub(super) fn of(project: &Project) -> Result<Option<Draft>> {
 }
 
 /// The app that clients most likely call.
-fn entry_point<'a>(project: &Project, apps: &'a [App]) -> Option<&'a App> {
-    apps.iter().max_by_key(|app| {
-        let routes = routes::find(project, &app.package.directory);
-        (!app.is_worker(), !app.service.ports.is_empty(), routes.iter().any(|it| it.is_post))
+fn entry_point(apps: &[App]) -> Option<&App> {
+    apps.iter().min_by_key(|app| {
+        let has_usual_name = ["web", "app", "api", "backend", "server"].contains(&&*app.name);
+        (app.is_worker(), app.service.ports.is_empty(), !has_usual_name)
     })
 }
 
@@ -136,20 +129,27 @@ impl Draft {
         }
         let marks = [GUESS, TODO].into_iter().filter(|it| self.text.contains(it));
         let marks = Vec::from_iter(marks.map(|it| it.trim_end_matches(':'))).join(" and ");
-        text += &format!("\nReview the lines marked {marks}, then run:\n");
+        let subject =
+            if marks.is_empty() { "file".into() } else { format!("lines marked {marks}") };
+        text += &format!("\nReview the {subject}, then run:\n");
         text.extend(self.preparation.iter().map(|it| format!("  {}\n", shown(it, 400))));
-        text + &format!("  splitbrain sim {}\n", shell::quote(file))
+        let file = shell::quote(file);
+        text + &format!(
+            "  splitbrain init {file} --record   # use your app once, to record a client\n  splitbrain sim {file}\n"
+        )
     }
 }
 
 impl<'a> Writer<'a> {
     fn rewriter(&self, app: &'a App) -> Rewriter<'a> {
-        Rewriter {
-            project: self.project,
-            servers: &self.inventory.servers,
-            apps: &self.inventory.apps,
-            app,
-        }
+        self.inventory.rewriter(self.project, app)
+    }
+
+    fn todos(&self, app: &'a App) -> Vec<String> {
+        let todos =
+            omissions::of_app(self.project, self.inventory, app, &self.rewriter(app).environment());
+        let hide = |command: &regex_lite::Captures<'_>| format!("`{}`", scrub(&command[1]));
+        distinct(todos.iter().map(|it| regex!("(?s)`(.*)`").replace(it, hide).into()))
     }
 
     fn context(&self, app: &'a App) -> Context {
@@ -173,9 +173,24 @@ impl<'a> Writer<'a> {
         self.shared = shared.unwrap_or_default();
         self.shared.environment.retain(|_, it| !it.value.contains("{data}"));
         self.document.comment("Drafted by 'splitbrain init'. Programs run on this computer, not in containers. For all keys, run 'splitbrain view reference/system-file'.");
-        for (name, reason) in &self.inventory.skipped {
-            self.document.comment(&format!("The service {name} was left out, because {reason}."));
+        for Skipped { name, reason, advice } in &self.inventory.skipped {
+            let text = format!("service {name} was left out, because {reason}.");
+            match advice {
+                Some(advice) => self.document.todo(&format!("the {text} {advice}")),
+                None => self.document.comment(&format!("The {text}")),
+            }
         }
+        if let [first, others @ ..] = &self.inventory.apps[..]
+            && !others.is_empty()
+        {
+            self.shared_todos = self.todos(first);
+            for app in others {
+                let own = self.todos(app);
+                self.shared_todos.retain(|it| own.contains(it));
+            }
+        }
+        self.shared_todos.extend(omissions::missing_worker(&self.inventory.apps));
+        self.shared_todos.iter().for_each(|it| self.document.todo(it));
         self.document.set_list("path", &self.shared.path);
         self.document.set_list("env-file", &self.shared.env_files);
         if !self.shared.environment.is_empty() {
@@ -184,7 +199,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    fn machine(&mut self, app: &'a App, create_user: Option<&str>) {
+    fn machine(&mut self, app: &'a App) {
         let (Inventory { servers, apps, .. }, rewriter) = (self.inventory, self.rewriter(app));
         self.document.table(&format!("machines.{}", app.name));
         self.caveats(app);
@@ -198,21 +213,21 @@ impl<'a> Writer<'a> {
             None => self.document.guess("the usual command for this kind of project."),
         }
         self.program(&app.name, app, command);
-        if let Some((port, file)) = app.port(self.project) {
-            file.iter().for_each(|it| self.document.guess(&format!("this port appears in {it}.")));
+        if let Some(port) = app.port() {
             self.document.set("port", port);
         }
         if let Some(file) = app.sqlite() {
             self.document.set("sqlite", file);
-            let own = app.startup.migrations.join(" && ");
+            let own = app.startup.setup.join(" && ");
             let command = if own.is_empty() {
                 migrations::of_tool(self.project, app).map(|it| it.0)
             } else {
                 Some(own)
             };
-            let steps =
-                command.map(|it| rewriter.command(&it)).into_iter().chain(create_user.map(literal));
-            self.document.set_list("setup", steps.reduce(|all, it| all + " && " + &it).as_slice());
+            self.document.set_list(
+                "setup",
+                command.map(|it| rewriter.exports() + &rewriter.command(&it)).as_slice(),
+            );
         } else if app.service.replicas > Some(1) {
             self.document.set("copies", COPIES_MAX);
         }
@@ -225,22 +240,40 @@ impl<'a> Writer<'a> {
     }
 
     fn caveats(&mut self, app: &'a App) {
-        for file in app.service.env_files.iter().filter(|it| self.project.env_file(it).is_none()) {
-            self.document
-                .todo(&format!("the env file {file} is missing. Set its variables under [env]."));
+        for todo in self.todos(app).iter().filter(|it| !self.shared_todos.contains(it)) {
+            self.document.todo(todo);
         }
-        for command in &app.startup.skipped {
-            self.document.guess(&format!(
-                "`{}` is not needed. If it is, add it under [setup].",
-                self.rewriter(app).command(command)
-            ));
+    }
+
+    fn mail(&mut self) {
+        let Some(name) = &self.inventory.mail else { return };
+        self.document.table("stubs");
+        if !self.inventory.refers_to(self.project, name, &["", ".port"]) {
+            self.document.todo(&format!("configure your service to send mail to {{{name}.host}} and {{{name}.port}}, without TLS."));
         }
-        if app.service.has_secrets {
-            self.document.todo("this service uses Compose secrets, but /run/secrets does not exist outside a container. Pass them in another way.");
+        self.document.set(name, "smtp");
+        self.rows.push((name.clone(), "SMTP stub".into()));
+    }
+
+    /// Returns the requests if they come from the project's OpenAPI description.
+    fn client(&mut self, name: &str, machine: &str) -> Option<ClientDraft> {
+        let mut problem = None;
+        if let Some((file, text)) = openapi::find(self.project) {
+            match openapi::draft_client(&text, machine) {
+                Ok(client) => {
+                    self.document.0.extend(["\n", client.to_toml(name).trim_start()]);
+                    self.rows.push((name.into(), format!("requests from {file}")));
+                    return Some(client);
+                }
+                Err(why) => problem = Some(format!("{file} was not used: {why:#}.")),
+            }
         }
-        if app.package.has_outdated_pg() {
-            self.document.todo("this version of pg hangs on current versions of Node.js. Upgrade it with 'npm install pg@8'.");
-        }
+        self.document.table(&format!("clients.{name}"));
+        problem.iter().for_each(|it| self.document.todo(it));
+        self.document.todo("this client writes nothing. To replace it, run 'splitbrain init' on this file with --record, and use your app once.");
+        self.document.line(&format!("requests = [{{ get = \"{{{machine}}}/\" }}]"));
+        self.rows.push((name.into(), "GET /, until you record a visit".into()));
+        None
     }
 
     /// Writes a command that runs in an app's directory and environment.
@@ -249,20 +282,8 @@ impl<'a> Writer<'a> {
         if command.contains(DUMMY) {
             self.document.guess("a dummy value replaces a possible secret in this command.");
         }
-        self.document.set("run", &*command);
+        self.document.set("run", self.rewriter(app).exports() + &command);
         self.rows.push((name.into(), command));
-        self.write_context(app);
-    }
-
-    fn user(&mut self, app: &'a App, command: &str) {
-        let name = self.step("user");
-        self.document.guess("this creates the user that the client authenticates as.");
-        self.document.set("run", literal(command));
-        self.rows.push((name, "creates a test user for HTTP Basic authentication".into()));
-        self.write_context(app);
-    }
-
-    fn write_context(&mut self, app: &'a App) {
         let mut own = self.context(app);
         if !app.directory.is_empty() {
             self.document.set("directory", &*app.directory);
@@ -283,6 +304,31 @@ impl<'a> Writer<'a> {
         name
     }
 
+    /// Does what a server's container does when it first starts.
+    fn initialize(&mut self, server: &Server) {
+        let (sql, others): (Vec<_>, _) = migrations::init_scripts(self.project, server)
+            .into_iter()
+            .partition(|it| it.ends_with(".sql") && server.kind.is_sql());
+        for file in others {
+            self.document.todo(&format!("the {} container runs {file} when it first starts. If your service needs that, add an equivalent command under [setup].", server.name));
+        }
+        let tasks =
+            self.inventory.tasks.iter().flat_map(|it| &it.startup.setup).map(String::as_str);
+        let mut scripts = sql.iter().map(|it| self.project.text(it)).chain(tasks);
+        if !scripts.any(|it| regex!("(?i)create database|createdb").is_match(it))
+            && server.other_databases.iter().any(|it| it != "postgres")
+        {
+            let name = self.step("databases");
+            self.document.set("run", migrations::create_databases(server));
+            self.rows.push((name, Vec::from_iter(server.other_databases.clone()).join(", ")));
+        }
+        if !sql.is_empty() {
+            let name = self.step("schema");
+            self.document.set("run", migrations::load(self.project, server, &sql));
+            self.rows.push((name, sql.join(", ")));
+        }
+    }
+
     fn setup(&mut self) {
         let (project, Inventory { servers, apps, tasks, .. }) = (self.project, self.inventory);
         let rows = self.rows.len();
@@ -290,32 +336,39 @@ impl<'a> Writer<'a> {
         let mut migrated = BTreeSet::from_iter(
             apps.iter().filter(|it| it.sqlite().is_some()).map(|it| &it.package.directory),
         );
-        for server in servers {
-            let (sql, others): (Vec<_>, _) = migrations::init_scripts(project, server)
-                .into_iter()
-                .partition(|it| it.ends_with(".sql") && server.kind.is_sql());
-            for file in others {
-                self.document.todo(&format!("the {} container runs {file} when it first starts. If your service needs that, add an equivalent command under [setup].", server.name));
+        let mut written = BTreeSet::new();
+        for app in tasks.iter().chain(apps.iter().filter(|it| it.sqlite().is_none())) {
+            let (command, migrates) = (
+                app.startup.setup.join(" && "),
+                app.startup.setup.iter().any(|it| is_migration(it)),
+            );
+            if command.is_empty() && app.is_task {
+                self.document
+                    .todo(&format!("the task {} has no command that can run here.", app.name));
+                self.caveats(app);
             }
-            if !sql.is_empty() {
-                let name = self.step("schema");
-                self.document.set("run", migrations::load(project, server, &sql));
-                self.rows.push((name, sql.join(", ")));
+            let databases = Vec::from_iter(
+                servers
+                    .iter()
+                    .filter(|it| it.kind.is_sql())
+                    .map(|it| self.rewriter(app).databases(it)),
+            );
+            let is_new = written.insert((&app.directory, command.clone(), databases));
+            if command.is_empty() || !is_new && !app.is_task {
+                continue;
             }
-        }
-        let of_tasks = tasks
-            .iter()
-            .map(|it| (it, &*it.name, it.translator(project).task(&it.container_command())));
-        for (app, name, command) in of_tasks.filter(|it| !it.2.trim().is_empty()) {
-            migrated.insert(&app.package.directory);
-            let name = self.step(name);
+            migrated.extend((app.is_task || migrates).then_some(&app.package.directory));
+            let name = self.step(if app.is_task {
+                &app.name
+            } else if migrates {
+                "migrate"
+            } else {
+                "prepare"
+            });
+            if app.is_task {
+                self.caveats(app);
+            }
             self.program(&name, app, &command);
-        }
-        for app in apps.iter().filter(|it| {
-            !it.startup.migrations.is_empty() && migrated.insert(&it.package.directory)
-        }) {
-            let name = self.step("migrate");
-            self.program(&name, app, &app.startup.migrations.join(" && "));
         }
         for app in apps.iter().filter(|it| migrated.insert(&it.package.directory)) {
             if let Some((command, file)) =
@@ -333,11 +386,14 @@ impl<'a> Writer<'a> {
     }
 
     fn guess_schema(&mut self, server: &Server) {
-        let Some((command, source)) = migrations::plain_sql(self.project, server) else { return };
+        let files = migrations::sql_files(self.project);
+        if files.is_empty() || !migrations::init_scripts(self.project, server).is_empty() {
+            return;
+        }
         let name = self.step("schema");
         self.document.guess("this creates the schema. Remove it if your service does that itself.");
-        self.document.set("run", command);
-        self.rows.push((name, source));
+        self.document.set("run", migrations::load(self.project, server, &files));
+        self.rows.push((name, files.join(", ")));
     }
 }
 

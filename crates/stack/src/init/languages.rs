@@ -98,6 +98,14 @@ impl Package {
             .any(|word| libraries.contains(&word))
     }
 
+    /// The name in its manifest, without a scope or module path.
+    pub(super) fn name(&self) -> Option<&str> {
+        let declared = regex!(r#"(?m)^(?:name ?= ?"|module |\s*"name": ?")([\w@./-]+)"#);
+        let name = self.json["name"].as_str();
+        name.or_else(|| Some(declared.captures(&self.dependencies)?.get(1)?.as_str()))
+            .map(file_name)
+    }
+
     pub(super) fn script(&self, name: &str) -> Option<&str> {
         self.json["scripts"][name].as_str()
     }
@@ -118,7 +126,10 @@ impl Package {
 
     /// Whether it only runs in a browser, so that there is no server to test.
     pub(super) fn is_front_end(&self) -> bool {
+        let tool =
+            regex!(r"\b(vite|react-\w+|craco|ng|vue-cli-service|webpack|parcel|serve|sirv|expo)\b");
         self.language == Some(Language::Node)
+            && self.script("start").is_none_or(|it| tool.is_match(it))
             && self.uses(&["react", "vue", "angular", "svelte"])
             && !self.uses(&[
                 "next", "nuxt", "remix", "express", "fastify", "koa", "nestjs", "hono", "pg",

@@ -3,7 +3,6 @@
 use super::apps::App;
 use super::document::literal;
 use super::project::{Project, depth, file_name, is_test, parent, regex, relative};
-use super::sensitive;
 use super::servers::{POSTGRES, Server};
 use super::shell::quote;
 
@@ -35,7 +34,7 @@ pub(super) fn of_tool(project: &Project, app: &App) -> Option<(String, String)> 
     } else if let Some(file) = find("schema.prisma") {
         (format!("prisma {}", if has_migrations { "migrate deploy" } else { "db push" }), file)
     } else if let Some(name) = SCRIPTS.iter().find(|it| package.script(it).is_some()) {
-        let command = app.translator(project).task(&format!("npm run {name}"));
+        let command = app.translator(project).task(&format!("npm run {name}")).setup.join(" && ");
         (if command == "node-pg-migrate" { command + " up" } else { command }, &*package.manifest)
     } else {
         let tools = [
@@ -64,32 +63,8 @@ pub(super) fn init_scripts<'a>(project: &'a Project, server: &'a Server) -> Vec<
         .collect()
 }
 
-/// The command that loads a schema from SQL files or from the README, and the names of those files.
-pub(super) fn plain_sql(project: &Project, server: &Server) -> Option<(String, String)> {
-    let files = sql_files(project);
-    if !files.is_empty() {
-        return Some((load(project, server, &files), files.join(", ")));
-    }
-    let readme = project.first("", &["README.md", "readme.md"])?;
-    let statements =
-        regex!(r"(?im)^\s*create table [^;]*\)[^;\n]*;").find_iter(project.text(&readme));
-    let sql = Vec::from_iter(
-        statements
-            .flat_map(|it| it.as_str().trim().lines())
-            .map(|it| it.split("--").next().unwrap_or(it).trim()),
-    )
-    .join(" ");
-    let option = if *server.kind == POSTGRES { "-c" } else { "-e" };
-    (!sql.is_empty()).then(|| {
-        (
-            format!("{} {option} {}", client(server), literal(&quote(&sensitive::scrub(&sql)))),
-            readme,
-        )
-    })
-}
-
 /// SQL files that look like the schema, unless the app applies them itself.
-fn sql_files(project: &Project) -> Vec<&str> {
+pub(super) fn sql_files(project: &Project) -> Vec<&str> {
     if !project
         .grep("", &["migrate!(", "embed_migrations!", "migrate.New", "goose.Up", "flyway"])
         .is_empty()
@@ -132,6 +107,16 @@ pub(super) fn load(project: &Project, server: &Server, files: &[&str]) -> String
     } else {
         Vec::from_iter(paths.iter().map(|it| format!("{client} < {it}"))).join(" && ")
     }
+}
+
+/// The command that creates a server's additional databases.
+pub(super) fn create_databases(server: &Server) -> String {
+    let (option, mark) = if *server.kind == POSTGRES { ("-c", '"') } else { ("-e", '`') };
+    let create = |name| format!(" {option} 'create database {mark}{name}{mark};'");
+    client(server)
+        + &String::from_iter(
+            server.other_databases.iter().filter(|it| *it != "postgres").map(create),
+        )
 }
 
 fn client(Server { name: db, kind, .. }: &Server) -> String {

@@ -4,12 +4,13 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 
 use crate::config::read_limited;
 use crate::dotenv::{self, Variables};
 
 const ENTRIES_MAX: usize = 20_000;
+const ENV_BYTES_MAX: usize = 4 << 20;
 const SOURCES_MAX: usize = 2_000;
 /// Longer lines are minified code or data.
 const LINE_MAX: usize = 400;
@@ -177,8 +178,26 @@ impl Project {
             .find(|it| self.has(it))
     }
 
-    pub(super) fn variables(&self, file: &str, outer: &Variables) -> Result<Variables> {
-        dotenv::parse(self.read(file)?, outer).map_err(|why| anyhow!("{file}:{why}"))
+    /// The contents of env files, each of which can refer to earlier ones and to `outer`.
+    pub(super) fn variables(&self, files: &[String], outer: &Variables) -> Result<Variables> {
+        let (mut visible, mut own, mut bytes) = (outer.clone(), Variables::new(), 0);
+        for file in files {
+            let text = self.read(file)?;
+            let parsed = dotenv::parse(text, &visible).map_err(|why| anyhow!("{file}:{why}"))?;
+            bytes += text.len().max(parsed.values().map(String::len).sum());
+            ensure!(
+                bytes <= ENV_BYTES_MAX,
+                "{file}: the env files expand to more than the limit of 4 MiB"
+            );
+            visible.extend(parsed.clone());
+            own.extend(parsed);
+        }
+        Ok(own)
+    }
+
+    /// The name of the project's directory.
+    pub(super) fn name(&self) -> Option<&str> {
+        self.root.as_ref()?.file_name()?.to_str()
     }
 }
 

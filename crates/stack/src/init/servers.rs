@@ -1,10 +1,12 @@
 //! Recognizes databases and brokers by their image, URL scheme, variable names and drivers.
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 
-use super::compose::{Compose, Service};
+use super::compose::Service;
 use super::document::{Document, Names};
-use super::project::Project;
+use super::project::{Project, regex};
 use crate::config::Login;
 use crate::dotenv::Variables;
 
@@ -114,6 +116,11 @@ pub(super) struct Server {
     pub(super) publish: Option<u16>,
     pub(super) user: Option<String>,
     pub(super) database: Option<String>,
+    /// The databases that apps use on it, apart from its default one.
+    pub(super) other_databases: BTreeSet<String>,
+    /// The host that it replicates.
+    pub(super) primary: Option<String>,
+    command: String,
     /// Why the project seems to need it, if there is no Compose service for it.
     reason: Option<String>,
 }
@@ -151,21 +158,23 @@ impl Server {
             publish: None,
             user: None,
             database: None,
+            other_databases: BTreeSet::new(),
+            primary: None,
+            command: String::new(),
             reason: Some(reason),
         }
     }
 
     pub(super) fn of_service(
         project: &Project,
-        compose: &Compose,
-        service: Service,
+        command: String,
+        mut service: Service,
         kind: &'static Kind,
         names: &mut Names,
     ) -> Result<Self> {
-        let mut variables = Variables::new();
-        for file in service.env_files.iter().filter_map(|it| project.env_file(it)) {
-            variables.extend(project.variables(&file, &compose.variables)?);
-        }
+        let files = Vec::from_iter(service.env_files.iter().filter_map(|it| project.env_file(it)));
+        let outer = project.variables(&service.variable_files, &Variables::new())?;
+        let mut variables = project.variables(&files, &outer)?;
         variables.extend(service.environment.iter().map(|it| (it.0.clone(), it.1.text.clone())));
         let [user, database] = kind.login.map(|names| {
             names
@@ -174,6 +183,17 @@ impl Server {
                 .filter(|it| !["", "/"].contains(&it.as_str()))
                 .cloned()
         });
+        let option = regex!(
+            r#"(?:--(?:replicaof|slaveof)|pg_basebackup\b.* (?:-h|--host))[ ='"]+([\w.-]+)"#
+        );
+        let variable = variables.iter().find(|it| {
+            service.environment.contains_key(it.0)
+                && regex!("_(MASTER|PRIMARY)_HOST$").is_match(it.0)
+        });
+        let primary =
+            option.captures(&command).map(|it| it[1].into()).or(variable.map(|it| it.1.clone()));
+        // A preset has its own readiness check, data directory and password.
+        service.unused.retain(|it| !["healthcheck", "secrets", "tmpfs"].contains(&it.as_str()));
         Ok(Self {
             name: names.add(&service.name),
             kind,
@@ -181,14 +201,32 @@ impl Server {
             user,
             database,
             publish: None,
+            other_databases: BTreeSet::new(),
+            primary,
+            command,
             reason: None,
         })
     }
 
-    pub(super) fn write(&self, document: &mut Document) {
+    pub(super) fn default_database(&self) -> Option<&str> {
+        let implied = (*self.kind == POSTGRES).then(|| self.user.as_deref().unwrap_or("postgres"));
+        self.database.as_deref().or(implied)
+    }
+
+    pub(super) fn write(&self, document: &mut Document, earlier: &[Self]) {
         document.table(&format!("machines.{}", self.name));
         if let Some(reason) = &self.reason {
             document.guess(&format!("the project needs {}, because {reason}.", self.kind.title));
+        }
+        if let Some(host) = &self.primary {
+            let is_supported = matches!(self.kind.start, Start::Preset("postgres" | "redis"));
+            let primary =
+                earlier.iter().find(|it| it.kind == self.kind && it.service.has_host(host));
+            if let Some(primary) = primary.filter(|_| is_supported) {
+                document.set("replica-of", &*primary.name);
+                return self.write_settings(document);
+            }
+            document.todo(&format!("this is a replica of {host}, but runs as a separate, empty server. Point its clients to the primary instead."));
         }
         match self.kind.start {
             Start::Preset(_) if self.service.image_name() == "mariadb" => {
@@ -210,7 +248,7 @@ impl Server {
         }
         write_name(document, "database", self.database.as_deref());
         if let Some(port) = self.publish {
-            document.guess("no variable holds this server's address, so your code probably connects to localhost. Check that any user, password and database match your code.");
+            document.todo("no variable holds this server's address, so it is published on localhost. Make the port and any user, password and database match your service's configuration.");
             document.set("publish", port);
         }
         if matches!(self.kind.start, Start::Preset(_)) {
@@ -220,7 +258,10 @@ impl Server {
 
     /// Copies the options that change what a fault can do. Others often refer to the container.
     fn write_settings(&self, document: &mut Document) {
-        const KEPT: [&str; 11] = [
+        const KEPT: [&str; 14] = [
+            "save",
+            "character-set-server",
+            "collation-server",
             "appendonly",
             "appendfsync",
             "maxmemory",
@@ -233,17 +274,33 @@ impl Server {
             "default_transaction_isolation",
             "transaction-isolation",
         ];
-        let words = self.service.command.as_deref().and_then(shlex::split).unwrap_or_default();
-        let words =
-            Vec::from_iter(words.iter().flat_map(|it| it.trim_start_matches('-').splitn(2, '=')));
-        let kept =
-            words.windows(2).filter(|it| KEPT.contains(&it[0]) && !it[1].contains(['$', '\0']));
-        let settings = serde_json::Map::from_iter(kept.map(|it| (it[0].into(), it[1].into())));
+        let (mut settings, mut unused) = (serde_json::Map::new(), Vec::new());
+        let option = regex!(r#"(?:--([\w-]+)|-c ['"]?([\w.]+)=)=?((?: ?[^-\s;&|][^\s;&|]*)*)"#);
+        let is_replaced =
+            regex!("(?i)pass|auth|user|data|host|port|bind|log|replica|slave|_DB$|^TZ$");
+        for found in option.captures_iter(&self.command) {
+            let name = found.get(1).or(found.get(2)).map_or("", |it| it.as_str());
+            let value = found[3].trim_matches([' ', '\'', '"']);
+            if KEPT.contains(&name) && !value.contains(['$', '\0', '\\', '{']) {
+                settings.insert(name.into(), value.into());
+            } else if !is_replaced.is_match(name) || name.starts_with("min-") {
+                unused.push(name);
+            }
+        }
         if !settings.is_empty() {
             document.set("settings", settings);
         }
-        if words.iter().any(|it| it.ends_with(".conf")) {
-            document.todo("the container has a config file. Copy its options to `settings`.");
+        let variables = self.service.environment.keys().map(String::as_str);
+        unused
+            .extend(variables.filter(|it| !is_replaced.is_match(it) || it.ends_with("DATABASES")));
+        let files = self.service.mounts.values().map(String::as_str).chain(self.command.split(' '));
+        unused.extend(files.filter(|it| regex!(r"\.co?nf$|conf\.d$").is_match(it)));
+        if !unused.is_empty() {
+            document.todo(&format!("these options of the container were not used: {}. Add any that matter to `settings`.", unused.join(", ")));
+        }
+        let image = self.service.image_name();
+        if regex!("postgis|vector|timescale|stack|mod$").is_match(image) {
+            document.todo(&format!("install the extensions that the {image} image provides."));
         }
     }
 }

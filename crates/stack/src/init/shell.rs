@@ -1,7 +1,11 @@
 //! Splits and joins shell commands without evaluating them.
 
-/// Splits a script at `&&`, `;` and line breaks. Each word keeps its quotes.
-pub(super) fn commands(script: &str) -> Vec<Vec<String>> {
+use super::project::regex;
+
+/// Splits a script at `&&`, `;` and line breaks. Each word keeps its quotes. Returns `None` if the
+/// script has conditions, loops or anything else that only works if it stays whole.
+pub(super) fn commands(script: &str) -> Option<Vec<Vec<String>>> {
+    let (mut has_and, mut list_has_ended) = (false, false);
     let script = script.replace("\\\n", " ") + "\n";
     let (mut commands, mut words, mut word) = (Vec::new(), Vec::new(), String::new());
     let (mut chars, mut closer) = (script.chars().peekable(), None);
@@ -11,6 +15,12 @@ pub(super) fn commands(script: &str) -> Vec<Vec<String>> {
         if ends_command || closer.is_none() && next.is_whitespace() {
             words.extend(Some(std::mem::take(&mut word)).filter(|it| !it.is_empty()));
             if ends_command && !words.is_empty() {
+                // In `a && b; c`, `a` is a condition: `c` runs even if it fails.
+                if list_has_ended || !is_simple(&words) {
+                    return None;
+                }
+                has_and |= next == '&';
+                list_has_ended = has_and && next != '&';
                 commands.push(std::mem::take(&mut words));
             }
         } else if next == '#' && word.is_empty() {
@@ -25,7 +35,17 @@ pub(super) fn commands(script: &str) -> Vec<Vec<String>> {
             }
         }
     }
-    commands
+    closer.is_none().then_some(commands)
+}
+
+fn is_simple(words: &[String]) -> bool {
+    let keyword = regex!(
+        r"^(if|case|for|while|until|function|test|exit|shift|trap|eval|source|[.!{]|\[\[?)$|^\("
+    );
+    let operator = regex!(r#"^[^'"]*(\|\||<<|&$|\(\)\{?$)|\$\{?[0-9#*@?]|BASH_SOURCE"#);
+    let sets_state =
+        words[0] == "set" && words.iter().any(|it| regex!(r"^(--|-\w*a|allexport)").is_match(it));
+    !(sets_state || keyword.is_match(&words[0]) || words.iter().any(|it| operator.is_match(it)))
 }
 
 pub(super) fn unquote(word: &str) -> String {

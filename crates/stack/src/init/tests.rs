@@ -9,7 +9,7 @@ const COMPOSE: &str = r#"
 x-app: &app
   build: { context: ./api, target: dev }
   environment: &env
-    DATABASE_URL: postgresql+asyncpg://shop:${DB_PASSWORD}@db:5432/shop?sslmode=require
+    DATABASE_URL: postgresql+asyncpg://shop:${DB_PASSWORD}@db:5432/orders?sslmode=require
     COUNTRY: no
     FORMAT: "{level} $$HOME"
 services:
@@ -60,10 +60,7 @@ const SHOP: [(&str, &str); 8] = [
         "api/entry.sh",
         "set -e\nuntil nc -z db 5432; do sleep 1; done\nalembic upgrade head\nexec \"$@\"",
     ),
-    (
-        "api/main.py",
-        "class Order(BaseModel):\n    title: str\n    count: int\n@app.post(\"/orders\")\ndef add(order: Order): ...",
-    ),
+    ("api/main.py", ""),
     ("api/requirements.txt", "fastapi"),
     ("venv/pyvenv.cfg", ""),
 ];
@@ -73,6 +70,7 @@ const SHOP: [(&str, &str); 8] = [
 fn check(files: &[(&str, &str)], expected: &str) {
     let draft = draft_from(files).unwrap().expect("the project has an app");
     assert_eq!(config_error(&draft), None, "{draft}");
+    let draft = draft.replace("\n# ", " ");
     for line in expected.lines().map(str::trim) {
         let holds = line.strip_prefix('!').map_or(draft.contains(line), |it| !draft.contains(it));
         assert!(holds, "{line}\n\n{draft}");
@@ -98,8 +96,8 @@ fn a_compose_project_becomes_presets_and_host_commands() {
         run = "celery -A tasks -b redis://{cache.address}/1 worker"
         run = "alembic upgrade head"
         directory = "api"
-        post = "{web}/orders", json = { count = 1, title = "{unique}" }
-        The service search was left out
+        requests = [{ get = "{web}/" }]
+        TODO: the service search was left out
         !machines.debug
         !migrate_2"#,
     );
@@ -155,9 +153,8 @@ services:
             ("compose.yaml", compose),
             (".env", "PRIVATE=hunter2\nOTHER=hunter2"),
             ("Dockerfile", "FROM node\nENV API_TOKEN hunter2"),
-            ("README.md", r#"curl localhost:80/users -d '{"user": {"password": "hunter2"}}'"#),
         ],
-        "!hunter2\n${PRIVATE}\nenv-file = \".env\"\nTOKEN_EXPIRY = \"15m\"\nGUESS: dummy values\n/users",
+        "!hunter2\n${PRIVATE}\nenv-file = \".env\"\nTOKEN_EXPIRY = \"15m\"\nGUESS: dummy values",
     );
 }
 
@@ -169,14 +166,7 @@ fn a_node_project_needs_no_compose_file() {
                 "package.json",
                 r#"{"scripts": {"start": "nodemon -w src app.js"}, "dependencies": {"pg": "8"}}"#,
             ),
-            (
-                "app.js",
-                "const notes = require('./routes/notes')\nnew Pool({host: process.env.DB_HOST})\napp.use('/api/notes', notes)\napp.listen(3000)",
-            ),
-            (
-                "routes/notes.js",
-                "router.post('/', add)\nfunction add(req) {\n  const { text, price } = req.body\n}",
-            ),
+            ("app.js", "new Pool({host: process.env.DB_HOST})"),
             ("migrations/10_b.up.sql", ""),
             ("migrations/9_a.up.sql", ""),
             ("migrations/9_a.down.sql", ""),
@@ -184,21 +174,9 @@ fn a_node_project_needs_no_compose_file() {
         r#"run = "node app.js"
         GUESS: the project needs PostgreSQL
         DB_HOST = "{db.host}"
-        port = 3000
         =1 -f migrations/9_a.up.sql -f migrations/10_b.up.sql"
-        post = "{app}/api/notes", json = { price = 1, text = "{unique}" }"#,
+        !publish"#,
     );
-}
-
-#[test]
-fn a_hard_coded_server_is_published() {
-    for code in [
-        "connect('postgres://ann:hunter2@localhost/shop')",
-        "connect({user: 'ann', host: 'localhost',\ndatabase: 'shop', password: 'hunter2'})",
-    ] {
-        let files = [("package.json", r#"{"dependencies": {"pg": "8"}}"#), ("index.js", code)];
-        check(&files, "publish = 5432\nuser = \"ann\"\ndatabase = \"shop\"\n!hunter2");
-    }
 }
 
 #[test]
@@ -210,11 +188,10 @@ fn a_development_overlay_and_dotted_names_are_understood() {
                 "compose.dev.yml",
                 "services: {db: {image: postgres}, app: {command: serve, environment: [PG.HOST=db]}}",
             ),
-            ("README.md", "CREATE TABLE notes (\n  password text -- the note\n);"),
         ],
         r#"run = "serve"
         "PG.HOST" = "{db.host}"
-        -c 'CREATE TABLE notes ( password text );'"#,
+        !production"#,
     );
 }
 
@@ -233,41 +210,11 @@ fn sqlite_moves_from_its_volume_to_the_data_directory() {
 }
 
 #[test]
-fn a_client_logs_in_before_it_writes() {
-    let routes = "r.post(`/signup`, validate, signup)\nr.post('/login', signup)\nr.post(\n  '/items', addItem)";
-    check(
-        &[
-            ("Procfile", "app: serve"),
-            (".env", "DB=postgres://db"),
-            ("routes.js", routes),
-            ("signup.js", "export default (req) => [req.body.email, req.body.password]"),
-            ("rules.js", "const validate = (req) => req.body.age"),
-            ("addItem.js", "module.exports = async (req) => req.body.url"),
-            ("schema.sql", "create table todo_item (url text)"),
-        ],
-        r#"/signup", json = { age = 1, email = "{id}@example.com"
-        once = true, capture.token = "token"
-        id = "https://example.com/{unique}"
-        select url from todo_item"#,
-    );
-}
-
-#[test]
 fn watchers_are_replaced_by_the_server_that_they_run() {
-    let package = r#"{"scripts": {"dev": "concurrently nodemon 'make docs'"}}"#;
+    let package = r#"{"scripts": {"dev": "tsc && nodemon"}}"#;
     check(
         &[("package.json", package), ("nodemon.json", r#"{"exec": "tsx a.ts --migrate"}"#)],
-        "run = \"tsx a.ts --migrate\"\n`make docs` is not needed",
-    );
-}
-
-#[test]
-fn forms_and_unusual_ports_are_read_from_the_code() {
-    let code =
-        "Redis('redis://localhost:7000')\n@app.post('/add')\ndef add(): request.form['title']";
-    check(
-        &[("requirements.txt", "psycopg redis"), (".env", "DBHOST=x\nDBNAME=y"), ("app.py", code)],
-        "publish = 7000\nDBNAME = \"{db.database}\"\nform = { title",
+        "run = \"tsx a.ts --migrate\"\nTODO: `tsc` was left out",
     );
 }
 
@@ -283,18 +230,6 @@ fn django_starts_from_manage_py_or_a_procfile() {
     );
     files.push(("Procfile", "release: ./prepare\nweb: gunicorn wsgi\nworker: rq worker"));
     check(&files, "[setup.release]\n--bind 127.0.0.1:{port}\n[machines.worker]\n{web}/\n!migrate");
-}
-
-#[test]
-fn only_a_script_that_takes_a_url_becomes_the_client() {
-    for (file, text, expected) in [
-        ("load.js", "import 'k6/http'\n__ENV.BASE_URL || 'http://x/v1'", "k6 run\n\"{app}/v1\""),
-        ("tests/conftest.py", "os.environ['API_URL']", "pytest -q tests\"\nAPI_URL = \"{app}\""),
-        ("api.test.js", "import 'node:test'\nprocess.env.APP_URL", "node --test api.test.js"),
-        ("tests/test_db.py", "os.environ['DATABASE_URL']", "!pytest\nTODO: add a request"),
-    ] {
-        check(&[("Procfile", "app: serve"), (file, text)], expected);
-    }
 }
 
 #[test]
@@ -322,7 +257,7 @@ fn a_damaged_project_gives_a_valid_draft_or_an_error() {
     let rng = &mut Rng::new(1);
     for round in 0..120 {
         let mut files = SHOP;
-        let file = &mut files[round % 6].1;
+        let file = &mut files[round % 5].1;
         let at = usize::try_from(rng.below(file.len() as u64)).unwrap();
         let damaged =
             [&file[..at], *rng.pick(&["{x}", "\"", "é", "\n", "\\", "$", "\x7f"]), &file[at..]]
@@ -331,74 +266,6 @@ fn a_damaged_project_gives_a_valid_draft_or_an_error() {
         if let Ok(Some(draft)) = draft_from(&files) {
             assert_eq!(config_error(&draft), None, "{draft}");
         }
-    }
-}
-
-#[test]
-fn warp_routes_are_assembled_from_their_filters() {
-    let code = r#"
-let books = warp::path!("v1" / ..).and(warp::path("books"));
-let edit = books.and(warp::path::param()).and(warp::post()).and_then(add);
-let routes = warp::path("trash").and(warp::delete()).and_then(add)
-    .or(warp::post()
-        .and(books)
-        .and_then(handlers::add))
-    .or(books.and(warp::get()).and_then(list));
-async fn add(book: NewBook) {}
-struct NewBook {
-    title: String,
-}"#;
-    check(
-        &[("Procfile", "app: serve"), ("main.rs", code)],
-        "post = \"{app}/v1/books\", json = { title\nget = \"{app}/v1/books\"\n!trash",
-    );
-}
-
-#[test]
-fn basic_authentication_gets_a_header_and_a_user() {
-    let protected = "from rest_framework.permissions import IsAuthenticated";
-    let tokens = format!("{protected}\nauthentication_classes = [TokenAuthentication]");
-    for (database, code, expected) in [
-        (
-            "postgres://db",
-            protected,
-            "[setup.user]\nPASSWORD=test-password python3\n\"Basic \n!create this user",
-        ),
-        ("sqlite:////data/a.db", protected, "--run-syncdb && DJANGO_SUPERUSER\n![setup.user]"),
-        ("", protected, "\"Basic \nTODO: create this user\n!createsuperuser"),
-        ("postgres://db", &tokens, "!Basic\n!createsuperuser"),
-        ("postgres://db", "import rest_framework", "!Basic\n!createsuperuser"),
-    ] {
-        let env = format!("DATABASE_URL={database}");
-        check(&[("manage.py", "import django"), (".env", &env), ("views.py", code)], expected);
-    }
-}
-
-#[test]
-fn the_check_uses_the_table_name_that_the_orm_derives() {
-    for (file, model, table) in [
-        (
-            "shop/models.py",
-            "class Tag(models.Model):\nclass LineItem(models.Model):",
-            "shop_lineitem",
-        ),
-        ("shop/models/a.py", "class LineItem(Base):\n  a = models.TextField()", "shop_lineitem"),
-        (
-            "shop/models.py",
-            "class LineItem(models.Model):\n class Meta:\n  db_table = 'sold'",
-            "sold",
-        ),
-        ("models.py", "class LineItem(db.Model):", "line_item"),
-        ("models.py", "class LineItem(Base):\n  __tablename__ = 'sold'", "sold"),
-        ("models.py", "class LineItem(SQLModel, table=True):", "lineitem"),
-        ("item.ts", "@Entity()\nexport class LineItem {}", "line_item"),
-        ("item.ts", "@Entity({ name: 'order' })\nclass LineItem {}", r#"\"order\""#),
-    ] {
-        let routes = ("app.js", "app.post('/line-items', (req) => req.body.title)");
-        check(
-            &[("Procfile", "app: serve"), (".env", "DB=postgres://db"), routes, (file, model)],
-            &format!("select title from {table}\""),
-        );
     }
 }
 
@@ -412,4 +279,197 @@ fn a_leftover_variable_does_not_add_a_server() {
         let env = (".env", "CACHE=redis://localhost");
         check(&[("requirements.txt", packages), env, ("app.py", code)], expected);
     }
+}
+
+/// Checks a project whose service `web` has these extra keys, followed by the `others`.
+#[track_caller]
+fn check_web(keys: &str, others: &str, files: &[(&str, &str)], expected: &str) {
+    let compose =
+        format!("services:\n  db: {{image: postgres}}\n  web: {{build: ., {keys}}}\n  {others}");
+    let dockerfile = "FROM python\nWORKDIR /app\nCOPY . .\nENV MODE=image\nCMD [\"serve\"]";
+    check(&[&[("compose.yaml", &*compose), ("Dockerfile", dockerfile)], files].concat(), expected);
+}
+
+#[test]
+fn a_script_with_conditions_stays_whole() {
+    for start in [
+        "if [ $DEMO ]; then\n seed --wipe\nfi",
+        "[ $DEMO ] && seed --wipe",
+        "is-demo && seed --wipe",
+        "has-data || seed --wipe",
+        "case $A in\n demo) seed --wipe;;\nesac",
+        "reset() {\n seed --wipe\n}",
+        "until seed --wipe; do sleep 1; done",
+        "seed --wipe &",
+    ] {
+        let script = format!("#!/bin/bash -e\n{start}\nexec \"$@\"");
+        let expected = "run = \"bash -e start.sh serve\"\nTODO: start.sh runs unchanged\n!wipe";
+        check_web(
+            "entrypoint: /app/start.sh, command: serve",
+            "",
+            &[("start.sh", &script)],
+            expected,
+        );
+    }
+    check(
+        &[("Procfile", "web: migrate || true; gunicorn a")],
+        "\"sh -c 'migrate || true; gunicorn a'\"\n![setup",
+    );
+    let script = [("start.sh", "id app || adduser app\nexec gosu app \"$@\"")];
+    check_web("entrypoint: ./start.sh, command: serve", "", &script, "run = \"serve\"\nneeds root");
+}
+
+#[test]
+fn no_declared_command_is_lost() {
+    for command in
+        ["python3 build/server.py", "node seed/app.js", "waitress-serve a:b", "serve --env test"]
+    {
+        check_web(
+            &format!("command: '{command}'"),
+            "",
+            &[],
+            &format!("run = \"{command}\"\n![setup"),
+        );
+    }
+    check(
+        &[("Procfile", "web: cd a && echo > .env && migrate && warm && serve")],
+        "\"cd a && migrate && warm\"\n\"cd a && serve\"\nTODO: `echo > .env` was left out",
+    );
+    let package = r#"{"scripts": {"start": "shop start"}, "devDependencies": {"react": "18"}}"#;
+    check(
+        &[("package.json", package), (".env", "DATABASE_URL=")],
+        "shop start\nand set: DATABASE_URL",
+    );
+}
+
+#[test]
+fn build_arguments_override_their_defaults() {
+    let compose = r#"services: {a: {build: {args: [A=new, B=set, C=stray], dockerfile_inline: "FROM x\nARG A=old\nARG B\nENV V=$$A-$$B-$$C\nCMD serve"}}}"#;
+    check(&[("compose.yaml", compose)], "V = \"new-set-\"");
+}
+
+#[test]
+fn dotenv_only_fills_in_references() {
+    let env = [(".env", "MODE=host\nNAME=orders")];
+    check_web("", "", &env, "MODE = \"image\"\n!env-file =");
+    check_web("env_file: .env", "", &env, "!MODE\nenv-file =");
+    check_web(
+        "environment: [QUEUE=$NAME, LOST=$NONE]",
+        "",
+        &env,
+        r#"export QUEUE=\"${NAME}\" && serve
+        MODE = "image"
+        does not set: LOST.
+        !orders
+        !dummy"#,
+    );
+    let included = [
+        ("a/c.yml", "services: {pg: {image: postgres, environment: [POSTGRES_DB=$NAME$END]}}"),
+        ("a/.env", "NAME=inner\nEND=_2"),
+        env[0],
+    ];
+    check_web("", "\ninclude: [a/c.yml]", &included, "database = \"orders_2\"");
+}
+
+#[test]
+fn expansion_is_limited_in_total() {
+    let env = format!("A={}", "a".repeat(500_000));
+    let compose = format!("services: {{a: {{environment: [{}]}}}}", "V=$A,".repeat(20));
+    let dockerfile = format!("FROM a\nENV A={}\nENV {}", "a".repeat(4_000), "V=$A ".repeat(20));
+    for file in [("compose.yaml", &*compose), ("Dockerfile", &dockerfile)] {
+        let error = format!("{:#}", draft_from(&[file, (".env", &env)]).unwrap_err());
+        assert!(error.contains("expand to more than the limit"), "{error}");
+    }
+}
+
+#[test]
+fn workers_are_included() {
+    let compose = "services: {web: {image: a/notes, ports: [80]}, jobs: {image: a/notes, command: node jobs.js}, other: {image: a/search}}";
+    for (package, file) in [(r#"{"name": "notes"}"#, "other.js"), ("{}", "jobs.js")] {
+        let files =
+            [("compose.yaml", compose), ("package.json", package), ("server.js", ""), (file, "")];
+        check(&files, "node server.js\nnode jobs.js\n{web}/\n!machines.other");
+    }
+    check_web("", "", &[("Procfile", "web: again\njobs: consume")], "run = \"consume\"\n!again");
+    check_web("", "", &[("requirements.txt", "celery")], "no worker is declared");
+}
+
+#[test]
+fn servers_keep_their_roles() {
+    let replica = "copy: {image: redis, command: --replicaof main 6379}\n  main: {image: redis, command: --save 1 1 --hz 5}";
+    check_web("", replica, &[], "replica-of = \"main\"\nsave = \"1 1\"\nnot used: hz.");
+    let task = "load: {image: postgres, command: psql -h db -f /s/up, volumes: ['./sql:/s']}";
+    check_web("", task, &[("sql/up", "")], "[setup.load]\n-p {db.port} -f sql/up\n!machines.load");
+    let urls = "links: ['db:pg'], environment: ['A=postgres://db/postgres', 'B=postgres://db/billing', C_HOST=pg]";
+    check_web(
+        urls,
+        "",
+        &[],
+        "{db.location}\n{db.address}/billing\ncreate database\nC_HOST = \"{db.host}\"",
+    );
+    check(&[("requirements.txt", "psycopg"), ("app.py", "")], "publish = 5432");
+}
+
+#[test]
+fn mail_goes_to_the_stub() {
+    check_web(
+        "",
+        "maildev: {build: ., ports: [1080]}",
+        &[],
+        "maildev = \"smtp\"\nTODO: configure\n{web}/",
+    );
+    let env = "EMAIL_HOST=smtp.example.com\nEMAIL_PORT=587\nEMAIL_USE_TLS=True\nMAIL_IGNORE_TLS=true\nEMAIL_ADDRESS=a@b\nINBOUND_MAIL_HOST=a\nALERTS=smtps://a:b@c\nEMAIL_BACKEND=console";
+    check_web(
+        "env_file: .env",
+        "",
+        &[(".env", env)],
+        r#"EMAIL_HOST = "{mail.host}"
+        EMAIL_PORT = "{mail.port}"
+        EMAIL_USE_TLS = "False"
+        ALERTS = "{mail}"
+        select SMTP: EMAIL_BACKEND
+        !IGNORE
+        !ADDRESS
+        !INBOUND
+        !TODO: configure"#,
+    );
+    check_web("environment: [EMAIL_ADDRESS=a@b]", "", &[], "!stubs");
+}
+
+#[test]
+fn whatever_is_not_translated_gets_a_todo() {
+    let keys = "post_start: [{command: a}], new_key: 1, restart: always, volumes: ['files:/data'], env_file: [a.env, {path: b.env, required: false}], environment: [FILES=/data/a, 'INDEX=http://es:9200']";
+    let code = [("settings.py", "os.environ.get('DB_ENGINE', 'sqlite3')")];
+    check_web(
+        keys,
+        "es: {image: elasticsearch}",
+        &code,
+        "`post_start`\n`new_key`\n!`restart`\n{data}: /data.\na.env is missing\n!b.env\n{data}: FILES.\nleft out: INDEX.\nselect PostgreSQL: DB_ENGINE.",
+    );
+    check_web("environment: [DB_ENGINE=postgresql]", "", &code, "!select PostgreSQL");
+}
+
+#[test]
+fn config_files_that_need_attention_are_named() {
+    let files = [("a.ini", "chdir = /app\nattach-daemon = send-alerts"), ("env-example-sql", "")];
+    check_web(
+        "command: uwsgi /app/a.ini",
+        "",
+        &files,
+        "a.ini refers to /app\n`send-alerts`\nagain: env-example-sql",
+    );
+}
+
+#[test]
+fn the_client_comes_from_openapi_and_never_from_source_code() {
+    let code = [("app.js", "app.post('/notes', add)"), ("test_api.py", "os.environ['API_URL']")];
+    check_web("", "", &code, "[clients.visitor] TODO:\n--record\n!notes\n!pytest");
+    let api = "openapi: 3.0.3\ninfo: {title: a, version: '1'}\npaths: {/notes: {post: {responses: {'201': {description: a}}}}}";
+    check_web("", "", &[("openapi.yml", api)], "post = \"{web}/notes\"");
+    check_web(
+        "",
+        "",
+        &[("openapi.yml", "openapi: 3.0.3\npaths: [")],
+        "TODO: openapi.yml was not used\nget = \"{web}/\"",
+    );
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::apps::{App, relocate_sqlite};
-use super::compose::{Service, Value};
+use super::compose::{Origin, Value};
 use super::document::literal;
 use super::languages::Language;
+use super::mail;
 use super::project::{Project, code_lines, regex, relative};
 use super::sensitive::{self, DUMMY};
 use super::servers::{Kind, MYSQL, POSTGRES, Server};
+use crate::config::Login;
 use crate::dotenv::Variables;
 
 pub(super) type Environment = BTreeMap<String, Setting>;
@@ -27,11 +29,13 @@ pub(super) struct Rewriter<'a> {
     pub(super) project: &'a Project,
     pub(super) servers: &'a [Server],
     pub(super) apps: &'a [App],
+    /// The name of the SMTP stub.
+    pub(super) mail: Option<&'a str>,
     pub(super) app: &'a App,
 }
 
 /// The variables that a line of code reads, each with its default if that is a string literal.
-pub(super) fn read_by(line: &str) -> Vec<(String, String)> {
+fn read_by(line: &str) -> Vec<(String, String)> {
     let pattern = regex!(
         r#"(?:(?:env|ENV)\.|(?i:env\w*|config\w*)(?:(?:\.|::)\w+)?(?:<\w+>)?!?[(\[]\s*["'])([A-Z][A-Z0-9_]+)\b["']?(?:[)\]]?\s*(?:,|\|\||\?\?|or)\s*(?:default=)?["']([^"']*))?"#
     );
@@ -70,8 +74,28 @@ pub(super) fn in_code(project: &Project, app: &App) -> Variables {
     found.into_iter().collect()
 }
 
-fn has_host(service: &Service, host: &str) -> bool {
-    !host.is_empty() && (service.name == host || service.aliases.iter().any(|it| it == host))
+/// The host in a URL or an address.
+pub(super) fn host_in(value: &str) -> &str {
+    let parts = regex!(r"^(?:[\w+:]+://)?(?:.*@)?(?:tcp\()?([\w.-]*)").captures(value);
+    parts.and_then(|it| it.get(1)).map_or("", |it| it.as_str())
+}
+
+/// The database in a URL or a connection string.
+fn database_in(value: &str) -> Option<&str> {
+    let parts = regex!(r"(?:://(?:.*@)?[^/]*/|\)/|dbname=)([\w.-]+)").captures(value)?;
+    Some(parts.get(1)?.as_str())
+}
+
+/// A placeholder for the server's default database, or the name of another one.
+fn database(server: &Server, name: Option<&str>) -> String {
+    let other = name.and_then(|it| server.other_databases.get(it));
+    other.cloned().unwrap_or_else(|| format!("{{{}.database}}", server.name))
+}
+
+/// Whether an app needs this secret to start. Setting any other could turn on an integration.
+fn is_signing_key(name: &str) -> bool {
+    regex!("(^|(^APP|DJANGO|FLASK|JWT|SESSION|COOKIE|NEXTAUTH|^AUTH|TOKEN)_)SECRET(_KEY(_BASE)?)?$")
+        .is_match(name)
 }
 
 /// Splits a name such as `DB_HOST` or `PGHOST` into its prefix and a placeholder field.
@@ -98,13 +122,6 @@ impl Rewriter<'_> {
     /// The variables that the draft has to set, in addition to the app's env files.
     pub(super) fn environment(&self) -> Environment {
         let mut environment = Environment::new();
-        for (name, default) in in_code(self.project, self.app) {
-            let is_needed = default.is_empty() && regex!("SECRET(_KEY)?$").is_match(&name);
-            let value = self.connect(&name, &default).or(is_needed.then(|| DUMMY.into()));
-            if let Some(value) = value.filter(|_| !self.app.variables.contains_key(&name)) {
-                environment.insert(name, Setting { value, guess: Some(FROM_CODE) });
-            }
-        }
         let is_for_container = regex!(
             r"^(PATH|PORT|HOME|USER|LANG|LC_ALL|VIRTUAL_ENV|DEBIAN_FRONTEND|PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|GO(PATH|CACHE|OS|ARCH|111MODULE)|(PIP|POETRY|UV|CGO|CARGO|NPM|COMPOSE|DOCKER|PGADMIN)_.*)?$|[=\x00]"
         );
@@ -112,18 +129,70 @@ impl Rewriter<'_> {
         {
             environment.extend(self.setting(name, value).map(|it| (name.clone(), it)));
         }
+        let declared = String::from_iter(environment.values().map(|it| &*it.value));
+        for (name, default) in
+            self.app.defaults.iter().filter(|it| !self.app.variables.contains_key(it.0))
+        {
+            let is_needed = default.is_empty() && is_signing_key(name);
+            let Some(value) = self.connect(name, default).or(is_needed.then(|| DUMMY.into()))
+            else {
+                continue;
+            };
+            // A second way to reach a machine could override the declared one.
+            let is_connected =
+                regex!(r"\{[\w-]+\.").find(&value).is_some_and(|it| declared.contains(it.as_str()));
+            let has_host =
+                split_name(name).is_some_and(|it| it.1 != "url" && self.host_for(&it.0).is_some());
+            if !is_connected || has_host {
+                environment.insert(name.clone(), Setting { value, guess: Some(FROM_CODE) });
+            }
+        }
         environment
     }
 
-    fn setting(&self, name: &str, Value { text, is_private }: &Value) -> Option<Setting> {
-        let is_missing = text.is_empty() && regex!("SECRET(_KEY)?$").is_match(name);
+    /// The start of a command that sets the variables which Compose derives from `.env`.
+    pub(super) fn exports(&self) -> String {
+        let assignments =
+            String::from_iter(self.app.variables.iter().filter_map(|(name, value)| {
+                let Origin::Reference(word) = &value.origin else { return None };
+                let is_set = self.app.loaded.get(name) == Some(&value.text)
+                    || self.setting(name, value).is_some();
+                (!is_set).then(|| format!(" {name}={}", literal(word)))
+            }));
+        if assignments.is_empty() { assignments } else { format!("export{assignments} && ") }
+    }
+
+    /// The databases that the app's variables name on a server.
+    pub(super) fn databases(&self, server: &Server) -> Vec<String> {
+        let fields = ["database", "location"].map(|it| format!("{{{}.{it}}}", server.name));
+        let names = self.app.variables.iter().filter_map(|(name, Value { text, .. })| {
+            let value = self
+                .connect(name, text)
+                .filter(|value| fields.iter().any(|it| value.contains(it)))?;
+            if value == fields[0] { Some(text.as_str()) } else { database_in(text) }
+        });
+        names.filter(|it| Login::is_name(it)).map(Into::into).collect()
+    }
+
+    fn setting(&self, name: &str, Value { text, origin }: &Value) -> Option<Setting> {
+        let is_passed = match origin {
+            Origin::Reference(word) => {
+                let fixed = regex!(r"\$\{\w+\}").replace_all(word, "");
+                regex!(r"^[A-Za-z_]\w*$").is_match(name) && sensitive::scrub(&fixed) == fixed
+            }
+            _ => *origin == Origin::EnvFile,
+        };
+        let is_missing = text.is_empty() && is_signing_key(name);
         let (value, guess) = if let Some(value) = self.connect(name, text) {
             (value, None)
         } else if let Some((scheme, path)) = relocate_sqlite(text) {
             (format!("{scheme}{path}"), None)
-        } else if self.app.loaded.get(name) == Some(text) && !is_missing {
+        } else if (is_passed || self.app.loaded.get(name) == Some(text)) && !is_missing {
             return None;
-        } else if *is_private || is_missing || sensitive::is_secret(name, text) {
+        } else if matches!(origin, Origin::Reference(_))
+            || is_missing
+            || sensitive::is_secret(name, text)
+        {
             (DUMMY.into(), Some(REPLACED))
         } else {
             let path = self
@@ -146,13 +215,25 @@ impl Rewriter<'_> {
                 end = found.end();
             }
         }
-        regex!(r"\$PORT\b").replace_all(&(result + &plain(&command[end..])), "{port}").into()
+        result += &plain(&command[end..]);
+        let connect = |found: &regex_lite::Captures<'_>| {
+            let server = self.servers.iter().find(|it| it.service.has_host(&found[1]));
+            let Some(Server { name, kind, .. }) = server else { return found[0].to_owned() };
+            format!(
+                " -h {{{name}.host}} -{} {{{name}.port}}",
+                if **kind == MYSQL { 'P' } else { 'p' }
+            )
+        };
+        let result = regex!(r" -h ([\w.-]+)(?: -[pP] \d+)?").replace_all(&result, connect);
+        regex!(r"\$PORT\b").replace_all(&result, "{port}").into()
     }
 
     /// The value with placeholders, if the variable says how to reach another machine.
     fn connect(&self, name: &str, value: &str) -> Option<String> {
         if name.ends_with("ALLOWED_HOSTS") {
             return Some(if value.starts_with('[') { "[\"*\"]" } else { "*" }.into());
+        } else if let Some(value) = self.mail.and_then(|it| mail::setting(it, name, value)) {
+            return Some(value);
         } else if let Some(value) = self.connection_string(value).or_else(|| self.url(value)) {
             return Some(value);
         } else if let Some((host, port)) = value.split_once(':')
@@ -168,11 +249,12 @@ impl Rewriter<'_> {
         let is_driver_name =
             prefix.is_empty() && server.kind.schemes.contains(&value) && field == "database";
         match field {
-            "url" | "address" if has_host(&server.service, value) || value == "localhost" => {
+            "url" | "address" if server.service.has_host(value) || value == "localhost" => {
                 Some(format!("{{{}.host}}", server.name))
             }
             "url" => (!value.starts_with("http")).then(|| self.default_url(server)),
             "database" if !server.kind.is_sql() || is_driver_name => None,
+            "database" => Some(database(server, Some(value))),
             _ => Some(format!("{{{}.{field}}}", server.name)),
         }
     }
@@ -180,7 +262,7 @@ impl Rewriter<'_> {
     fn machine(&self, host: &str) -> Option<&str> {
         let servers = self.servers.iter().map(|it| (&it.service, &*it.name));
         let mut all = servers.chain(self.apps.iter().map(|it| (&it.service, &*it.name)));
-        all.find(|it| has_host(it.0, host)).map(|it| it.1)
+        all.find(|it| it.0.has_host(host)).map(|it| it.1)
     }
 
     fn host_for(&self, prefix: &str) -> Option<&str> {
@@ -201,7 +283,7 @@ impl Rewriter<'_> {
         };
         let is_generic =
             words.iter().rfind(|it| !it.is_empty()).is_some_and(|it| GENERIC.contains(it));
-        (self.servers.iter().find(|it| has_host(&it.service, host)))
+        (self.servers.iter().find(|it| it.service.has_host(host)))
             .or_else(|| self.server(host, is_named))
             .or_else(|| self.server(host, |it| is_generic && it.is_database()))
     }
@@ -210,7 +292,7 @@ impl Rewriter<'_> {
     fn server(&self, host: &str, is_wanted: impl Fn(&Kind) -> bool) -> Option<&Server> {
         let servers = self.servers.iter().filter(|it| is_wanted(it.kind));
         servers.min_by_key(|it| {
-            (!has_host(&it.service, host), !self.app.service.depends_on.contains(&it.service.name))
+            (!it.service.has_host(host), !self.app.service.depends_on.contains(&it.service.name))
         })
     }
 
@@ -221,14 +303,18 @@ impl Rewriter<'_> {
         let Some(kind) = Kind::of_url(url) else {
             return Some(format!("{scheme}://{{{}.address}}{path}", self.machine(host)?));
         };
-        let name = &self.server(host, |it| it == kind)?.name;
+        let server = self.server(host, |it| it == kind)?;
+        let (name, database) = (&server.name, database(server, database_in(url)));
         let scheme = if ["rediss", "amqps", "mongodb+srv"].contains(&scheme) {
             kind.schemes[0]
         } else {
             scheme
         };
         let location = match scheme {
-            _ if scheme.contains(':') => format!("{{{name}.address}}/{{{name}.database}}"),
+            _ if scheme.contains(':') => format!("{{{name}.address}}/{database}"),
+            _ if server.other_databases.contains(&database) => {
+                format!("{{{name}.user}}:{{{name}.password}}@{{{name}.address}}/{database}")
+            }
             _ if kind.has_login() => format!("{{{name}.location}}"),
             _ => format!("{{{name}.address}}{path}"),
         };
@@ -238,17 +324,19 @@ impl Rewriter<'_> {
     /// Handles the formats of libpq and of Go's MySQL driver.
     fn connection_string(&self, value: &str) -> Option<String> {
         if let Some(parts) = regex!(r"^[^/]*@tcp\(([^:)]*)[^?]*\??(.*)").captures(value) {
-            let db = &self.server(&parts[1], |it| *it == MYSQL)?.name;
+            let server = self.server(&parts[1], |it| *it == MYSQL)?;
+            let (db, database) = (&server.name, database(server, database_in(value)));
             return Some(format!(
-                "{{{db}.user}}:{{{db}.password}}@tcp({{{db}.address}})/{{{db}.database}}{}",
+                "{{{db}.user}}:{{{db}.password}}@tcp({{{db}.address}})/{database}{}",
                 options(&parts[2])
             ));
         }
         let host =
             regex!(r"(?:^| )host=(\S+)").captures(value).filter(|_| value.contains("dbname="))?;
-        let db = &self.server(&host[1], |it| *it == POSTGRES)?.name;
+        let server = self.server(&host[1], |it| *it == POSTGRES)?;
+        let (db, database) = (&server.name, database(server, database_in(value)));
         Some(format!(
-            "host={{{db}.host}} port={{{db}.port}} user={{{db}.user}} dbname={{{db}.database}} sslmode=disable"
+            "host={{{db}.host}} port={{{db}.port}} user={{{db}.user}} dbname={database} sslmode=disable"
         ))
     }
 
