@@ -7,7 +7,9 @@
 use crate::fault::Recipe;
 use crate::patterns::SEGMENTS;
 
-const VERSION_4_PROTOCOLS: &[&str] = &["amqp", "http2", "mysql"];
+/// The protocols that were added in a version, or after it.
+const SINCE_VERSION_4: &[&str] = &["amqp", "http2", "mysql", "smtp"];
+const SINCE_VERSION_6: &[&str] = &["smtp"];
 
 #[derive(Clone, Copy)]
 pub(crate) struct Behavior {
@@ -41,12 +43,9 @@ impl Recipe {
         behavior
     }
 
-    /// The same recipe in the latest version, unless that would give its calls different names.
+    /// The same recipe in the latest version that gives its calls the same names.
     pub(crate) fn upgraded(&self) -> Self {
-        Self {
-            version: if self.version < 4 { self.version } else { Self::VERSION },
-            ..self.clone()
-        }
+        Self { version: if self.version == 4 { 5 } else { self.version }, ..self.clone() }
     }
 }
 
@@ -57,8 +56,12 @@ impl Behavior {
             name_segments: if version < 2 { 5 } else { SEGMENTS },
             paces_refused_connections: version >= 2,
             reset_ends_all_calls: version >= 3,
-            undetected_protocols: if version < 4 { VERSION_4_PROTOCOLS } else { &[] },
-            lenient_protocols: if version < 5 { VERSION_4_PROTOCOLS } else { &[] },
+            undetected_protocols: match version {
+                ..4 => SINCE_VERSION_4,
+                4..6 => SINCE_VERSION_6,
+                6.. => &[],
+            },
+            lenient_protocols: if version < 5 { SINCE_VERSION_4 } else { SINCE_VERSION_6 },
             redacts_variables_at_once: version >= 5,
             tests_client_failures: version >= 5,
             deploy_awaits_calls: version >= 5,

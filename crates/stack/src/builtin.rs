@@ -4,12 +4,13 @@
 //! crate treats them like any other host. They need no process, and behave the same in simulated
 //! and real time.
 //!
-//! READ NEXT   builtin/hosts.rs → client.rs → stub.rs → tls.rs → certificates.rs
+//! READ NEXT   builtin/hosts.rs → client.rs → stub.rs → mail_stub.rs → tls.rs → certificates.rs
 
 mod certificates;
 mod client;
 mod generated;
 mod hosts;
+mod mail_stub;
 mod stub;
 #[cfg(test)]
 mod tests;
@@ -18,4 +19,5 @@ mod tls;
 pub(crate) use certificates::Certificates;
 pub(crate) use generated::id as generated_id;
 pub(crate) use hosts::BuiltinHosts;
+pub use mail_stub::smtp_replies;
 pub(crate) use stub::ensure_reachable_in_real_time;

@@ -1,10 +1,11 @@
 //! The checkers. Each is a function of a run's record.
 //!
-//! `failure` defines their results. `once` and `model` implement the user's checks. `series` groups
-//! calls by kind for the built-in ones: `baseline` validates the fault-free run, and `recovery`
-//! requires everything to work again after faults. `deploy` and `blocking` check a deploy step, and
-//! `hidden_errors` and `vacuous` find tests that prove nothing. `cause` and `lost_connections` only
-//! add notes to a finding. `client_failure`, `deploy_coverage` and `requests` gather evidence.
+//! `failure` defines their results. `once`, `followed_by` and `model` implement the user's checks.
+//! `series` groups calls by kind for the built-in ones: `baseline` validates the fault-free run,
+//! and `recovery` requires everything to work again after faults. `deploy` and `blocking` check a
+//! deploy step, and `hidden_errors` and `vacuous` find tests that prove nothing. `cause` and
+//! `lost_connections` only add notes to a finding. `client_failure`, `deploy_coverage` and
+//! `requests` gather evidence.
 
 pub(crate) mod baseline;
 mod blocking;
@@ -15,6 +16,7 @@ pub(crate) mod deploy_coverage;
 mod failure;
 #[cfg(test)]
 pub(crate) mod fixture;
+mod followed_by;
 pub(crate) mod hidden_errors;
 pub(crate) mod lost_connections;
 mod model;
@@ -32,6 +34,7 @@ use splitbrain_check::show::visible::plural;
 #[cfg(test)]
 pub(crate) use failure::Unrecovered;
 pub(crate) use failure::{CHECK, CheckResult, DEPLOY_FAILED, EXIT, Failure, LOST, NO_PROGRESS};
+pub(crate) use followed_by::{Rows, followed_by, side_effects};
 pub(crate) use model::{history, model};
 pub(crate) use once::{checks_of, once, unattributed};
 

@@ -11,6 +11,7 @@ use splitbrain_runner::nearest;
 use crate::ids::{FaultId, PointId, ProgramId};
 use crate::pair::RaceRun;
 use crate::patterns::Patterns;
+use crate::side_effect::Expectation;
 use crate::time::MS;
 
 /// A kind of fault: see docs/reference/system-file.md.
@@ -380,8 +381,12 @@ pub(crate) enum Probe {
     Snapshot,
     /// Snapshots before and after the clients run, instead of the checks.
     Learn,
+    /// The same, but the second snapshot waits for background work.
+    LearnLate,
     /// This query, instead of the checks. The run fails if it returns a row.
     Query(ProgramId, String),
+    /// The same, but the run fails, and takes a snapshot, if a new row has no side effect.
+    FollowedBy(ProgramId, String, Box<Expectation>),
 }
 
 /// A finding ID, and the check that reports it unless it is built in.
@@ -428,7 +433,7 @@ impl Recipe {
     pub(crate) const DEFAULT_ARCH: &str = "x86_64";
     pub(crate) const FORMAT: &str = "splitbrain-system-recipe";
     /// The latest version. `behavior.rs` lists how the older ones differ.
-    pub(crate) const VERSION: u32 = 5;
+    pub(crate) const VERSION: u32 = 6;
 
     /// Whether the run consists of episodes.
     pub(crate) fn is_long(&self) -> bool {

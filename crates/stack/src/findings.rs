@@ -65,8 +65,16 @@ pub(crate) fn accepted_at<'a>(
     system.accepted.iter().find(|entry| {
         entry.kind.id == kind.id
             && (entry.kind.check.is_none() || entry.kind.check == kind.check)
-            && (entry.at.is_empty() || entry.at.iter().any(|it| Some(&**it) == location))
+            && (entry.at.is_empty()
+                || entry.at.iter().any(|it| location.is_some_and(|at| covers(it, at))))
     })
+}
+
+/// Earlier releases did not decode SMTP, so an older entry names all of its calls `bytes`.
+fn covers(entry: &str, location: &str) -> bool {
+    let call = entry.strip_suffix("bytes").and_then(|link| location.strip_prefix(link));
+    entry == location
+        || call.is_some_and(|it| ["DATA", "EHLO", "MAIL", "RCPT", "SEND"].contains(&it))
 }
 
 /// The further findings of a run's checks that no entry accepts, with their secrets redacted.

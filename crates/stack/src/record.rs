@@ -6,6 +6,7 @@ mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 pub(crate) use entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
@@ -21,7 +22,7 @@ use crate::http::Message;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId};
 use crate::logs::{Log, LogFiles};
 use crate::patterns::{Patterns, SEGMENTS, Sample};
-use crate::protocol::{CallClass, Flow, Outcome, Protocol, Resource, Response, Signature};
+use crate::protocol::{CallClass, Flow, Outcome, Protocol, Resource, Response, SMTP, Signature};
 use crate::secrets::Secrets;
 
 /// What a caller got if it gave up waiting.
@@ -105,6 +106,8 @@ pub(crate) struct Call {
     pub(crate) flow: Flow,
     pub(crate) protocol: Option<&'static Protocol>,
     pub(crate) text: String,
+    /// The body or arguments of a write. They are not redacted, so no report may show them.
+    pub(crate) payload: Arc<[String]>,
     pub(crate) class: CallClass,
     pub(crate) sent: u64,
     pub(crate) response: Option<Response>,
@@ -159,6 +162,10 @@ impl Call {
 
     pub(crate) fn is_http1(&self) -> bool {
         self.kind.signature.is_http() && self.protocol.is_none_or(|it| it.name == "http")
+    }
+
+    pub(crate) fn is_mail(&self) -> bool {
+        self.class == CallClass::Write && self.protocol.is_some_and(|it| it.name == SMTP.name)
     }
 
     pub(crate) fn is_prepare(&self) -> bool {
@@ -341,6 +348,9 @@ impl Record {
     /// not count if it has both an unused route and an unknown one, which suggests a typo.
     pub(crate) fn called_stubs(&self, system: &System) -> Vec<ProgramId> {
         let called = system.stubs().filter(|(host, stub)| {
+            if stub.is_mail {
+                return self.calls.iter().any(|it| it.to == *host && it.is_mail());
+            }
             let calls = self.calls.iter().filter(|it| {
                 it.to == *host && it.is_http1() && system.role(it.from) != Role::Check
             });

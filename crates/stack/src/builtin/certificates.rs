@@ -13,6 +13,7 @@ use rcgen::{ExtendedKeyUsagePurpose, KeyUsagePurpose};
 use rustls::crypto::{ActiveKeyExchange, CryptoProvider, SharedSecret, SupportedKxGroup};
 use rustls::sign::{CertifiedKey, Signer, SigningKey, SingleCertAndKey};
 use rustls::{NamedGroup, PeerMisbehaved, ServerConfig, SignatureScheme};
+use splitbrain_machine::wire;
 
 use crate::config::System;
 
@@ -39,9 +40,13 @@ struct FixedRandom;
 struct FixedKeyExchange;
 
 impl Certificates {
-    /// Returns `None` if no stub has a hostname.
+    /// Returns `None` if no stub has a hostname or serves mail.
     pub(crate) fn new(system: &System) -> Result<Option<Self>> {
-        let names = Vec::from_iter(system.stubs().flat_map(|it| it.1.hostnames.clone()));
+        let mut names = Vec::from_iter(system.stubs().flat_map(|it| it.1.hostnames.clone()));
+        // Many mail libraries use STARTTLS whenever it is offered, however they reached the server.
+        for (host, _) in system.stubs().filter(|it| it.1.is_mail) {
+            names.extend([system.name(host).into(), wire::address(host.0.try_into()?).to_string()]);
+        }
         if names.is_empty() {
             return Ok(None);
         }

@@ -8,16 +8,19 @@ use anyhow::Result;
 
 use super::certificates::Certificates;
 use super::client::Client;
+use super::mail_stub::MailServer;
 use super::stub::StubServer;
-use super::tls::Session;
+use super::tls::{Session, is_handshake};
 use crate::backend::{Backend, Event, Launch, Packet, Signal};
-use crate::config::{Builtin, Received, System, Target};
+use crate::config::{Builtin, Received, Selector, System, Target};
 use crate::ids::{ConnectionId, HostId, Side};
 
 /// A built-in program reopens the sender's window whenever it has received this many bytes.
 const WINDOW_STEP: usize = 32 << 10;
 /// Setup may store a stub's IDs in a database, so they must differ from the IDs in a run.
 const SETUP_IDS: u64 = 9_000_000;
+/// The ports on which mail providers expect TLS from the first byte.
+const SMTPS_PORTS: [u16; 2] = [465, 2465];
 
 pub(crate) struct BuiltinHosts<'a> {
     inner: &'a mut dyn Backend,
@@ -27,12 +30,15 @@ pub(crate) struct BuiltinHosts<'a> {
     events: VecDeque<Event>,
     clients: BTreeMap<HostId, Client<'a>>,
     stubs: BTreeMap<HostId, StubServer<'a>>,
+    mail_stubs: BTreeMap<HostId, MailServer>,
     /// The hosts that are paused or suspended, and since when.
     frozen: BTreeMap<HostId, u64>,
     /// The bytes received on each connection since its window was last reopened.
     received: BTreeMap<(ConnectionId, Side), usize>,
     /// The caller of each connection to a stub that has not carried any data yet.
     undetected: BTreeMap<ConnectionId, HostId>,
+    /// The same for the connections to a mail stub that may still switch to TLS.
+    upgradable: BTreeMap<ConnectionId, HostId>,
     sessions: BTreeMap<ConnectionId, (HostId, Session)>,
     /// The handshake packets for callers that were frozen before they could receive them.
     deferred: Vec<(HostId, ConnectionId, Packet)>,
@@ -54,9 +60,11 @@ impl<'a> BuiltinHosts<'a> {
             events,
             clients,
             stubs,
+            mail_stubs: BTreeMap::new(),
             frozen,
             received,
             undetected,
+            upgradable: BTreeMap::new(),
             sessions,
             deferred,
         }
@@ -66,9 +74,12 @@ impl<'a> BuiltinHosts<'a> {
         self.system.program(host).builtin.is_some()
     }
 
-    fn run_query(&mut self, host: HostId, query: &Received) {
-        let result = self.stubs.get(&query.stub).map_or(Ok(String::new()), |it| it.query(query));
-        let (output, status) = match result {
+    fn run_query(&mut self, host: HostId, Received { stub, selector, field }: &Received) {
+        let result = match selector {
+            Selector::Route(route) => self.stubs.get(stub).map(|it| it.query(route, field)),
+            Selector::Subject(text) => self.mail_stubs.get(stub).map(|it| it.query(text, field)),
+        };
+        let (output, status) = match result.unwrap_or(Ok(String::new())) {
             Ok(lines) => (Event::Stdout(host, lines.into()), 0),
             Err(why) => (Event::Stderr(host, why.into()), 1),
         };
@@ -97,13 +108,12 @@ impl<'a> BuiltinHosts<'a> {
     fn intercept(&mut self, event: Event) -> Option<Event> {
         let Some(certificates) = self.certificates else { return Some(event) };
         match &event {
-            Event::Connect { connection, from, to: Target::Host(to), .. }
-                if self.is_builtin(*to) =>
-            {
-                self.undetected.insert(*connection, *from);
+            Event::Connect { connection, from, to: Target::Host(to), .. } => {
+                self.on_connect(*connection, *from, *to);
             }
             Event::Packet { connection, side: Side::Caller, kind: Packet::Data(bytes) } => {
-                if let Some(caller) = self.undetected.remove(connection)
+                let upgraded = is_handshake(bytes).then(|| self.upgradable.remove(connection));
+                if let Some(caller) = self.undetected.remove(connection).or(upgraded.flatten())
                     && let Some(session) = Session::detect(certificates, bytes)
                 {
                     self.sessions.insert(*connection, (caller, session));
@@ -118,6 +128,19 @@ impl<'a> BuiltinHosts<'a> {
             _ => {}
         }
         Some(event)
+    }
+
+    /// A mail server speaks first, so it cannot wait to see whether the caller uses TLS.
+    fn on_connect(&mut self, id: ConnectionId, from: HostId, to: HostId) {
+        let Some(Builtin::Stub(stub)) = &self.system.program(to).builtin else { return };
+        if !stub.is_mail {
+            self.undetected.insert(id, from);
+        } else if self.inner.dialed_port(id).is_some_and(|it| SMTPS_PORTS.contains(&it)) {
+            let session = self.certificates.and_then(Session::new);
+            self.sessions.extend(session.map(|it| (id, (from, it))));
+        } else if stub.offers_starttls {
+            self.upgradable.insert(id, from);
+        }
     }
 
     fn decrypt(&mut self, connection: ConnectionId, bytes: &[u8]) -> Option<Event> {
@@ -148,7 +171,13 @@ impl<'a> BuiltinHosts<'a> {
     /// Delivers a packet to a process, and encrypts it first if its connection uses TLS.
     fn forward(&mut self, id: ConnectionId, side: Side, host: HostId, mut packet: Packet) {
         match (self.sessions.get_mut(&id), &mut packet) {
-            (Some((_, session)), Packet::Data(bytes)) => *bytes = session.encrypt(bytes),
+            (Some((_, session)), Packet::Data(bytes)) => {
+                *bytes = session.encrypt(bytes);
+                // A greeting is held back until the handshake is complete.
+                if bytes.is_empty() {
+                    return;
+                }
+            }
             (Some((_, session)), Packet::Fin) => {
                 self.inner.deliver(id, side, host, Packet::Data(session.close()));
                 if session.is_half_closed {
@@ -164,7 +193,12 @@ impl<'a> BuiltinHosts<'a> {
     fn next_event(&mut self) -> Option<Event> {
         let clients = self.clients.values_mut().map(|it| &mut it.events);
         let stubs = self.stubs.values_mut().map(|it| &mut it.events);
-        clients.chain(stubs).chain([&mut self.events]).find_map(VecDeque::pop_front)
+        let mail_stubs = self.mail_stubs.values_mut().map(|it| &mut it.events);
+        clients
+            .chain(stubs)
+            .chain(mail_stubs)
+            .chain([&mut self.events])
+            .find_map(VecDeque::pop_front)
     }
 }
 
@@ -175,6 +209,9 @@ impl Backend for BuiltinHosts<'_> {
             None => self.inner.start(host, launch)?,
             Some(Builtin::Client(list)) => {
                 self.clients.insert(host, Client::new(system, host, list, &launch));
+            }
+            Some(Builtin::Stub(stub)) if stub.is_mail => {
+                self.mail_stubs.insert(host, MailServer::new(host));
             }
             Some(Builtin::Stub(stub)) => {
                 let last_id = if self.is_setup { SETUP_IDS } else { 0 };
@@ -224,6 +261,8 @@ impl Backend for BuiltinHosts<'_> {
             client.on_packet(self.inner.now(), connection, &packet);
         } else if let Some(stub) = self.stubs.get_mut(&host) {
             stub.on_packet(connection, &packet);
+        } else if let Some(stub) = self.mail_stubs.get_mut(&host) {
+            stub.on_packet(connection, &packet, self.upgradable.contains_key(&connection));
         }
     }
 

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::generated;
 use crate::backend::{Event, Packet, RawRequest};
-use crate::config::{Cookies, Received, Request, Stub, System, Target};
-use crate::http::{Message, Reader, is_bodiless};
+use crate::config::{Cookies, Request, Stub, System, Target};
+use crate::http::{Message, Reader, Route, is_bodiless};
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::record::bare;
 
@@ -45,11 +45,14 @@ pub(crate) fn ensure_reachable_in_real_time(system: &System) -> Result<()> {
     for (host, stub) in system.stubs() {
         let (name, Some(hostname)) = (system.name(host), stub.hostnames.first()) else { continue };
         let services = system.programs.iter().filter(|it| it.is_service());
+        let advice = match stub.is_mail {
+            true => format!("{{{name}.host}} and {{{name}.port}} to your service"),
+            false => format!("{{{name}}} to your service as the API's base URL"),
+        };
         ensure!(
             services.flat_map(|it| system.named_by(it)).any(|it| it.0 == Target::Host(host)),
             "'splitbrain chaos' cannot redirect {hostname} to the stub {name}, so your service \
-             would call the real API\n  Use 'splitbrain sim', or pass {{{name}}} to your service \
-             as the API's base URL"
+             would call the real API\n  Use 'splitbrain sim', or pass {advice}"
         );
     }
     Ok(())
@@ -79,7 +82,7 @@ impl<'a> StubServer<'a> {
 
     /// Lists a field of each matching request that took effect, one per line. The line is empty
     /// if the request lacks the field.
-    pub(super) fn query(&self, Received { route, field, .. }: &Received) -> Result<String, String> {
+    pub(super) fn query(&self, route: &Route, field: &str) -> Result<String, String> {
         let accepted =
             self.log.iter().filter(|it| it.response.status < 400 && !it.response.is_replayed);
         let requests =
@@ -158,6 +161,7 @@ impl<'a> StubServer<'a> {
             None => generated::id(self.system, self.host, self.last_id, name),
         };
         let (headers, body) = canned.content.render(&[], &|it| lookup(it).unwrap_or_default());
+        let body = String::from_utf8_lossy(&body).into_owned();
         if let Some(webhook) = &canned.webhook {
             let response = Message { body: body.clone().into(), ..Message::default() };
             let lookup = |name: &str| {

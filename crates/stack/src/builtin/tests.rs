@@ -89,7 +89,7 @@ fn a_stub_applies_each_idempotency_key_once() {
     let Some(Builtin::Received(query)) = &system.programs.last().unwrap().builtin else {
         panic!("the last program is the check");
     };
-    assert_eq!(server.query(query).unwrap(), "a\na\n");
+    assert_eq!(server.query(&stub.responses[0].route, &query.field).unwrap(), "a\na\n");
 }
 
 #[test]

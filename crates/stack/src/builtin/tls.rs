@@ -1,7 +1,7 @@
 //! The server side of a TLS connection to a stub.
 //!
 //! TLS ends right next to the caller, before the packets enter the network. Decoders and faults
-//! therefore see plain HTTP. As a consequence, the handshake takes no time and gets no faults.
+//! therefore see plaintext. As a consequence, the handshake takes no time and gets no faults.
 
 use std::io::{Read, Write};
 
@@ -18,10 +18,19 @@ pub(super) struct Session {
     pub(super) is_half_closed: bool,
 }
 
+/// Whether these bytes start with a handshake record, including its major version.
+pub(super) fn is_handshake(bytes: &[u8]) -> bool {
+    bytes.starts_with(&[HANDSHAKE, 3])
+}
+
 impl Session {
     /// Returns `None` unless the connection's first bytes start a handshake.
     pub(super) fn detect(certificates: &Certificates, bytes: &[u8]) -> Option<Self> {
         bytes.first().filter(|it| **it == HANDSHAKE)?;
+        Self::new(certificates)
+    }
+
+    pub(super) fn new(certificates: &Certificates) -> Option<Self> {
         let mut connection = ServerConnection::new(certificates.server.clone()).ok()?;
         connection.set_buffer_limit(None);
         Some(Self { tls: connection, is_half_closed: false })

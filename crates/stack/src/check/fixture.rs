@@ -95,6 +95,7 @@ fn call(system: &System, request: &str, result: &str, sent: u64, latency: u64) -
         flow: Flow::RoundTrip,
         protocol: None,
         text: words[2..].join(" "),
+        payload: [].into(),
         class,
         sent,
         response: outcome

@@ -98,6 +98,7 @@ impl Usage {
                 matches!(used[..], ["read" | "write" | "add" | "enqueue"])
                     .then_some("the check needs both reads and writes from the clients")?
             }
+            Rule::FollowedBy(_) => return None,
             Rule::Once { may_repeat, .. } => {
                 let source = check.source.to_lowercase();
                 let is_set = ["select distinct ", "sort -u"].iter().any(|it| source.contains(it));

@@ -7,10 +7,11 @@ use super::deploy::step_named;
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::{Check, Command, Model, Program, Role, Rule, System};
 use super::queries::{Layout, database, query_program};
-use super::{clients, stubs};
+use super::{clients, followed_by, stubs};
 use crate::http::Route;
+use crate::mail::SEND;
 
-const COMMAND_KEYS: [&str; 13] = [
+const COMMAND_KEYS: [&str; 16] = [
     "run",
     "sql",
     "on",
@@ -20,6 +21,9 @@ const COMMAND_KEYS: [&str; 13] = [
     "id",
     "received",
     "field",
+    "subject",
+    "followed-by",
+    "with",
     "during",
     "within",
     "before",
@@ -55,20 +59,11 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         return Ok((check, None));
     }
     let fields = fields.only("a check without a model", &COMMAND_KEYS)?;
-    for [one, other] in [
-        ["run", "sql"],
-        ["run", "on"],
-        ["run", "received"],
-        ["sql", "received"],
-        ["exactly-once", "at-least-once"],
-        ["exactly-once", "during"],
-        ["at-least-once", "during"],
-    ] {
-        if let Some((_, second)) = fields.get(one).zip(fields.get(other)) {
-            return Err(second.error(format!("a check takes either {one} or {other}")));
-        }
-    }
+    validate_combination(&fields)?;
     read_once(system, &fields, &mut check)?;
+    if let Some(call) = fields.get("followed-by") {
+        check.rule = Rule::FollowedBy(followed_by::read(system, call, &fields)?);
+    }
     if let Some(received) = fields.get("received") {
         let builtin = Some(stubs::received(system, received, &fields)?);
         return Ok((check, Some(Program { role: Role::Check, builtin, ..Program::default() })));
@@ -85,6 +80,35 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
     };
     let env = fields.read("env", Entry::variables)?.unwrap_or_default();
     Ok((check, Some(Program { role: Role::Check, env, ..program })))
+}
+
+fn validate_combination(fields: &Fields<'_>) -> Parsed<()> {
+    for [one, other] in [
+        ["run", "sql"],
+        ["run", "on"],
+        ["run", "received"],
+        ["sql", "received"],
+        ["exactly-once", "at-least-once"],
+        ["exactly-once", "during"],
+        ["at-least-once", "during"],
+        ["followed-by", "exactly-once"],
+        ["followed-by", "at-least-once"],
+        ["followed-by", "during"],
+        ["followed-by", "after"],
+    ] {
+        if let Some((_, second)) = fields.get(one).zip(fields.get(other)) {
+            return Err(second.error(format!("a check takes either {one} or {other}")));
+        }
+    }
+    if let (Some(with), None) = (fields.get("with"), fields.get("followed-by")) {
+        return Err(with.error("`with` only works with followed-by"));
+    }
+    match fields.get("subject") {
+        Some(subject) if fields.read("received", Entry::text)? != Some(SEND) => {
+            Err(subject.error(format!("`subject` only works with received = {SEND:?}")))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn model(entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<Model> {

@@ -2,17 +2,26 @@
 
 use rustls::pki_types::DnsName;
 
-use super::builtin::{Builtin, CannedResponse, GENERATED_IDS, Received, Stub};
+use super::builtin::{Builtin, CannedResponse, GENERATED_IDS, Received, Selector, Stub};
 use super::clients;
 use super::content::{self, unknown_placeholder};
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::{Program, System};
 use crate::fault::FaultKind;
 use crate::http::Route;
+use crate::mail::{Mail, SEND};
+use crate::protocol::SMTP;
 
 const KEYS: [&str; 4] = ["host", "idempotency-key", "headers", "survives"];
+const MAIL_KEYS: [&str; 4] = ["protocol", "host", "starttls", "survives"];
 
 pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Program> {
+    if entry.value.is_str() {
+        return mail(system, entry, &Fields::default());
+    }
+    if let Some(protocol) = entry.table()?.get("protocol") {
+        return mail(system, protocol, &entry.table()?.only("a mail stub", &MAIL_KEYS)?);
+    }
     let (routes, settings): (Vec<_>, _) =
         entry.table()?.0.into_iter().partition(|it| it.key.contains([' ', '/']));
     let fields = Fields(settings).only("a stub", &KEYS)?;
@@ -32,7 +41,25 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Program> {
             .into_iter()
             .map(|it| response(system, &fields, it))
             .collect::<Parsed<_>>()?,
+        ..Stub::default()
     };
+    program(stub, &fields)
+}
+
+fn mail(system: &System, protocol: Entry<'_>, fields: &Fields<'_>) -> Parsed<Program> {
+    if !protocol.text()?.eq_ignore_ascii_case(SMTP.name) {
+        return Err(protocol.error("a stub is either \"smtp\" or a table of HTTP routes"));
+    }
+    let stub = Stub {
+        is_mail: true,
+        offers_starttls: fields.read("starttls", Entry::boolean)?.unwrap_or(true),
+        hostnames: fields.read("host", |it| hostnames(system, it))?.unwrap_or_default(),
+        ..Stub::default()
+    };
+    Ok(Program { protocol: Some(&SMTP), ..program(stub, fields)? })
+}
+
+fn program(stub: Stub, fields: &Fields<'_>) -> Parsed<Program> {
     let all = || FaultKind::ALL.into_iter().filter(|it| it.is_network()).collect();
     Ok(Program {
         builtin: Some(Builtin::Stub(stub)),
@@ -90,16 +117,18 @@ fn response(system: &System, stub: &Fields<'_>, entry: Entry<'_>) -> Parsed<Cann
     Ok(CannedResponse { route, status: status.unwrap_or(200), content, webhook })
 }
 
-/// Reads the `received`, `field` and `on` keys of a check.
+/// Reads the `received`, `field`, `subject` and `on` keys of a check.
 pub(super) fn received(system: &System, entry: Entry<'_>, check: &Fields<'_>) -> Parsed<Builtin> {
     let (wanted, on) = (entry.text()?, check.read("on", Entry::text)?);
     let stubs = system.stubs().filter(|it| on.is_none_or(|name| system.name(it.0) == name));
     let routes = stubs.flat_map(|(host, stub)| {
-        stub.responses.iter().map(move |it| (it.route.to_string(), host, &it.route))
+        let http =
+            stub.responses.iter().map(move |it| (it.route.to_string(), host, Some(&it.route)));
+        http.chain(stub.is_mail.then(|| (SEND.into(), host, None)))
     });
     let routes = Vec::from_iter(routes);
     let (stub, route) = match Vec::from_iter(routes.iter().filter(|it| it.0 == wanted))[..] {
-        [&(_, stub, route)] => (stub, route.clone()),
+        [&(_, stub, route)] => (stub, route.cloned()),
         [] => {
             let choices = choices(wanted, routes.iter().map(|it| &*it.0));
             let named = on.map(|it| format!(" named {it}")).unwrap_or_default();
@@ -112,10 +141,22 @@ pub(super) fn received(system: &System, entry: Entry<'_>, check: &Fields<'_>) ->
     if check.get("exactly-once").or(check.get("at-least-once")).is_none() {
         return Err(entry.error("`received` only works with exactly-once or at-least-once"));
     }
+    let Some(route) = route else {
+        let field = check.read("field", mail_field)?.unwrap_or("to").into();
+        let selector = Selector::Subject(check.read("subject", Entry::text)?.unwrap_or("").into());
+        return Ok(Builtin::Received(Received { stub, selector, field }));
+    };
     let field = check.read("field", Entry::text)?.ok_or_else(|| {
         entry.error(
             "name the request field that holds the operation's ID, as in field = \"order_id\"",
         )
     })?;
-    Ok(Builtin::Received(Received { stub, route, field: field.into() }))
+    Ok(Builtin::Received(Received { stub, selector: Selector::Route(route), field: field.into() }))
+}
+
+fn mail_field(entry: Entry<'_>) -> Parsed<&str> {
+    match entry.text()? {
+        name if Mail::FIELDS.contains(&name) || name.starts_with("header.") => Ok(name),
+        name => Err(entry.unknown("field", name, Mail::FIELDS.into_iter().chain(["header.NAME"]))),
+    }
 }

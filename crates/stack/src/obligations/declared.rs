@@ -73,6 +73,8 @@ impl Obligations {
     fn require_program(&mut self, id: ProgramId, program: &Program) {
         let name = &program.name;
         let reason = match (&program.builtin, program.role) {
+            // It has no routes to get wrong, and a service may need it just to start.
+            (Some(Builtin::Stub(stub)), _) if stub.is_mail => return,
             (Some(Builtin::Stub(_)), _) => format!(
                 "the stub {name} never got the calls that it defines. Check its `host` and \
                  routes, or add a client request that uses it"

@@ -32,6 +32,13 @@ impl Evidence {
         self.met.extend(called.into_iter().map(Subject::Program));
     }
 
+    /// An entry under "not tested" for each mail stub that got no message.
+    pub(crate) fn unused_mail_stubs(&self, system: &System) -> impl Iterator<Item = String> {
+        let stubs = system.stubs().filter(|it| it.1.is_mail).map(|it| &system.hosts[it.0]);
+        let unused = stubs.filter(|it| !self.met.contains(&Subject::Program(it.program)));
+        unused.map(|it| format!("sending mail: the stub {} got no messages", it.name))
+    }
+
     /// The fault-free run must come first. Returns whether this run raised the first doubt.
     pub(crate) fn add(&mut self, system: &System, result: &RunResult, all: &[Series<'_>]) -> bool {
         let (RunResult { recipe, record, .. }, had_doubts) = (result, !self.doubts.is_empty());

@@ -16,8 +16,8 @@ use frame::Frame;
 use redact::Rule;
 
 use super::decoder::{
-    CallClass, Consumed, DecodeError, Decoder, Outcome, Protocol, ProtocolEvent, Request, Response,
-    StreamId, text_of,
+    BODY_MAX, CallClass, Consumed, DecodeError, Decoder, Outcome, Protocol, ProtocolEvent, Request,
+    Response, StreamId, text_of,
 };
 use super::signature::{Resource, Signature};
 use super::v1;
@@ -77,7 +77,7 @@ fn signature(verb: &str, key: &str) -> Signature {
 }
 
 impl Redis {
-    fn command(&mut self, mut command: Command, events: &mut Vec<ProtocolEvent>) {
+    fn command(&mut self, mut command: Command, bytes: &[u8], events: &mut Vec<ProtocolEvent>) {
         let (arg_count, gets_reply) = (command.args.len(), self.gets_reply(&command));
         let verb = command.abbreviate();
         let v1 = self.v1.redis(signature(&verb, if verb == "AUTH" { "" } else { command.arg(0) }));
@@ -90,6 +90,9 @@ impl Redis {
             (None, key) => signature(&verb, key),
         };
         let mut request = Request::new(signature, text, command.class());
+        if request.class == CallClass::Write {
+            request.payload = payload(bytes);
+        }
         request.is_blocking = command.is_blocking() && self.transaction.is_none();
         match (&*command.name, &mut self.transaction) {
             ("MULTI", None) => self.transaction = Some(Transaction::default()),
@@ -187,6 +190,16 @@ fn words(bytes: &[u8]) -> Result<Option<(Vec<String>, usize)>, DecodeError> {
     }
 }
 
+/// The arguments of the first command, after its key or script.
+fn payload(bytes: &[u8]) -> Vec<String> {
+    let Ok(Some((Frame::Aggregate(_, items), _))) = frame::parse(bytes) else { return Vec::new() };
+    let text = |item: &Frame<'_>| match item {
+        Frame::Bulk(it) => String::from_utf8_lossy(&it[..it.len().min(BODY_MAX)]).into(),
+        other => other.text(),
+    };
+    items.iter().skip(2).map(text).collect()
+}
+
 impl Decoder for Redis {
     fn is_upgraded(&self) -> bool {
         self.is_replica
@@ -203,7 +216,7 @@ impl Decoder for Redis {
         if self.is_replica {
             return Err(DecodeError);
         }
-        self.command(Command { name, args }, events);
+        self.command(Command { name, args }, bytes, events);
         Ok(length)
     }
 

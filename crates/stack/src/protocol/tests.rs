@@ -6,6 +6,7 @@ mod mysql;
 mod postgres;
 mod recordings;
 mod redis;
+mod smtp;
 
 use bytes::BytesMut;
 use postgres_protocol::IsNull;

@@ -166,6 +166,11 @@ impl Report<'_> {
                 span(function),
                 if *may_repeat { "at least" } else { "exactly" },
             ),
+            Rule::FollowedBy(expected) => format!(
+                "The check {name} expects {} to get a {} for every new value from this {kind}:\n\n{source}",
+                span(&self.system.programs[expected.server].name),
+                span(&self.redact(&expected.call)),
+            ),
             Rule::Model(model) => {
                 let levels = Vec::from_iter(model.consistency.iter().map(|it| span(it))).join(", ");
                 let levels = if levels.is_empty() { levels } else { format!(" ({levels})") };

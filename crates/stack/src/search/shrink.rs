@@ -7,8 +7,8 @@ mod episodes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::check::Failure;
 use crate::check::series::requests;
+use crate::check::{CHECK, Failure};
 use crate::config::{Role, System};
 use crate::fault::{Fault, FaultKind, FaultTarget, Recipe, Trigger};
 use crate::ids::{CallId, FaultId};
@@ -101,6 +101,8 @@ fn named(system: &System, result: &RunResult) -> Vec<CallId> {
             .any(|word| values(&failure.finding.sentence).any(|it| it == word))
     };
     named.extend(failure.mentioned(system, record).into_iter().filter(has_id));
+    let is_from_check = failure.check.is_some() || failure.host == system.operator;
+    named.extend(failure.calls.iter().filter(|_| is_from_check && failure.id() == CHECK));
     named.retain(|it| system.role(record.calls[*it].from) == Role::Client);
     named
 }

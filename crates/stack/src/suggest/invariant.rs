@@ -53,12 +53,17 @@ fn decimal(number: i128) -> String {
     text.trim_end_matches('0').trim_end_matches('.').into()
 }
 
+/// Turns a phrase into a valid name for a check.
+pub(super) fn check_name(text: &str) -> String {
+    words(text).join("-").chars().filter(char::is_ascii).take(NAME_MAX).collect()
+}
+
 fn label(column: &Column) -> String {
     format!("{}.{}", column.table.name, column.name)
 }
 
 /// Compares a column of the table `a` with one of the table `b`.
-fn equal(a: &Column, b: &Column) -> String {
+pub(super) fn equal(a: &Column, b: &Column) -> String {
     let [a, b] =
         [("a", a, b), ("b", b, a)].map(|(table, own, other)| match (own.kind, other.kind) {
             (ColumnType::Uuid, ColumnType::Text) => {
@@ -106,14 +111,13 @@ impl Invariant {
         self.tables().iter().any(|it| other.tables().contains(it))
     }
 
-    /// A valid name for a check.
     pub(super) fn name(&self) -> String {
         let text = match self {
             Self::Unique(column) => format!("unique {}", label(column)),
             Self::Matched(from, to) => format!("all {} in {}", from.table.name, to.table.name),
             Self::Total(total) => format!("total {}", label(&total.counter)),
         };
-        words(&text).join("-").chars().filter(char::is_ascii).take(NAME_MAX).collect()
+        check_name(&text)
     }
 
     pub(super) fn description(&self) -> String {

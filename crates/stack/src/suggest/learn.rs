@@ -9,13 +9,14 @@ use crate::record::{CallKind, Record};
 use crate::snapshot::{Column, ColumnType, Snapshot, Table, words};
 
 /// The number of new rows that an invariant needs as evidence.
-const ROWS_MIN: usize = 3;
+pub(super) const ROWS_MIN: usize = 3;
 /// Columns are compared pairwise, so only this many of the tables that changed are considered.
 const TABLES_MAX: usize = 24;
 /// The same for the counters and amounts of one table.
 const NUMBERS_MAX: usize = 8;
-const KEY_WORDS: [&str; 8] = ["id", "key", "no", "nr", "number", "ref", "seq", "sequence"];
-const TIME_WORDS: [&str; 8] =
+pub(super) const KEY_WORDS: [&str; 8] =
+    ["id", "key", "no", "nr", "number", "ref", "seq", "sequence"];
+pub(super) const TIME_WORDS: [&str; 8] =
     ["at", "created", "date", "modified", "time", "timestamp", "ts", "updated"];
 const COUNT_WORDS: [&str; 4] = ["count", "counter", "num", "total"];
 
@@ -101,7 +102,7 @@ pub(super) fn learn(
     always.chain(totals.into_iter().map(|it| Invariant::Total(it.into()))).collect()
 }
 
-fn ends_with_any(column: &Column, list: &[&str]) -> bool {
+pub(super) fn ends_with_any(column: &Column, list: &[&str]) -> bool {
     words(&column.name).last().is_some_and(|it| list.contains(&&**it))
 }
 
@@ -115,7 +116,7 @@ fn mentions(column: &Column, table: &Table) -> bool {
 }
 
 /// Small integers coincide all the time, so for them the names have to agree too.
-fn may_refer(reference: &Column, key: &Column) -> bool {
+pub(super) fn may_refer(reference: &Column, key: &Column) -> bool {
     match [reference, key].map(|it| it.kind == ColumnType::Number) {
         [true, true] if key.name.eq_ignore_ascii_case("id") => mentions(reference, &key.table),
         [true, true] => reference.name == key.name && ends_with_any(key, &KEY_WORDS),

@@ -1,5 +1,9 @@
 //! What is learned from small databases, and what is not.
 
+mod links;
+
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::learn::{Writers, learn};

@@ -112,7 +112,8 @@ impl Channel {
         match (from, envelope) {
             (Side::Caller, Envelope::Publish { route }) => {
                 let text = if header.is_persistent { text } else { format!("(transient) {text}") };
-                self.on_publish(request("PUBLISH", &route, &text, CallClass::Write), events);
+                let publish = request("PUBLISH", &route, &text, CallClass::Write);
+                self.on_publish(Request { payload: body.payload(), ..publish }, events);
             }
             (Side::Callee, Envelope::Return { reason, route }) => {
                 events.push(ProtocolEvent::Push(format!("RETURN {route} ({reason}) {text}")));

@@ -43,6 +43,7 @@ impl<'a> Summary<'a> {
         let mut verdict = Verdict { obligations, not_tested: self.not_tested(), ..self.facts() };
         if !has_failed {
             self.require_faults(options, &mut verdict);
+            verdict.not_tested.extend(self.evidence.unused_mail_stubs(self.system));
         }
         self.conclude(&mut verdict, has_failed);
         if self.system.races.is_strict && !options.has_race_trials() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_check::show::visible::plural;
 
 use super::FaultStatus;
-use crate::check::{self, CHECK, CheckResult, Failure};
+use crate::check::{self, CHECK, CheckResult, Failure, Rows};
 use crate::config::{Rule, System};
 use crate::fault::Recipe;
 use crate::ids::{CheckId, HostId};
@@ -24,6 +24,8 @@ pub(crate) struct Checks<'a> {
     /// When each check last started during the faults.
     started: BTreeMap<CheckId, u64>,
     unevaluated: BTreeSet<CheckId>,
+    /// What each `followed-by` check printed before the clients started, by its host.
+    pub(crate) initial_rows: BTreeMap<HostId, String>,
     /// The checks that have passed or failed at the end of the run.
     pub(crate) decided: BTreeSet<CheckId>,
     /// The run's findings so far, apart from the muted ones.
@@ -37,6 +39,7 @@ impl<'a> Checks<'a> {
             recipe,
             started: BTreeMap::new(),
             unevaluated: BTreeSet::new(),
+            initial_rows: BTreeMap::new(),
             decided: BTreeSet::new(),
             failures: Vec::new(),
         }
@@ -125,6 +128,11 @@ impl<'a> Checks<'a> {
                 check::once(world.system, &world.record, function, *may_repeat, &printed, &|id| {
                     self.is_muted(Some(at), id)
                 })
+            }
+            Rule::FollowedBy(expected) => {
+                let before = self.initial_rows.get(&host).map_or("", String::as_str);
+                let rows = Rows { source: &check.source, before, after: &printed };
+                check::followed_by(world.system, &world.record, expected, rows).named(&check.name)
             }
             _ if check.is_query => {
                 // psql prints nothing for rows without columns.

@@ -20,6 +20,18 @@ const WITHIN_REAL: u64 = 90 * SECOND;
 /// The same while shrinking, and in real time without faults. Anything slower counts as late.
 pub(super) const WITHIN_QUICK: u64 = 10 * SECOND;
 
+/// Notes the rows that exist before the clients start, because those need no side effect.
+pub(super) fn read_initial_rows(run: &mut Run<'_>) -> Result<(), Halt> {
+    let checks = run.system.checks.iter().filter(|it| matches!(it.rule, Rule::FollowedBy(_)));
+    for host in checks.filter_map(|it| it.host) {
+        run.world.start(host);
+        run.wait_for_exit(host, run.system.recovery)?;
+        let printed = String::from_utf8_lossy(&run.world.output[host].stdout);
+        run.checks.initial_rows.insert(host, printed.into());
+    }
+    Ok(())
+}
+
 /// If the system `is_down` for a known reason, a check that cannot reach it is skipped.
 pub(super) fn check_all(run: &mut Run<'_>, is_down: bool) -> Result<(), Halt> {
     let mut checks = Vec::from_iter(run.system.checks.iter_enumerated());

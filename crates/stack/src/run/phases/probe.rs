@@ -3,13 +3,22 @@
 use splitbrain_core::DiskLoss;
 
 use super::final_checks::{WITHIN_QUICK, WITHIN_SIMULATED};
-use crate::check::{self, CHECK, Failure};
+use crate::check::{self, CHECK, CheckResult, Failure, Rows};
 use crate::config::{Layout, query_program};
+use crate::fault::Probe;
 use crate::ids::ProgramId;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
+use crate::side_effect::Expectation;
 use crate::snapshot::{Snapshot, columns_query};
 use crate::time::SECOND;
+
+const MINUTE: u64 = 60 * SECOND;
+
+/// Like `final_snapshot`, but first gives a task that runs every minute its turn.
+pub(super) fn late_snapshot(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Halt> {
+    run.advance(MINUTE + WITHIN_QUICK).map(|()| final_snapshot(run, snapshots))
+}
 
 /// Takes the snapshot at the end of a run. Nothing may run afterwards.
 pub(super) fn final_snapshot(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) {
@@ -43,11 +52,44 @@ pub(super) fn expect_no_rows(
     database: ProgramId,
     sql: &str,
 ) -> Result<(), Halt> {
+    retry(run, |run| {
+        let rows = check::rows(&query(run, database, sql, Layout::Rows)?)?;
+        Some(Failure::new(CHECK, rows))
+    })
+}
+
+/// What the query of a [`Probe::FollowedBy`] prints before the clients start.
+pub(super) fn initial_rows(run: &mut Run<'_>) -> String {
+    let Probe::FollowedBy(database, sql, _) = &run.recipe.probe else { return String::new() };
+    query(run, *database, sql, Layout::Values).unwrap_or_default()
+}
+
+pub(super) fn expect_side_effects(
+    run: &mut Run<'_>,
+    database: ProgramId,
+    sql: &str,
+    expected: &Expectation,
+    before: &str,
+) -> Result<(), Halt> {
+    retry(run, |run| {
+        let rows = Rows { source: sql, before, after: &query(run, database, sql, Layout::Values)? };
+        match check::followed_by(run.system, &run.world.record, expected, rows) {
+            CheckResult::Failed(failure) => Some(failure),
+            CheckResult::Passed | CheckResult::Undecided(_) => None,
+        }
+    })
+}
+
+/// Fails the run if a failure persists after waiting for late work.
+fn retry(
+    run: &mut Run<'_>,
+    evaluate: impl Fn(&mut Run<'_>) -> Option<Failure>,
+) -> Result<(), Halt> {
     let count = if run.environment.mode.is_quick { 1 } else { 3 };
-    let mut waits = [WITHIN_QUICK, 60 * SECOND, WITHIN_SIMULATED].into_iter().take(count);
-    while let Some(rows) = query(run, database, sql, Layout::Rows).and_then(|it| check::rows(&it)) {
+    let mut waits = [WITHIN_QUICK, MINUTE, WITHIN_SIMULATED].into_iter().take(count);
+    while let Some(failure) = evaluate(run) {
         let Some(wait) = waits.next() else {
-            return Err(Failure { host: run.system.operator, ..Failure::new(CHECK, rows) }.into());
+            return Err(Failure { host: run.system.operator, ..failure }.into());
         };
         run.advance(wait)?;
     }
