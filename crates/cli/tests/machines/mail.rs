@@ -92,6 +92,7 @@ fn late_cancelled_and_unrequested_emails_are_not_lost() {
     {
         let text = check(&signups(&format!("mail-{mode}"), mode, paths), TEST, 0, &[]);
         assert!(!text.contains("suggestion"), "{mode}: {text}");
+        assert!(!text.contains("got no messages"), "{mode}: {text}");
     }
 }
 

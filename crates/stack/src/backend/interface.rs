@@ -62,6 +62,11 @@ pub(crate) trait Backend {
         None
     }
 
+    /// The port that a connection's caller asked for, if it had a choice.
+    fn dialed_port(&self, _connection: ConnectionId) -> Option<u16> {
+        None
+    }
+
     fn caches_bytecode(&self) -> bool {
         false
     }
@@ -145,6 +150,8 @@ pub(crate) enum Event {
     Webhook(RawRequest),
     /// The rejection that a request list got on this connection is the one that it expects.
     Expected(ConnectionId),
+    /// The response on this connection reports an error, despite its status.
+    Rejected(ConnectionId),
     /// A request list got a status that it does not expect.
     Unexpected {
         host: HostId,

@@ -1,10 +1,11 @@
 """A signup service. Its argument says how a new user gets their side effect."""
 
-import json, os, psycopg2, smtplib, socket, sys, threading, time
+import json, os, psycopg2, smtplib, socket, sys, threading
 from contextlib import closing, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 MODE = sys.argv[1]
+has_work = threading.Event()
 
 def sql(query: str, *values: object) -> list[tuple]:
     with closing(psycopg2.connect(os.environ["DB"])) as db, db, db.cursor() as cursor:
@@ -26,7 +27,8 @@ def enqueue(user: int) -> None:
 def relay() -> None:
     """The users table doubles as the outbox."""
     while True:
-        time.sleep(20)
+        has_work.wait(20)
+        has_work.clear()
         for (email,) in sql("select email from users where status = %s", STATE):
             with suppress(OSError):
                 welcome(email)
@@ -49,6 +51,7 @@ class Handler(BaseHTTPRequestHandler):
             sign_up(email)
         elif self.path == "/confirm":
             sql("update users set status = 'confirmed' where email = %s returning id", email)
+            has_work.set()
         elif sql("select id from users where email = %s and status = 'new'", email):
             welcome(email)
         self.send_response_only(200)
