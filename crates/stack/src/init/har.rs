@@ -14,13 +14,14 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
+use serde_json::Value;
 use splitbrain_runner::text_of;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::project::regex;
 use crate::http::Message;
-use body::Body;
+use body::{Body, whole_number};
 
 const BYTES_MAX: u64 = 128 << 20;
 const TOO_LARGE: &str = "the file is larger than the limit of 128 MiB; clear the network log and export a shorter visit";
@@ -64,7 +65,7 @@ struct Request {
 
 #[derive(Default, Deserialize)]
 struct Response {
-    status: Option<i64>,
+    status: Option<Value>,
     headers: Option<Vec<Pair>>,
     cookies: Option<Vec<Pair>>,
     content: Option<Body>,
@@ -136,7 +137,7 @@ fn entry(exchange: Exchange) -> Result<Option<Entry>> {
 
     let Response { status, headers, cookies, content, redirect_url } =
         exchange.response.unwrap_or_default();
-    let status = status.and_then(|it| it.try_into().ok()).unwrap_or(0);
+    let status = whole_number(status).unwrap_or(0);
     let mut response = Message { status, headers: header_list(headers), ..Message::default() };
     set_default(&mut response, "set-cookie", &cookie_list(cookies));
     set_default(&mut response, "location", redirect_url.as_slice());

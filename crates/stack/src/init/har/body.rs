@@ -1,10 +1,13 @@
 //! Restores the bytes of a body from the forms in which HAR exporters store it.
 
+use std::str::FromStr;
+
 use anyhow::{Context, Result, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
+use serde_json::Value;
 
 use crate::http::Message;
 use crate::init::project::regex;
@@ -19,7 +22,7 @@ pub(super) struct Body {
     text: Option<String>,
     encoding: Option<String>,
     params: Option<Vec<Field>>,
-    size: Option<i64>,
+    size: Option<Value>,
     /// Playwright can store bodies in separate files.
     #[serde(rename = "_file")]
     file: Option<String>,
@@ -48,7 +51,7 @@ impl Body {
         if text.is_empty() && !fields.is_empty() {
             rebuild_form(message, &fields);
         } else if text.is_empty() {
-            if let Some(size @ 1..) = self.size {
+            if let Some(size @ 1..) = whole_number::<u64>(self.size) {
                 set(message, "content-length", size.to_string());
             }
         } else if self.encoding.is_some_and(|it| it.trim().eq_ignore_ascii_case("base64")) {
@@ -61,6 +64,11 @@ impl Body {
         }
         Ok(())
     }
+}
+
+/// Tools that rewrite an export may turn `200` into `200.0` or `"200"`.
+pub(super) fn whole_number<T: FromStr>(value: Option<Value>) -> Option<T> {
+    value?.to_string().trim_matches('"').trim_end_matches(".0").parse().ok()
 }
 
 /// Some versions of Firefox put a form's content headers at the start of its body.

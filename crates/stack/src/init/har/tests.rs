@@ -57,7 +57,7 @@ fn response_bodies_are_decoded_or_marked_as_missing() {
     let content = |content: Value| response(json!({ "status": -1, "content": content }));
     let decoded = content(json!({ "text": "aGVs\nbG8=", "encoding": "base64" })).unwrap();
     assert_eq!((decoded.status, &*decoded.body), (0, &b"hello"[..]));
-    assert_eq!(content(json!({ "size": 230 })).unwrap().header("content-length"), Some("230"));
+    assert_eq!(content(json!({ "size": 230.0 })).unwrap().header("content-length"), Some("230"));
     assert!(content(json!({ "text": "<p>", "encoding": "base64" })).is_err());
     assert!(content(json!({ "_file": "1.html" })).is_err());
 }
