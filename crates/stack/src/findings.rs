@@ -72,9 +72,11 @@ pub(crate) fn accepted_at<'a>(
 
 /// Earlier releases did not decode SMTP, so an older entry names all of its calls `bytes`.
 fn covers(entry: &str, location: &str) -> bool {
+    const SMTP_CALLS: [&str; 11] = [
+        "AUTH", "DATA", "EHLO", "HELO", "MAIL", "NOOP", "QUIT", "RCPT", "RSET", "SEND", "STARTTLS",
+    ];
     let call = entry.strip_suffix("bytes").and_then(|link| location.strip_prefix(link));
-    entry == location
-        || call.is_some_and(|it| ["DATA", "EHLO", "MAIL", "RCPT", "SEND"].contains(&it))
+    entry == location || call.is_some_and(|it| SMTP_CALLS.contains(&it))
 }
 
 /// The further findings of a run's checks that no entry accepts, with their secrets redacted.

@@ -12,6 +12,7 @@ use crate::record::{Call, EntryKind, Record};
 use crate::side_effect::{Expectation, Finder, SideEffect, url_decoded};
 
 const NAMES_MAX: usize = 12;
+const NAME_BYTES_MAX: usize = 100;
 
 /// What a query or command printed before the clients started, and at the end.
 #[derive(Clone, Copy)]
@@ -127,8 +128,10 @@ fn write_of(record: &Record, source: &str, value: &str) -> Option<CallId> {
 
 /// Lists the actual calls or fields, if the check names one that never occurred.
 fn misspelling(server: &str, expected: &Expectation, effects: &[SideEffect]) -> Option<String> {
+    // Long names are omitted, because a secret that has been cut short cannot be redacted.
     let list = |names: BTreeSet<&String>| {
-        Vec::from_iter(names.iter().take(NAMES_MAX).map(|it| shown(it, 60))).join(", ")
+        let short = names.iter().filter(|it| it.len() <= NAME_BYTES_MAX).take(NAMES_MAX);
+        Vec::from_iter(short.map(|it| shown(it, NAME_BYTES_MAX))).join(", ")
     };
     effects.first().filter(|_| expected.texts(effects).next().is_none())?;
     Some(match effects.iter().find(|it| expected.is_call(it)) {

@@ -33,7 +33,7 @@ const HINTS: &[(&[&str], &str)] = &[
     (&["sh: ", " not found"], INSTALL),
 ];
 
-const TLS: &str = "presets don't use TLS. Turn it off, as with ?sslmode=disable in a URL.";
+const TLS: &str = "presets don't use TLS. Turn it off, for example with ?sslmode=disable.";
 const DATABASE: &str = "set `database` on the preset to create that database.";
 const INSTALL: &str = "install the project's dependencies and build it first. To use a virtual environment or node_modules/.bin, add it to `path`.";
 
