@@ -51,13 +51,14 @@ pub fn init(file: &Path) -> Result<u8> {
     let name = file.display();
     ensure!(file.symlink_metadata().is_err(), "{name} already exists; choose another name");
     let directory = file.parent().filter(|it| *it != Path::new("")).unwrap_or(Path::new("."));
-    let draft = Project::open(directory)
+    let mut draft = Project::open(directory)
         .and_then(|project| draft::of(&project))
         .with_context(|| format!("failed to create {name}"))?;
     File::create_new(file)
         .and_then(|mut new| new.write_all(draft.as_ref().map_or(STARTER, |it| &it.text).as_bytes()))
         .with_context(|| format!("failed to create {name}"))?;
-    if let Some((client, requests)) = draft.as_ref().and_then(|it| it.client.as_ref()) {
+    if let Some((client, requests)) = draft.as_mut().and_then(|it| it.client.as_mut()) {
+        requests.keep_saved_credentials(directory, client);
         requests.save_files(directory, client)?;
     }
     write_out(&match draft {

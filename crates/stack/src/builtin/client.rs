@@ -156,7 +156,10 @@ impl<'a> Client<'a> {
             (false, true) => Step::Info,
             (false, false) => Step::Fail,
         });
-        let has_captured = self.capture(Some(&response).filter(|_| is_success));
+        // An app may hand out its CSRF token with the 401 that precedes the login.
+        let has_values =
+            is_success || request.expected == [response.status] && response.status >= 400;
+        let has_captured = self.capture(Some(&response).filter(|_| has_values));
         if request.is_once && has_captured && !is_transient {
             self.done.insert(self.position);
         }

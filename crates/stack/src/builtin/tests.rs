@@ -65,6 +65,12 @@ fn a_login_is_repeated_until_it_works_and_again_after_a_401() {
 }
 
 #[test]
+fn a_value_is_captured_from_an_expected_error() {
+    let requests = "{ get = '{app}/me', expect = 401, capture.t = 'header.Content-Length' }, { get = '{app}/{t}' }";
+    assert!(run(requests, &[401; 1_000]).calls.iter().any(|it| it.text == "GET /0"));
+}
+
+#[test]
 fn a_stub_applies_each_idempotency_key_once() {
     let system = parse(PAYMENTS).unwrap();
     let (host, stub) = system.stubs().next().unwrap();

@@ -26,7 +26,7 @@ pub(crate) fn read_multipart(message: &Message) -> Option<Vec<Part>> {
 pub(super) fn write(parts: &[Part]) -> (String, Vec<u8>) {
     let mut boundary = String::from("splitbrain");
     while parts.iter().any(|it| memmem::find(&it.bytes, boundary.as_bytes()).is_some()) {
-        boundary += "-boundary";
+        boundary = boundary.repeat(2);
     }
     let quoted = |text: &str| text.replace('"', "%22").replace(char::is_control, " ");
     let mut body = Vec::new();

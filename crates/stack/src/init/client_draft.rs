@@ -60,6 +60,13 @@ impl ClientDraft {
         document.0
     }
 
+    /// Replaces made-up credentials with those that are already in the client's env file.
+    pub(super) fn keep_saved_credentials(&mut self, directory: &Path, client: &str) {
+        let mut saved = saved_credentials(directory, client);
+        saved.retain(|name, _| self.credentials.contains_key(name));
+        self.credentials.extend(saved);
+    }
+
     /// Adds the credentials to the client's env file, and makes Git ignore that.
     pub(super) fn save_files(&self, directory: &Path, client: &str) -> Result<()> {
         for (name, bytes) in &self.uploads {
@@ -117,7 +124,7 @@ impl ClientDraft {
     }
 }
 
-pub(super) fn saved_credentials(directory: &Path, client: &str) -> Variables {
+fn saved_credentials(directory: &Path, client: &str) -> Variables {
     let text = crate::config::read_limited(&directory.join(env_file(client))).unwrap_or_default();
     dotenv::parse(&text, &Variables::new()).unwrap_or_default()
 }

@@ -14,6 +14,7 @@ use crate::dotenv::{Variables, interpolate};
 const INSTRUCTIONS_MAX: usize = 1_000;
 /// Longer values are left unexpanded, so that repeated `ENV` lines cannot grow exponentially.
 const VALUE_MAX: usize = 4_096;
+const DIRECTORIES_MAX: usize = 100;
 const VARIABLE_BYTES_MAX: usize = 64 << 10;
 
 #[derive(Clone, Default)]
@@ -28,6 +29,8 @@ pub(super) struct Image {
     pub(super) paths: BTreeMap<String, String>,
     /// The commands in `RUN` that generate files from the project's code.
     pub(super) build_steps: BTreeSet<String>,
+    /// The directories that `mkdir` creates, each with a trailing slash.
+    directories: BTreeSet<String>,
     args: Variables,
 }
 
@@ -124,6 +127,13 @@ impl Image {
                     r"\b(manage\.py \w+|(npm|yarn|pnpm|bun) (run )?build[\w:-]*|\w+ assets:precompile|prisma generate)"
                 );
                 let line = command(&it.arguments).unwrap_or_default();
+                let paths = regex!(r"\bmkdir [^&;|']+").find_iter(&line);
+                for path in paths.flat_map(|it| it.as_str().split_whitespace().skip(1)) {
+                    if self.directories.len() < DIRECTORIES_MAX {
+                        let path = join(&self.workdir, &self.expand(path.trim_matches('"')));
+                        self.directories.insert(path + "/");
+                    }
+                }
                 self.build_steps
                     .extend(step.find_iter(&line).map(|it| format!("`{}`", it.as_str())));
             }
@@ -142,8 +152,13 @@ impl Image {
             let Source::Path(source) = source else { continue };
             let Some(from) = locate(&self.expand(&source.value)) else { continue };
             let mut inside = join(&self.workdir, &self.expand(to));
+            let prefix = format!("{inside}/");
+            let was_created = self.directories.iter().any(|it| it.starts_with(&prefix));
             if project.has(&from)
-                && (to.ends_with(['/', '.']) || to.ends_with(".d") || inside == self.workdir)
+                && (was_created
+                    || to.ends_with(['/', '.'])
+                    || to.ends_with(".d")
+                    || inside == self.workdir)
             {
                 inside = join(&inside, file_name(&from));
             }

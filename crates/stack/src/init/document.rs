@@ -67,9 +67,9 @@ impl Names {
                 .map(String::from)
         };
         let is_free = |name: &String| {
-            self.0.iter().all(|it| {
-                it != name && stem(it).as_ref() != Some(name) && stem(name).as_ref() != Some(it)
-            })
+            !self.0.contains(name)
+                && !stem(name).is_some_and(|it| self.0.contains(&it))
+                && self.0.iter().all(|it| stem(it).as_ref() != Some(name))
         };
         let numbered = (2..).map(|number| format!("{base}_{number}"));
         let name =

@@ -190,6 +190,8 @@ impl<'a> Writer<'a> {
             }
         }
         self.shared_todos.extend(omissions::missing_worker(&self.inventory.apps));
+        self.shared_todos
+            .extend(omissions::other_compose_files(self.project, &self.inventory.files));
         self.shared_todos.iter().for_each(|it| self.document.todo(it));
         self.document.set_list("path", &self.shared.path);
         self.document.set_list("env-file", &self.shared.env_files);

@@ -80,7 +80,12 @@ pub(super) fn sql_files(project: &Project) -> Vec<&str> {
         regex!(r"\d+").find(file_name(path)).and_then(|it| it.as_str().parse::<u64>().ok())
     };
     migrations.sort_by_key(|it| (parent(it), number(it)));
-    if migrations.is_empty() {
+    // Migrations that start in the middle only upgrade older installations.
+    let starts_late = migrations.first().is_some_and(|it| matches!(number(it), Some(2..10)));
+    let schema = all.iter().filter(|it| file_name(it) == "schema.sql").min_by_key(|it| depth(it));
+    if let Some(schema) = schema.filter(|_| starts_late) {
+        return vec![*schema];
+    } else if migrations.is_empty() {
         let schemas =
             all.into_iter().filter(|it| project.text(it).to_lowercase().contains("create table"));
         migrations.extend(schemas.min_by_key(|it| depth(it)));

@@ -61,6 +61,15 @@ pub(super) fn of_app(
     if regex!(r"\b(concurrently|foreman|honcho|overmind|turbo)\b").is_match(&app.startup.server) {
         todos.push("this command starts several programs. Give each its own machine, so that they can fail separately.".into());
     }
+    if app.startup.server.trim_start_matches('"').starts_with('$') {
+        todos.push(
+            "a variable chooses the program. Check that it exists outside the container.".into(),
+        );
+    }
+    let has_php = project.has(&join(&app.directory, "composer.json"));
+    if app.startup.server.contains("php-fpm") || has_php && app.port() == Some(9000) {
+        todos.push("clients need HTTP, but PHP-FPM serves FastCGI. For the web server, run 'php -S 0.0.0.0:{port}' with PHP_CLI_SERVER_WORKERS=4. For a worker, remove `port`.".into());
+    }
     todos.extend(of_files(project, app));
     todos.extend(of_variables(inventory, app, environment));
     todos
@@ -150,6 +159,17 @@ fn of_variables(inventory: &Inventory, app: &App, environment: &Environment) -> 
         app.variables.get(name).is_some_and(|it| it.origin == Origin::Unset && it.text == value)
     });
     todos
+}
+
+/// Names the alternatives if the project has no default Compose file.
+pub(super) fn other_compose_files(project: &Project, used: &[String]) -> Option<String> {
+    let is_variant = |path: &str| regex!(r"^(docker-)?compose.+\.ya?ml$").is_match(file_name(path));
+    let directory = parent(used.first().filter(|it| is_variant(it))?);
+    let files = project.under(directory).filter(|it| parent(it) == directory && is_variant(it));
+    listed(
+        "to use another Compose file, set COMPOSE_FILE in .env and draft this file again",
+        files.filter(|file| used.iter().all(|it| it != file)),
+    )
 }
 
 /// Points out a job queue whose worker is not declared anywhere.

@@ -473,3 +473,20 @@ fn the_client_comes_from_openapi_and_never_from_source_code() {
         "TODO: openapi.yml was not used\nget = \"{web}/\"",
     );
 }
+
+#[test]
+fn a_php_image_gets_its_schema_and_a_todo_for_each_gap() {
+    let dockerfile = "FROM alpine\nENV ROOT=/opt/app\nRUN mkdir -p ${ROOT}/sql\nADD index.php ${ROOT}\nEXPOSE 9000\nCMD ${ROOT}/start.sh";
+    check(
+        &[
+            ("compose.pg.yml", "services: { web: { build: . }, db: { image: postgres } }"),
+            ("compose.sqlite.yml", ""),
+            ("Dockerfile", dockerfile),
+            ("composer.json", "{}"),
+            ("index.php", ""),
+            ("sql/schema.sql", "create table a ();"),
+            ("sql/migrations/3.sql", "alter table a add b int;"),
+        ],
+        "ROOT = \"/opt/app\"\na variable chooses\nFastCGI\nsql/schema.sql\n!3.sql\ncompose.sqlite.yml",
+    );
+}

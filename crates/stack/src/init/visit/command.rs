@@ -20,7 +20,7 @@ use crate::backend::RawRequest;
 use crate::command::halted;
 use crate::config::{self, Builtin, Cookies, Program, Request, Role, System};
 use crate::ids::HostId;
-use crate::init::client_draft::{ClientDraft, saved_credentials, upload_path};
+use crate::init::client_draft::{ClientDraft, upload_path};
 use crate::init::project::regex;
 use crate::init::{har, openapi};
 use crate::run::Halt;
@@ -90,8 +90,7 @@ pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool
         _ => {}
     }
     let (translation, replay) = if let Some(mut draft) = description {
-        let saved = saved_credentials(&system.directory, client);
-        draft.credentials.iter_mut().for_each(|it| *it.1 = saved.get(it.0).unwrap_or(it.1).clone());
+        draft.keep_saved_credentials(&system.directory, client);
         let replay = bench.replay(&draft, &visit);
         (Translation { draft, ..Translation::default() }, replay)
     } else {
@@ -297,6 +296,9 @@ impl<'a> Bench<'a> {
             }
         }
         text += &draft.to_toml(client);
+        if config::read_limited(&system.file)?.contains("\r\n") {
+            text = text.replace('\n', "\r\n");
+        }
         ensure!(
             text.len() <= 1 << 20,
             "the list would make the file larger than its limit of 1 MiB; record a shorter visit"

@@ -7,7 +7,9 @@ use toml::de::{DeTable, DeValue};
 /// Removes a client, whether it is written inline or as tables.
 pub(super) fn without_client(text: &str, client: &str) -> String {
     let Ok(file) = DeTable::parse(text) else { return text.into() };
-    let found = file.get_ref().get("clients").and_then(|it| it.get_ref().get(client));
+    // In `clients = { ... }`, other clients share its line. Adding one to that table is an error.
+    let clients = file.get_ref().get("clients").filter(|it| !text[it.span()].starts_with('{'));
+    let found = clients.and_then(|it| it.get_ref().get(client));
     let (mut spans, mut kept) = (Vec::new(), String::new());
     found.into_iter().for_each(|it| collect_spans(it, &mut spans));
     spans.sort_by_key(|it| std::cmp::Reverse(it.start));

@@ -43,7 +43,7 @@ impl Exchange {
         let Self { request, response, .. } = self;
         let media = regex!(r"(?i)^(image|font|audio|video)/|css|script|wasm|manifest");
         let path = regex!(
-            r"(?i)\.(css|m?js|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|[ot]tf|webmanifest)$|^/(\.well-known|static|assets|_next/static)/|/manifest\.json$"
+            r"(?i)\.(css|m?js|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|[ot]tf|webmanifest)$|^/(\.well-known|static|_next/static)/|^/assets/.*\.|/manifest\.json$"
         );
         request.method == "GET"
             && (media.is_match(response.header("content-type").unwrap_or(""))

@@ -12,6 +12,7 @@ use crate::builtin::generated_id;
 use crate::config::{Cookies, Request, RequestList, System};
 use crate::http::{Message, expand, split_origin};
 use crate::ids::HostId;
+use crate::init::project::regex;
 use crate::logs::LogFiles;
 use crate::races::tables::is_bookkeeping;
 use crate::run::{Halt, LiveSystem, Reply};
@@ -128,6 +129,11 @@ pub(super) fn compare(
     if let Some(error) = request.hidden_error(response) {
         return Some(("no GraphQL errors".into(), shown(&error, 200)));
     }
+    let has_new_error =
+        is_failure(response) && !recorded.is_some_and(|it| is_failure(&it.response));
+    if has_new_error && response.status < 400 {
+        return Some(("no error".into(), format!("{} with an error", outcome(response))));
+    }
     let Some(recorded) = recorded else {
         let is_success =
             (200..300).contains(&response.status) || request.expected.contains(&response.status);
@@ -139,8 +145,6 @@ pub(super) fn compare(
         old.len() == new.len() && old.iter().zip(new).all(|(a, b)| *a == b || may_be_id(b));
     if recorded.response.status != response.status || !is_same_page {
         return Some((outcome(&recorded.response), outcome(response)));
-    } else if is_failure(response) && !is_failure(&recorded.response) {
-        return Some((outcome(response), format!("{} with an error in its body", response.status)));
     }
     let (old, new) = (data_tables(&recorded.tables), data_tables(&reply.tables));
     // Some rows, such as a new tag, are only created by the first visitor.
@@ -174,6 +178,10 @@ fn is_failure(response: &Message) -> bool {
     let data = response.data();
     data["ok"] == false
         || data["success"] == false
+        || data["status"] == "error"
+        || data["errors"].get(0).is_some()
+        || data["errors"].as_object().is_some_and(|it| !it.is_empty())
+        || response.location().is_some_and(|it| regex!(r"[?&]error\b").is_match(it))
         || data["error"].is_object()
         || data["error"].as_str().is_some_and(|it| !it.is_empty())
 }

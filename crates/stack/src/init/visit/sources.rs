@@ -82,14 +82,15 @@ impl<'a> Sources<'a> {
         self.in_form(wanted).or_else(|| self.as_id(wanted)).or_else(|| self.in_text(wanted))
     }
 
-    /// Chromium exports no HTML for the pages that the user has left. This assumes that a token
-    /// was in the last of them, and the replay shows whether that is true.
-    pub(super) fn in_missing_page(&self, request: usize, expression: &str) -> Option<Source> {
-        let response =
-            self.exchanges[..request].iter().rposition(|Exchange { response, .. }| {
-                let is_page = response.header("content-type").is_some_and(|it| it.contains("html"));
-                is_page && response.status == 200 && response.body.is_empty()
-            })?;
+    /// Chromium exports no HTML for the pages that the user has left, and a rejected form is left
+    /// out along with its new token. This takes the last page that may have such a token instead,
+    /// and the replay shows whether that works.
+    pub(super) fn in_last_page(&self, request: usize, expression: &str) -> Option<Source> {
+        let response = self.responses[..request].iter().rposition(|page| {
+            let is_html = page.message.header("content-type").is_some_and(|it| it.contains("html"));
+            is_html && page.message.status == 200 && page.text.is_empty()
+                || page.get(expression).is_some_and(|it| is_random(&bare(&it)))
+        })?;
         Some(Source { response, expression: escape(expression), is_number: false })
     }
 

@@ -49,7 +49,9 @@ pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file:
 pub(super) fn success(replay: &Replay, visit: &Visit, file: &str) -> String {
     let result = match &visit.exchanges[..] {
         [] => "every request succeeded",
-        all if all.iter().all(|it| it.tables.is_empty()) => "got the recorded statuses",
+        all if all.iter().all(|it| !it.is_write() || data_tables(&it.tables).is_empty()) => {
+            "got the recorded statuses"
+        }
         _ => "matched the recorded statuses and writes",
     };
     let tables = Some(names(&replay.tables)).filter(|it| !it.is_empty());

@@ -61,6 +61,7 @@ fn a_csrf_token_is_found_wherever_frameworks_put_it() {
         ("<script>a = { csrf: 'k3J9xQ2mPz81LwVb+' }</script>", "text csrf: '{}'"),
         ("set-cookie: XSRF=k3J9xQ2mPz81LwVb%2B; Path=/|", "cookie.XSRF as decoded"),
         ("content-type: text/html|", "input _csrf"),
+        ("<input type=hidden name=_csrf value=before1TheFormWasRejected>", "input _csrf"),
         (
             "<form action=/a><input type=hidden name=_csrf value=x></form><form action=/pay><input type=hidden name=_csrf value=k3J9xQ2mPz81LwVb+>",
             "input _csrf in /pay",
@@ -129,10 +130,36 @@ fn credentials_never_reach_the_list() {
         r#"POST /graphql|{"query":"mutation { login(password: \"hunter2\") { id } }"}"#,
         "POST /soap|<a><Password>hunter2</Password></a>",
         "GET /a?api_key=hunter2",
+        "GET /a?input=%7B%22token%22:%22hunter2%22%7D",
+        "POST /signup|password=hunter2&retype=hunter2",
+        "POST /signup|pass1=hunter2&pass2=hunter2",
+        r#"POST /signup|{"confirm":"hunter@12345","password":"hunter@12345"}"#,
         "GET /a|authorization: Basic hunter2|cookie: old=hunter2|x-api-key: hunter3|",
         "POST /a|referer: http://shop.test/reset?token=hunter2|a=1",
     ] {
         check(&[&format!("{request} => 200")], &["{env.", "!hunter", "!shop.test"]);
+    }
+}
+
+#[test]
+fn fragments_and_pages_about_assets_are_kept() {
+    check(
+        &["GET /assets/new => 200", "POST /assets|next=/%23/home&text=/close+%2312 => 200"],
+        &["/assets/new", "\"/#/home\"", "\"/close #12\""],
+    );
+}
+
+#[test]
+fn a_replay_notices_a_rejection_with_the_same_status() {
+    for (recorded, response) in [
+        (Some("302|location: /step2|"), "302|location: /step1|"),
+        (Some("302|location: /|"), "302|location: /?error=taken|"),
+        (Some(r#"200|{"errors":{}}"#), r#"200|{"errors":{"email":"taken"}}"#),
+        (None, r#"200|{"success":false}"#),
+    ] {
+        let recorded = recorded.map(|it| exchange(&format!("POST / => {it}")));
+        let reply = Reply { response: message(response), tables: BTreeSet::new(), error: None };
+        assert!(compare(&Request::default(), recorded.as_ref(), &reply, 2).is_some(), "{response}");
     }
 }
 
@@ -194,6 +221,8 @@ fn edits_keep_the_rest_of_the_file() {
     let text = format!("[clients.v]\n# TODO\nrequests = [\n  {{ get = '/' }},\n]\n{rest}");
     assert_eq!(edit::without_client(&text, "v"), rest);
     assert_eq!(edit::without_client("[clients]\nv = 'a'\nw = 'b'", "v"), "[clients]\nw = 'b'\n");
+    let inline = "clients = { v = 'a', w = 'b' }\n";
+    assert_eq!(edit::without_client(inline, "v"), inline);
     let text = edit::with_time(&edit::with_time(rest, 3).unwrap(), 4).unwrap();
     assert!(
         text.contains("# too\ntime = \"4s\" #") && text.ends_with("\nsettle = '1s'\n"),

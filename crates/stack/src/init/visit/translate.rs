@@ -60,6 +60,8 @@ struct Translator<'a> {
     captures: BTreeMap<(usize, String), String>,
     /// The path segments that the user knew before any response had them.
     fixed: BTreeSet<String>,
+    /// The passwords in the current request, which may repeat them under any name.
+    passwords: BTreeSet<String>,
     is_write: bool,
     is_login: bool,
 }
@@ -82,6 +84,7 @@ pub(super) fn translate<'a>(
         known,
         captures,
         fixed,
+        passwords: BTreeSet::new(),
         is_write,
         is_login,
     };
@@ -107,14 +110,18 @@ impl Translator<'_> {
         for (part, name) in parts.iter().zip(part_names(&parts)) {
             let position = if part.is_parameter { Position::Head } else { Position::Path };
             template += &escape(part.prefix);
-            let found = self.template(&name, &part.value(), position);
+            let value = part.value();
+            let found = self.template(&name, &value, position).or_else(|| {
+                let json = value.starts_with(['{', '[']).then(|| self.embedded(&value));
+                json.filter(|it| *it != escape(&value))
+            });
             // A placeholder's value is escaped when it is sent, but the text around it is not.
             let escapes = [("%", "%25"), ("&", "%26"), ("+", "%2B"), ("?", "%3F"), ("/", "%2F")];
             let found =
                 found.map(|text| escapes.iter().fold(text, |text, it| text.replace(it.0, it.1)));
             template += &found.unwrap_or_else(|| escape(part.encoded));
         }
-        template
+        template + &self.embedded(url.find('#').map_or("", |at| &url[at..]))
     }
 
     /// Returns `None` for a value that can stay as it is.
@@ -126,9 +133,10 @@ impl Translator<'_> {
         let wanted = Wanted { request: self.current(), name, value, labels: &self.labels };
         let is_offered = self.sources.is_offered(&wanted);
         let source = self.sources.find(&wanted);
-        if is_named && values::is_password(name) && !(source.is_some() && values::is_random(value))
-        {
-            return Some(self.credential(name, value, position));
+        let is_password = values::is_password(name)
+            || self.passwords.contains(value) && !values::is_usually_unique(name, "");
+        if is_named && is_password && !(source.is_some() && values::is_random(value)) {
+            return Some(self.credential("password", value, position));
         }
         let is_url = value.starts_with('/') && !values::is_random(value)
             || self.exchanges.iter().any(|it| it.origin == split_origin(value).0);
@@ -150,7 +158,7 @@ impl Translator<'_> {
                 _ if name == "x-csrf-token" => "meta csrf-token".into(),
                 _ => return None,
             };
-            self.sources.in_missing_page(wanted.request, &expression)
+            self.sources.in_last_page(wanted.request, &expression)
         });
         if let Some(source) = source.filter(|_| !was_typed && !self.fixed.contains(&segment)) {
             return Some(self.capture(source, name, value, position));

@@ -29,7 +29,7 @@ pub(super) fn is_uuid(value: &str) -> bool {
 /// Whether part of a URL may be an ID, unlike `orders`, `v2` or `oauth2`.
 pub(super) fn may_be_id(value: &str) -> bool {
     (has_digit(value) || is_distinctive(value))
-        && !regex!(r"^(v\d|oauth2|i18n|2fa)$").is_match(value)
+        && !regex!(r"^(v\d|oauth2|i18n|2fa|step[-_]?\d)$").is_match(value)
 }
 
 pub(super) fn is_id_name(name: &str) -> bool {
@@ -69,7 +69,7 @@ pub(super) fn noun(name: &str) -> String {
 pub(super) fn is_password(name: &str) -> bool {
     let name = words(name).join("_");
     field_secrecy(&name) == Secrecy::All
-        || regex!(r"(^|_)(pw|pin|otp|totp|cvc|cvv|card_number|password_(again|repeat|first|second|new|old|current))$").is_match(&name)
+        || regex!(r"(^|_)(pw\d?|pass\d|pin|otp|totp|cvc|cvv|card_number|password_(again|repeat|first|second|new|old|current))$").is_match(&name)
 }
 
 pub(super) fn is_token_name(name: &str) -> bool {

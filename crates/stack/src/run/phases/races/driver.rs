@@ -164,9 +164,10 @@ impl<'r, 'a> Driver<'r, 'a> {
         let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
         let ids = BTreeMap::from_iter(uses.map(|it| (it.clone(), self.value(user, request, &it))));
         let lookup = |name: &str| ids.get(name).cloned().flatten().unwrap_or_default();
+        let has_values = reply.is_success() || request.expected == [reply.status];
         for (name, value) in request.capture(&response, &lookup) {
             user.values.remove(name);
-            user.values.extend(value.filter(|_| reply.is_success()).map(|it| (name.clone(), it)));
+            user.values.extend(value.filter(|_| has_values).map(|it| (name.clone(), it)));
         }
         Ok((reply, response))
     }
