@@ -146,7 +146,12 @@ pub(super) fn compare(
     if recorded.response.status != response.status || !is_same_page {
         return Some((outcome(&recorded.response), outcome(response)));
     }
-    let (old, new) = (data_tables(&recorded.tables), data_tables(&reply.tables));
+    let (mut old, new) = (data_tables(&recorded.tables), data_tables(&reply.tables));
+    // A table such as `shop_sessions` may hold logins, so it only counts if there is no other.
+    let is_data = |it: &&String| !regex!("(?i)sessions?$").is_match(it);
+    if old.iter().any(is_data) {
+        old.retain(is_data);
+    }
     // Some rows, such as a new tag, are only created by the first visitor.
     let is_same =
         if pass == 1 { old.is_subset(&new) } else { old.is_empty() || !old.is_disjoint(&new) };

@@ -107,7 +107,13 @@ impl<'a> Sources<'a> {
 
     fn earlier(&self, wanted: &Wanted<'_>) -> impl DoubleEndedIterator<Item = &Occurrence> {
         let all = self.occurrences.get(wanted.value).map_or(&[][..], Vec::as_slice);
-        all[..all.partition_point(|it| it.response < wanted.request)].iter()
+        // The 1 of a checkbox such as `another_task` is not the ID of a task.
+        let is_flag = move |it: &Occurrence| {
+            let is_unrelated = wanted.value == "1" && it.name != wanted.name;
+            is_unrelated && self.kind(it) == Some(ElementKind::Choice) && !is_id_name(&it.name)
+        };
+        let end = all.partition_point(|it| it.response < wanted.request);
+        all[..end].iter().filter(move |it| !is_flag(it))
     }
 
     fn kind(&self, occurrence: &Occurrence) -> Option<ElementKind> {

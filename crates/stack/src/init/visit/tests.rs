@@ -123,6 +123,18 @@ fn a_new_item_is_found_in_a_list_by_its_title() {
 }
 
 #[test]
+fn a_checkbox_is_not_the_source_of_an_id() {
+    check(
+        &[
+            "POST /projects|name=Home => 200|<h1>Home</h1><input type=checkbox name=another_task value=1>",
+            "POST /tasks|title=Milk => 200|<a href='/?task_id=1'>Milk</a>",
+            "GET /?task_id=1 => 200",
+        ],
+        &["link /?task_id={} before Milk{number}", "!another_task"],
+    );
+}
+
+#[test]
 fn credentials_never_reach_the_list() {
     for request in [
         "POST /login|user%5Bemail%5D=hunter%40a.test&user%5Bpassword%5D=hunter2",
@@ -200,12 +212,12 @@ fn only_the_apps_own_origin_is_taken_from_a_har_file() {
 fn a_replay_must_match_the_status_redirect_and_tables() {
     let tables = |names: &str| names.split_whitespace().map(String::from).collect();
     let recorded = exchange("POST /pay => 302|location: /orders/1|");
-    let recorded = Exchange { tables: tables("orders tags sessions"), ..recorded };
+    let recorded = Exchange { tables: tables("orders tags sessions shop_sessions"), ..recorded };
     for (response, written, pass, differs) in [
         ("302|location: /orders/2|", "orders tags", 1, false),
         ("302|location: /orders/2|", "orders", 1, true),
         ("302|location: /orders/2|", "orders", 2, false),
-        ("302|location: /orders/2|", "sessions", 2, true),
+        ("302|location: /orders/2|", "sessions shop_sessions", 2, true),
         ("302|location: /orders/new|", "orders tags", 1, true),
         ("200", "orders tags", 1, true),
     ] {
