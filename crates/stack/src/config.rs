@@ -11,6 +11,7 @@ mod content;
 mod context;
 mod deploy;
 mod fields;
+mod followed_by;
 mod installed;
 mod login;
 mod model;
@@ -29,7 +30,10 @@ mod template;
 mod tests;
 mod topology;
 
-pub(crate) use builtin::{Builtin, Cookies, GENERATED_IDS, Received, Request, RequestList, Stub};
+pub(crate) use builtin::{
+    Builtin, Cookies, GENERATED_IDS, Received, Request, RequestList, Selector, Stub,
+};
+pub(crate) use clients::METHODS;
 pub(crate) use context::read_limited;
 pub(crate) use installed::Installed;
 pub(crate) use login::Login;
@@ -39,9 +43,7 @@ pub(crate) use model::{
 pub(crate) use presets::Dialect;
 pub(crate) use queries::{Layout, query_program, session_command};
 pub use read::config_error;
-#[cfg(test)]
-pub(crate) use read::parse;
-pub(crate) use read::read;
+pub(crate) use read::{load, parse, read};
 pub(crate) use template::{Field, Own, Placeholder, Template};
 pub(crate) use topology::{Regions, Replica};
 

@@ -65,7 +65,9 @@ pub use builtin::smtp_replies;
 pub use command::test;
 pub use config::config_error;
 pub use fault::{Fault, FaultKind};
-pub use init::{ClientOptions, ClientSource, init_client, client_from_openapi, draft_from, targets_in_har, init};
+pub use init::{
+    ClientOptions, ClientSource, client_from_openapi, draft_from, init, init_client, targets_in_har,
+};
 pub use options::{Budget, Options, Races};
 pub use protocol::decode_any;
 pub use replay_command::{replay, replay_report};

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::http::{Content, Lookup, Message, Route, expand_url};
+use serde_json::Value;
+
+use crate::http::{
+    Captures, Content, Lookup, Message, OPERATION_HEADER, Route, expand, expand_url, graphql_error,
+};
 use crate::ids::HostId;
 
 /// The placeholders that generate a new ID for each pass through a request list, or each response.
@@ -15,11 +19,13 @@ pub(crate) enum Builtin {
     Received(Received),
 }
 
-#[derive(Debug)]
+#[derive(Default, Debug)]
 pub(crate) struct RequestList {
     pub(crate) requests: Vec<Request>,
     /// The ordinary placeholders in the requests. The program's command expands to their values.
     pub(crate) arguments: Vec<String>,
+    /// Whether each pass starts without cookies.
+    pub(crate) starts_new_sessions: bool,
 }
 
 #[derive(Clone, Default, Debug)]
@@ -40,6 +46,10 @@ pub(crate) struct Request {
     pub(crate) backoff: u64,
     /// The statuses that it may get. If there are none, any status is allowed.
     pub(crate) expected: Vec<u16>,
+    /// The cookies to send besides those that it has received.
+    pub(crate) cookies: Vec<(String, String)>,
+    /// The name of its GraphQL operation.
+    pub(crate) graphql: Option<String>,
 }
 
 /// A user's cookies, by machine and name.
@@ -48,6 +58,11 @@ pub(crate) type Cookies = BTreeMap<(String, String), String>;
 impl Request {
     pub(crate) fn render(&self, port: &str, cookies: &Cookies, lookup: Lookup<'_>) -> Vec<u8> {
         let Self { method, machine, path, content, .. } = self;
+        let mut cookies = cookies.clone();
+        for (name, value) in &self.cookies {
+            let clean = |text: &str| text.replace(|it: char| it.is_control() || it == ';', " ");
+            cookies.insert((machine.clone(), clean(name)), clean(&expand(value, lookup)));
+        }
         let cookies = cookies.iter().filter(|(key, value)| key.0 == *machine && !value.is_empty());
         let cookies = Vec::from_iter(cookies.map(|((_, name), value)| format!("{name}={value}")));
         let defaults = [
@@ -57,9 +72,29 @@ impl Request {
             ("Accept", "*/*"),
             ("Connection", "close"),
             ("Cookie", &cookies.join("; ")),
+            (OPERATION_HEADER, self.graphql.as_deref().unwrap_or("")),
         ];
         let (headers, body) = content.render(&defaults, lookup);
-        format!("{method} {} HTTP/1.1\r\n{headers}\r\n{body}", expand_url(path, lookup)).into()
+        let head = format!("{method} {} HTTP/1.1\r\n{headers}\r\n", expand_url(path, lookup));
+        [head.into_bytes(), body].concat()
+    }
+
+    /// Each placeholder that it defines, with its value in this response.
+    pub(crate) fn capture(
+        &self,
+        response: &Message,
+        lookup: Lookup<'_>,
+    ) -> Vec<(&String, Option<Value>)> {
+        let response = Captures::of(response);
+        self.captures.iter().map(|(name, it)| (name, response.get(&expand(it, lookup)))).collect()
+    }
+
+    /// The GraphQL error in a response that has a successful status.
+    pub(crate) fn hidden_error(&self, response: &Message) -> Option<String> {
+        self.graphql
+            .as_ref()
+            .filter(|_| response.status < 300)
+            .and_then(|_| graphql_error(response))
     }
 
     pub(crate) fn keep_cookies(&self, response: &Message, cookies: &mut Cookies) {
@@ -73,8 +108,11 @@ impl Request {
     }
 }
 
-#[derive(Debug)]
+#[derive(Default, Debug)]
 pub(crate) struct Stub {
+    /// Whether it serves SMTP instead of HTTP.
+    pub(crate) is_mail: bool,
+    pub(crate) offers_starttls: bool,
     pub(crate) hostnames: Vec<String>,
     /// The request field that holds the idempotency key.
     pub(crate) idempotency_key: Option<String>,
@@ -99,6 +137,13 @@ impl Stub {
 #[derive(Debug)]
 pub(crate) struct Received {
     pub(crate) stub: HostId,
-    pub(crate) route: Route,
+    pub(crate) selector: Selector,
     pub(crate) field: String,
+}
+
+#[derive(Debug)]
+pub(crate) enum Selector {
+    Route(Route),
+    /// The emails whose subject contains this text.
+    Subject(String),
 }

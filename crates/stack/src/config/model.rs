@@ -1,5 +1,7 @@
 //! A parsed `system.toml`.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 use splitbrain_check::Value;
@@ -17,8 +19,9 @@ use super::topology::{Regions, Replication};
 use crate::fault::{FaultKind, FindingKind};
 use crate::http::Route;
 use crate::ids::{CheckId, HostId, ProgramId};
-use crate::protocol::Protocol;
+use crate::protocol::{Protocol, SMTP};
 use crate::secrets::Secrets;
+use crate::side_effect::Expectation;
 
 /// All times are in nanoseconds.
 #[derive(Default, Debug)]
@@ -214,6 +217,8 @@ pub(crate) enum Rule {
         may_repeat: bool,
     },
     Model(Model),
+    /// Each new value that the command or query prints has this side effect.
+    FollowedBy(Expectation),
 }
 
 #[derive(Debug)]
@@ -347,6 +352,15 @@ impl Program {
         requests.iter().filter_map(|it| it.operation.as_ref())
     }
 
+    /// The fixed placeholders of its request list, given its expanded command.
+    pub(crate) fn list_values(&self, command: &[OsString]) -> BTreeMap<String, serde_json::Value> {
+        let Some(Builtin::Client(list)) = &self.builtin else { return BTreeMap::new() };
+        let variables = self.context.variables.iter();
+        let variables = variables.map(|(name, it)| (format!("env.{name}"), it.as_str().into()));
+        let words = command.iter().map(|it| it.to_string_lossy().into());
+        variables.chain(list.arguments.iter().cloned().zip(words)).collect()
+    }
+
     /// Whether it is one of the user's own servers or workers.
     pub(crate) fn is_service(&self) -> bool {
         self.role == Role::Machine && self.preset.is_none() && self.builtin.is_none()
@@ -358,6 +372,9 @@ impl Program {
     }
 
     pub(crate) fn url(&self, address: &str) -> String {
+        if self.protocol.is_some_and(|it| it.name == SMTP.name) {
+            return format!("smtp://{address}");
+        }
         self.login
             .fill(self.preset.map_or("http://$ADDRESS", |it| &it.url))
             .replace("$ADDRESS", address)

@@ -46,13 +46,20 @@ pub(crate) fn read(file: &Path) -> Result<System> {
         }
         None => anyhow!("{name}: {why}"),
     })?;
-    let mut system = parse(&text).map_err(|why| anyhow!("{name}:{why}"))?;
+    load(file, &text)
+}
+
+/// Like [`read`], for a text that has not been saved to the file.
+pub(crate) fn load(file: &Path, text: &str) -> Result<System> {
+    let name = file.display();
+    let mut system = parse(text).map_err(|why| anyhow!("{name}:{why}"))?;
     operator::add(&mut system);
     system.file = file.into();
     system.directory = std::fs::canonicalize(file)?.parent().context("not a file")?.into();
     system.context.load(&system.directory, &Context::default())?;
     for program in system.programs.iter_mut().filter(|it| it.preset.is_none()) {
         program.context.load(&system.directory, &system.context)?;
+        clients::load(program, &system.directory)?;
         let mut previous = &program.context;
         for version in &mut program.versions {
             version.context.load(&system.directory, previous)?;
@@ -62,7 +69,7 @@ pub(crate) fn read(file: &Path) -> Result<System> {
         *files = system.directory.join(&*files);
         ensure!(files.is_dir(), "{name}: {} is not a directory", files.display());
     }
-    secrets::collect(&mut system, &text);
+    secrets::collect(&mut system, text);
     Ok(system)
 }
 
