@@ -69,6 +69,7 @@ fn a_recorded_checkout_leads_to_its_race() {
     assert!(output.contains("wrote to   carts, orders and users"), "{output}");
     assert!(!read(here.join("system.toml")).contains("hunter"));
     assert_eq!(read(here.join(".gitignore")), ".env.visitor\n");
+    check(&here, "sim system.toml --for 1ms", 2, &["raise or remove --for"]);
     check(&here, "sim system.toml --only-races", 1, &["RACE-DATA", "mutation Checkout"]);
 }
 

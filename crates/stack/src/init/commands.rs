@@ -253,7 +253,7 @@ fn without_watcher(words: Words) -> Words {
         [.., "node"] => result.push(".".into()),
         ["nest", "start", ..] => result = vec!["node dist/main".into()],
         ref names if names.windows(2).any(|it| it == ["manage.py", "runserver"]) => {
-            result.push("--noreload".into())
+            result.push("--noreload".into());
         }
         ["flask", ..]
         | [_, "-m", "flask", ..]

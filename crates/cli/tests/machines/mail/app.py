@@ -34,7 +34,8 @@ def relay() -> None:
                 welcome(email)
 
 def sign_up(email: str) -> None:
-    for (user,) in sql("insert into users (email) values (%s) on conflict do nothing returning id", email):
+    insert = "insert into users (email) values (%s) on conflict do nothing returning id"
+    for (user,) in sql(insert, email):
         try:
             if MODE == "job":
                 enqueue(user)

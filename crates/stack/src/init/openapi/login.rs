@@ -84,13 +84,15 @@ pub(super) fn add<'a>(
         let mut request = once(list, login, &overrides)?;
         let usual = if token_url.is_some() { "access_token" } else { "token" };
         let is_undescribed = login.response_fields().is_empty() && list.security.accepts("Bearer");
-        start_session(
-            list,
-            &mut request,
-            token_field(login).or(is_undescribed.then(|| usual.into())),
-        );
+        let field = token_field(login).or(is_undescribed.then(|| usual.into()));
+        start_session(list, &mut request, field);
         push(list, login, "login", request);
     }
+    add_profile(list, operations);
+    Ok(signup.is_some())
+}
+
+fn add_profile(list: &mut List<'_>, operations: &[Operation<'_>]) {
     let is_profile =
         |it: &&Operation<'_>| it.method == "get" && ends_with(it.path, "me self whoami");
     if let Some(profile) = operations.iter().find(is_profile).filter(|_| !list.requests.is_empty())
@@ -98,7 +100,6 @@ pub(super) fn add<'a>(
     {
         push(list, profile, "my", request);
     }
-    Ok(signup.is_some())
 }
 
 /// Initial values for the variables among `placeholders`, and a note about those to replace.

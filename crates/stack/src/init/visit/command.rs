@@ -186,7 +186,8 @@ impl<'a> Bench<'a> {
         match result {
             _ if stop.swap(false, Relaxed) => write_out("\n")?,
             Ok(()) => write_out(&format!("Stopped at the limit of {REQUESTS_MAX} requests.\n"))?,
-            Err(halt) => return Err(error(halt, system)),
+            Err(halt) if visit.exchanges.is_empty() => return Err(error(halt, system)),
+            Err(halt) => write_out(&format!("The recording ended: {:#}\n", error(halt, system)))?,
         }
         Ok(visit)
     }
@@ -234,7 +235,11 @@ impl<'a> Bench<'a> {
             values: credentials.chain([("id".into(), json!(client))]).collect(),
             cookies: Cookies::new(),
         };
-        self.runner.interact(0, |live| replayer.run(live))
+        let replay = self.runner.interact(0, |live| replayer.run(live))?;
+        if let Some(difference) = &replay.difference {
+            _ = write_out(&format!("  request {} differs\n", difference.request + 1));
+        }
+        Ok(replay)
     }
 
     /// Saves the list even if it doesn't work, because the user can usually fix it.

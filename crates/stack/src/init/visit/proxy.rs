@@ -119,7 +119,7 @@ fn serve(
         match reader.next() {
             Ok(Some(request)) => break request,
             Ok(None) if reader.take_expectation() => {
-                stream.write_all(b"HTTP/1.1 100 Continue\r\n\r\n")?
+                stream.write_all(b"HTTP/1.1 100 Continue\r\n\r\n")?;
             }
             Ok(None) => match stream.read(&mut buffer)? {
                 0 => return Ok(()),

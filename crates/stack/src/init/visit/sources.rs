@@ -8,7 +8,9 @@ use std::collections::BTreeMap;
 use percent_encoding::percent_decode_str;
 
 use super::exchange::Exchange;
-use super::values::{has_digit, is_distinctive, is_id_name, is_random, letters, may_be_id, noun};
+use super::values::{
+    has_digit, is_distinctive, is_id_name, is_random, is_token_name, letters, may_be_id, noun,
+};
 use crate::http::{Captures, ElementKind, UrlPart, escape, url_parts};
 use crate::init::project::regex;
 use crate::races::vary::walk;
@@ -102,7 +104,8 @@ impl<'a> Sources<'a> {
     /// Whether it was there before the visit had written anything.
     pub(super) fn is_preexisting(&self, wanted: &Wanted<'_>) -> bool {
         let noun = noun(wanted.name);
-        self.earlier(wanted).any(|it| it.response < self.first_write && it.nouns.contains(&noun))
+        let mut early = self.earlier(wanted).filter(|it| it.response < self.first_write);
+        early.any(|it| it.nouns.contains(&noun) && self.kind(it) != Some(ElementKind::HiddenInput))
     }
 
     fn earlier(&self, wanted: &Wanted<'_>) -> impl DoubleEndedIterator<Item = &Occurrence> {
@@ -133,14 +136,24 @@ impl<'a> Sources<'a> {
                 && wanted.value != "0"
                 && !wanted.name.ends_with("NUM_FORMS")
             || is_version(wanted.name);
-        self.express(latest, wanted).filter(|_| may_change)
+        // Two forms with the same action have different tokens, but either one works.
+        let from_twin = || {
+            let Place::Element(index) = latest.place else { return None };
+            let action = &self.responses[latest.response].elements()[index].action;
+            let expression =
+                format!("input {} in {}", latest.name, url_pattern(action, None, wanted));
+            let source = Source {
+                response: latest.response,
+                expression: escape(&expression),
+                is_number: false,
+            };
+            (is_random(wanted.value) && is_token_name(wanted.name)).then_some(source)
+        };
+        self.express(latest, wanted).or_else(from_twin).filter(|_| may_change)
     }
 
     fn as_id(&self, wanted: &Wanted<'_>) -> Option<Source> {
         let Wanted { value, request, .. } = *wanted;
-        if self.is_preexisting(wanted) && !is_random(value) {
-            return None;
-        }
         let noun = Some(noun(wanted.name)).filter(|it| !it.is_empty() && it != "parent");
         let noun = noun.unwrap_or_else(|| subject(&self.exchanges[request]));
         let is_unmistakable = is_distinctive(value) || is_slug(value, wanted.labels);
@@ -149,7 +162,15 @@ impl<'a> Sources<'a> {
                 || it.nouns.contains(&noun) && (may_be_id(value) || matches!(it.place, Place::Json))
         });
         let matches = matches.filter(|it| self.kind(it) != Some(ElementKind::TextInput));
-        matches.take(OCCURRENCES_MAX).find_map(|it| self.express(it, wanted))
+        let is_fixed = self.is_preexisting(wanted) && !is_random(value);
+        let mut matches = Vec::from_iter(matches.filter(|it| match it.place {
+            // Even a read may redirect to something new, such as a wizard's session.
+            Place::Location => !is_fixed || !value.bytes().all(|it| it.is_ascii_digit()),
+            _ => !is_fixed,
+        }));
+        // The response that creates a thing is better evidence than a field with a similar name.
+        matches.sort_by_key(|it| self.kind(it).is_some_and(|kind| kind != ElementKind::Link));
+        matches.into_iter().take(OCCURRENCES_MAX).find_map(|it| self.express(it, wanted))
     }
 
     /// Finds a token in a script or attribute by the text around it.
@@ -230,7 +251,7 @@ pub(super) fn subject(exchange: &Exchange) -> String {
 fn list_values(
     exchange: &Exchange,
     parsed: &Captures<'_>,
-    add: &mut dyn FnMut(String, Place, &str, Vec<String>),
+    add: &mut impl FnMut(String, Place, &str, Vec<String>),
 ) {
     let (response, subject) = (&exchange.response, subject(exchange));
     walk(parsed.data(), "", &mut |pointer, value| {

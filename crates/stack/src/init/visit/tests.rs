@@ -135,6 +135,20 @@ fn a_checkbox_is_not_the_source_of_an_id() {
 }
 
 #[test]
+fn short_codes_and_lookalike_fields_are_linked_correctly() {
+    check(
+        &[
+            "GET /submit => 302|location: /submit/dvB2iX|",
+            "GET /submit/dvB2iX => 200|<input type=hidden name=issues value=1>",
+            "POST /issues|a=b => 302|location: /issues/1|",
+            "GET /issues/1 => 200|<a href=/talks/SLRWHH></a><form action=/a><input type=hidden name=token value=x><form action=/a><input type=hidden name=token value=k3J9xQ2mPz81LwVb>",
+            "POST /talks/SLRWHH|token=k3J9xQ2mPz81LwVb => 200",
+        ],
+        &["!dvB2iX", "!SLRWHH", "location /issues/{}", "input token in /a"],
+    );
+}
+
+#[test]
 fn credentials_never_reach_the_list() {
     for request in [
         "POST /login|user%5Bemail%5D=hunter%40a.test&user%5Bpassword%5D=hunter2",

@@ -28,7 +28,8 @@ pub(super) fn is_uuid(value: &str) -> bool {
 
 /// Whether part of a URL may be an ID, unlike `orders`, `v2` or `oauth2`.
 pub(super) fn may_be_id(value: &str) -> bool {
-    (has_digit(value) || is_distinctive(value))
+    let is_code = (5..=8).contains(&value.len()) && value.matches(char::is_uppercase).count() > 1;
+    (has_digit(value) || is_distinctive(value) || is_code)
         && !regex!(r"^(v\d|oauth2|i18n|2fa|step[-_]?\d)$").is_match(value)
 }
 
@@ -62,7 +63,7 @@ pub(super) fn noun(name: &str) -> String {
     let is_noun =
         |it: &String| !ID_WORDS.contains(&&**it) && !FILLERS.contains(&&**it) && !has_digit(it);
     let word = words(name).into_iter().rfind(is_noun).unwrap_or_default();
-    let singular = regex!(r"(ss|x|ch|sh)es$|([^s])s$").replace(&word, "$1$2");
+    let singular = regex!(r"(ss|x|ch|sh)es$|([^su])s$").replace(&word, "$1$2");
     word.strip_suffix("ies").map_or(singular.into(), |stem| format!("{stem}y"))
 }
 

@@ -215,7 +215,12 @@ impl<'a> Summary<'a> {
         if trials.is_inconclusive && (is_only || self.system.races.is_strict)
             || is_only && trials.pairs == 0
         {
-            let reason = if trials.pairs == 0 {
+            let reason = if trials.pairs == 0
+                && trials.repeated.is_none()
+                && options.budget.time.is_some()
+            {
+                "the race trials did not start within the time limit; raise or remove --for"
+            } else if trials.pairs == 0 {
                 "no writing request could be tried for races"
             } else {
                 "the race trials did not finish"

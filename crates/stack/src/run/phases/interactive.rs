@@ -79,17 +79,27 @@ impl LiveSystem<'_> {
         let later = (request.map_or(usize::MAX, |it| it.0 + 1)..record.calls.len()).map(CallId);
         let own = later.filter(|it| Some(record.root(*it)) == request).map(|it| &record.calls[it]);
         let (mut tables, mut error) = (BTreeSet::new(), None);
+        let mut uncommitted = BTreeMap::<_, Vec<String>>::new();
         for call in own {
+            let (signature, pending) =
+                (&call.kind.signature, uncommitted.entry(call.connection).or_default());
             if call.is_error() {
                 error = Some(cause::describe(world.system, call));
-            } else if let Resource::Table(name) = &call.kind.signature.resource
+            } else if call.text.trim_end_matches(';').eq_ignore_ascii_case("rollback") {
+                pending.clear();
+            } else if let Resource::Table(name) = &signature.resource
                 && call.class > CallClass::Read
-                && call.kind.signature.commit.is_none()
+                && signature.commit.is_none()
                 && call.response.as_ref().is_some_and(|it| it.rows != Some(0))
             {
-                tables.insert(name.clone());
+                pending.push(name.clone());
+            }
+            if call.class == CallClass::Write && call.has_succeeded() {
+                tables.extend(pending.drain(..));
             }
         }
+        // Some frameworks commit only after they have responded.
+        tables.extend(uncommitted.into_values().flatten());
         error.iter_mut().for_each(|it| record.secrets.hide(it));
         Reply { response, tables, error }
     }

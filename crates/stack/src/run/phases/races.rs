@@ -41,7 +41,6 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
         RaceRun::OnePair(suspect) => reproduce(&mut driver, suspect),
         _ => Explorer::default().explore(&mut driver),
     });
-    let is_broken = !matches!(outcome, Err(Halt::Cancelled));
     let why = match outcome {
         Ok(()) => return Ok(driver.totals),
         Err(Halt::Cancelled) if recipe.races != RaceRun::AllPairs => return Err(Halt::Cancelled),
@@ -49,8 +48,9 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
         Err(Halt::Error(why, _)) => why,
         Err(Halt::Failed(failure)) => failure.finding.sentence,
     };
-    driver.totals.is_inconclusive = is_broken;
-    driver.totals.not_tested.insert(format!("further races, because {why}"));
+    driver.totals.is_inconclusive = true;
+    let races = if driver.totals.schedules == 0 { "races" } else { "further races" };
+    driver.totals.not_tested.insert(format!("{races}, because {why}"));
     Ok(driver.totals)
 }
 
