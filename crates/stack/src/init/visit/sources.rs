@@ -81,7 +81,12 @@ impl<'a> Sources<'a> {
     }
 
     pub(super) fn find(&self, wanted: &Wanted<'_>) -> Option<Source> {
-        self.in_form(wanted).or_else(|| self.as_id(wanted)).or_else(|| self.in_text(wanted))
+        self.in_form(wanted).or_else(|| self.find_segment(wanted))
+    }
+
+    /// The 1 in `/issues/1` does not come from a hidden field that happens to be called `issues`.
+    pub(super) fn find_segment(&self, wanted: &Wanted<'_>) -> Option<Source> {
+        self.as_id(wanted).or_else(|| self.in_text(wanted))
     }
 
     /// Chromium exports no HTML for the pages that the user has left, and a rejected form is left

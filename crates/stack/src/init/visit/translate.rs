@@ -132,7 +132,8 @@ impl Translator<'_> {
         }
         let wanted = Wanted { request: self.current(), name, value, labels: &self.labels };
         let is_offered = self.sources.is_offered(&wanted);
-        let source = self.sources.find(&wanted);
+        let source =
+            if is_named { self.sources.find(&wanted) } else { self.sources.find_segment(&wanted) };
         let is_password = values::is_password(name)
             || self.passwords.contains(value) && !values::is_usually_unique(name, "");
         if is_named && is_password && !(source.is_some() && values::is_random(value)) {
