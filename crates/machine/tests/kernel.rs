@@ -327,5 +327,6 @@ fn spinning_thread_is_preempted_at_the_same_point() {
 
 #[test]
 fn stat_in_the_supervisor_matches_stat_in_the_thread() {
-    assert_eq!(probe("file_status", REVISION).1, probe("file_status", 1).1);
+    // Later revisions also create `resolv.conf`, which shifts the inode numbers.
+    assert_eq!(probe("file_status", 2).1, probe("file_status", 1).1);
 }

@@ -40,10 +40,14 @@ fn edit(here: &Path, change: impl Fn(String) -> String) {
 }
 
 fn paste_suggestion(here: &Path, expected: &[&str]) {
-    let output = Command::new(SPLITBRAIN).args(TEST.split(' ')).current_dir(here).output().unwrap();
-    let text = String::from_utf8(output.stdout).unwrap();
+    let output = Command::new(SPLITBRAIN)
+        .args(TEST.split(' '))
+        .current_dir(here)
+        .output()
+        .expect("it starts");
+    let text = String::from_utf8(output.stdout).expect("the output is UTF-8");
     assert!(output.status.success() && expected.iter().all(|it| text.contains(it)), "{text}");
-    edit(here, |file| file + &text[text.find("[checks.").unwrap()..]);
+    edit(here, |file| file + &text[text.find("[checks.").expect("a check is suggested")..]);
 }
 
 #[test]

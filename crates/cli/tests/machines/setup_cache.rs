@@ -182,6 +182,7 @@ fn an_edit_during_setup_is_not_missed() {
         let first = scope.spawn(run);
         while !first.is_finished() && lock.try_lock().is_ok() {
             lock.unlock().unwrap();
+            #[expect(clippy::disallowed_methods, reason = "the test waits for a real process")]
             std::thread::sleep(std::time::Duration::from_millis(10));
         }
         project.shell("echo new > ../sql");
