@@ -11,7 +11,7 @@ use splitbrain_lab::{Session, write_err, write_out};
 use crate::config::{self, System};
 use crate::fault::Fault;
 use crate::logs::LogFiles;
-use crate::options::Options;
+use crate::options::{Clock, Options};
 use crate::pair::RaceRun;
 use crate::pipeline::Pipeline;
 use crate::progress::StatusLine;
@@ -44,7 +44,8 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     let (mut runner, mut setup_logs) = (new_runner(&system, options, stop)?, LogFiles::new());
     let status = StatusLine::new(options, session.progress);
     status.set("  running the setup");
-    let verdict = runner.set_up().and_then(|setup| {
+    let setup = status.during(&0.into(), &0.into(), || runner.set_up());
+    let verdict = setup.and_then(|setup| {
         setup_logs.clone_from(&setup.logs);
         status.set("  running once without faults");
         let pipeline = Pipeline {
@@ -57,7 +58,9 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
                     is_obsolete() || limit.is_some_and(|it| start.elapsed() >= it)
                 })
             },
-            is_out_of_time: &|| options.budget.time.is_some_and(|it| begin.elapsed() >= it),
+            clock: &|| {
+                if stop.load(Relaxed) { Clock::Interrupted } else { options.clock(begin.elapsed()) }
+            },
             progress: &|it| status.update(&it, runner.faults.load(Relaxed)),
         };
         status.during(&runner.faults, &runner.trials, || pipeline.test(fixed, &setup))

@@ -11,6 +11,9 @@ use crate::config::{Program, Role, System};
 use crate::fault::{Fault, FaultKind, FaultTarget};
 use crate::time::MS;
 
+/// The shortest overtime, which is enough to suggest checks for a small system.
+const OVERTIME_MIN: Duration = Duration::from_secs(30);
+
 #[derive(Default)]
 pub struct Options {
     pub file: PathBuf,
@@ -57,7 +60,27 @@ pub struct Budget {
     pub is_default: bool,
 }
 
+/// How close a test is to having to stop.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Clock {
+    Running,
+    /// The time limit has passed, so no new seed starts.
+    Overtime,
+    /// Only the work that the verdict depends on continues.
+    Expired,
+    Interrupted,
+}
+
 impl Options {
+    pub(crate) fn clock(&self, elapsed: Duration) -> Clock {
+        let Some(limit) = self.budget.time else { return Clock::Running };
+        match elapsed.checked_sub(limit) {
+            None => Clock::Running,
+            Some(over) if self.is_real || over < OVERTIME_MIN.max(limit / 5) => Clock::Overtime,
+            Some(_) => Clock::Expired,
+        }
+    }
+
     /// The faults that the user asked for explicitly.
     pub(crate) fn fixed_faults(&self, system: &System) -> Result<Vec<Fault>> {
         ensure!(

@@ -2,10 +2,15 @@
 //!
 //! No faults are injected into a system that doesn't work without them. The shrinker doesn't
 //! wait for late work, so its result is confirmed by a run that does.
+//!
+//! A time limit never cuts short the work on a finding, or a run that the test needs to pass.
 
 mod races;
 #[cfg(test)]
 mod tests;
+
+use std::cell::Cell;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use splitbrain_core::Validity;
 
@@ -14,7 +19,7 @@ use crate::config::System;
 use crate::experiments::{FollowUps, Lab, explain_failures};
 use crate::fault::{Fault, Probe, Recipe};
 use crate::findings::{Findings, Group, accepted, other_findings};
-use crate::options::Options;
+use crate::options::{Clock, Options};
 use crate::patterns::Patterns;
 use crate::report::{Example, Size, Summary, Verdict, early_timeline};
 use crate::run::{Halt, Mode, RunResult, SetupResult, Warning};
@@ -44,6 +49,8 @@ pub(crate) enum Progress<'a> {
     /// The finding, and the number of the shrinker's run.
     Shrinking(&'a str, u32),
     Races,
+    /// The suspected races are being repeated.
+    Confirming,
     /// The faults come next, even if races have been found.
     Faults {
         has_races: bool,
@@ -57,7 +64,7 @@ pub(crate) struct Pipeline<'a, 's> {
     pub(crate) system: &'s System,
     pub(crate) options: &'a Options,
     pub(crate) execute: &'a Execute<'a>,
-    pub(crate) is_out_of_time: &'a (dyn Fn() -> bool + Sync),
+    pub(crate) clock: &'a (dyn Fn() -> Clock + Sync),
     pub(crate) progress: &'a dyn Fn(Progress<'_>),
 }
 
@@ -96,6 +103,9 @@ impl<'s> Pipeline<'_, 's> {
         match last.map(|it| doubtful.or(it)) {
             Err(Halt::Cancelled) if examples.is_empty() => verdict = summary.interrupted(),
             Err(halt) if examples.is_empty() => return Err(halt),
+            Err(Halt::Cancelled) => {
+                verdict.warnings.push((Verdict::INTERRUPTED, "before the search finished".into()));
+            }
             Err(Halt::Error(why, _)) => {
                 verdict.warnings.push(("remark", format!("the search stopped early: {why}")));
             }
@@ -111,13 +121,35 @@ impl<'s> Pipeline<'_, 's> {
         verdict.set_findings(findings, examples, self.options.keep_going);
         verdict.set_races(races);
         if verdict.validity() == Validity::Valid {
-            verdict.suggestions =
-                samples.suggest(self.system, self.options.shrink, &|recipe, is_quick| {
-                    (self.progress)(Progress::Suggesting);
-                    (self.execute)(recipe, Mode { is_quick, ..Mode::default() }, &|| false).ok()
-                });
+            self.suggest(&samples, &mut verdict);
         }
         Ok(verdict)
+    }
+
+    /// The test has already passed, so stopping now only costs the suggestions.
+    fn suggest(&self, samples: &Samples, verdict: &mut Verdict<'s>) {
+        let was_stopped = Cell::new(false);
+        let must_stop = || {
+            was_stopped.set((self.clock)() >= Clock::Expired);
+            was_stopped.get()
+        };
+        verdict.suggestions =
+            samples.suggest(self.system, self.options.shrink, &|recipe, is_quick| {
+                if must_stop() {
+                    return None;
+                }
+                (self.progress)(Progress::Suggesting);
+                let result =
+                    (self.execute)(recipe, Mode { is_quick, ..Mode::default() }, &must_stop);
+                // A run that is stopped during a snapshot still has a result.
+                result.ok().filter(|_| !must_stop())
+            });
+        if (self.clock)() == Clock::Interrupted {
+            let text = "after the last run, so suggested checks may be missing";
+            verdict.warnings.push((Verdict::INTERRUPTED, text.into()));
+        } else if was_stopped.get() {
+            verdict.not_tested.push("checks to suggest, because --for ran out".into());
+        }
     }
 
     /// Returns the last run, unless the search ended with a failure.
@@ -126,7 +158,7 @@ impl<'s> Pipeline<'_, 's> {
         fixed: Vec<Fault>,
         results: &mut Results<'s>,
     ) -> Result<Option<RunResult>, Halt> {
-        let Self { system, options, execute, is_out_of_time, progress } = *self;
+        let Self { system, options, clock, progress, .. } = *self;
         let Some(mut first) = self.baseline(results)? else { return Ok(None) };
         if !self.find_races(&first, results)? {
             return Ok(None);
@@ -140,37 +172,12 @@ impl<'s> Pipeline<'_, 's> {
         progress(Progress::Faults { has_races: !results.races.is_empty() });
         let mut sweep = Sweep::new(system, options, &mut first, fixed);
         loop {
-            let Results { summary, findings, examples, samples, follow_ups, doubtful, .. } =
-                results;
-            let execute = &|recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
-                let execute = &|it: &Recipe, experiment| {
-                    execute(it, Mode { experiment, ..Mode::default() }, is_obsolete)
-                };
-                Lab { system, is_real: options.is_real, execute }.run(&findings.avoid(recipe))
-            };
-            let search = Search { execute, threads: options.threads, is_out_of_time };
-            let last = search.run(&mut sweep, &mut |sweep, result| {
-                summary.coverage = sweep.coverage();
-                summary.possible_faults = sweep.possible_faults();
-                samples.add(system, result);
-                follow_ups.add(system, result);
-                if summary.add(result) && result.failure.is_none() {
-                    *doubtful = Some(result.clone());
-                }
-                progress(Progress::Runs {
-                    runs: summary.runs(),
-                    coverage: summary.coverage,
-                    findings: examples.len(),
-                    faults_left: sweep.faults_left(),
-                    points: &|| sweep.point_keys(),
-                });
-            })?;
-            let failed = match last {
+            let failed = match self.run_seeds(&mut sweep, results)? {
                 Some(last) if last.failure.is_some() => last,
                 last => return self.follow_up(results).map(|()| last.or(Some(first))),
             };
             let recipe = failed.recipe.clone();
-            if !self.add_failures(failed, results)? || is_out_of_time() {
+            if !self.add_failures(failed, results)? || clock() > Clock::Running {
                 return Ok(None);
             }
             if results.findings.avoid(&recipe) != recipe {
@@ -179,14 +186,63 @@ impl<'s> Pipeline<'_, 's> {
         }
     }
 
+    /// Returns the first run that fails, or else the last one, unless that was abandoned.
+    fn run_seeds(
+        &self,
+        sweep: &mut Sweep<'_>,
+        results: &mut Results<'s>,
+    ) -> Result<Option<RunResult>, Halt> {
+        let Self { system, options, execute, clock, progress } = *self;
+        let Results { summary, findings, examples, samples, follow_ups, doubtful, .. } = results;
+        let has_verdict = AtomicBool::new(!examples.is_empty());
+        let is_late = || has_verdict.load(Relaxed) && clock() == Clock::Expired;
+        let execute = &|recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
+            run_until_late(system, options, execute, &findings.avoid(recipe), is_obsolete, &is_late)
+        };
+        let is_out_of_time = &|| matches!(clock(), Clock::Overtime | Clock::Expired);
+        let search = Search { execute, threads: options.threads, is_out_of_time };
+        let last = search.run(sweep, &mut |sweep, result| {
+            summary.coverage = sweep.coverage();
+            summary.possible_faults = sweep.possible_faults();
+            samples.add(system, result);
+            follow_ups.add(system, result);
+            if summary.add(result) && result.failure.is_none() {
+                *doubtful = Some(result.clone());
+            }
+            progress(Progress::Runs {
+                runs: summary.runs(),
+                coverage: summary.coverage,
+                findings: examples.len(),
+                faults_left: sweep.faults_left(),
+                points: &|| sweep.point_keys(),
+            });
+            has_verdict.store(!examples.is_empty() || summary.would_pass(options), Relaxed);
+        });
+        if matches!(last, Err(Halt::Cancelled)) && clock() == Clock::Expired {
+            summary.skipped.push("the runs that were still in progress");
+            return Ok(None);
+        }
+        last
+    }
+
     /// Repeats some faults on their own.
     fn follow_up(&self, results: &mut Results<'s>) -> Result<(), Halt> {
-        for recipe in std::mem::take(&mut results.follow_ups).recipes((self.is_out_of_time)()) {
+        let Self { system, options, execute, clock, .. } = *self;
+        for recipe in std::mem::take(&mut results.follow_ups).recipes(clock() > Clock::Running) {
             let recipe = results.findings.avoid(&recipe);
             if recipe.faults.is_empty() {
                 continue;
             }
-            let result = self.run(&recipe)?;
+            let has_verdict = !results.examples.is_empty() || results.summary.would_pass(options);
+            let is_late = || has_verdict && clock() == Clock::Expired;
+            let result =
+                match run_until_late(system, options, execute, &recipe, &|| false, &is_late) {
+                    Err(Halt::Cancelled) if is_late() => {
+                        results.summary.skipped.push("some faults on their own");
+                        break;
+                    }
+                    result => result?,
+                };
             results.summary.add_evidence(&result);
             if !self.add_failures(result, results)? {
                 break;
@@ -325,4 +381,22 @@ impl<'s> Pipeline<'_, 's> {
         }
         (shrink(self.system, &found, &mut |it| attempt(it, false)).unwrap_or(found), differs)
     }
+}
+
+/// Runs a recipe and its experiments. Those investigate a possible finding, so `is_late` only
+/// cancels the recipe's own run.
+fn run_until_late(
+    system: &System,
+    options: &Options,
+    execute: &Execute<'_>,
+    recipe: &Recipe,
+    is_obsolete: &dyn Fn() -> bool,
+    is_late: &dyn Fn() -> bool,
+) -> Result<RunResult, Halt> {
+    let is_first = Cell::new(true);
+    let execute = &|it: &Recipe, experiment| {
+        let (mode, is_first) = (Mode { experiment, ..Mode::default() }, is_first.take());
+        execute(it, mode, &|| is_obsolete() || is_first && is_late())
+    };
+    Lab { system, is_real: options.is_real, execute }.run(recipe)
 }

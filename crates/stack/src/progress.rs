@@ -1,4 +1,6 @@
 //! Shows the progress of a test on standard error.
+//!
+//! A terminal gets one line that is redrawn. A log gets a plain line once a minute.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError, mpsc};
@@ -22,13 +24,53 @@ pub(crate) struct StatusLine<'a> {
     options: &'a Options,
     is_visible: bool,
     begin: Instant,
+    minutes: Minutes,
     /// The text and, during the search, the number of faults that is expected by its end.
     state: Mutex<(String, Option<u64>)>,
 }
 
+/// Says once a minute what is taking so long, until it is dropped.
+pub(crate) struct Heartbeat {
+    _sender: mpsc::Sender<()>,
+}
+
+/// The last minute for which a line was printed.
+#[derive(Default)]
+struct Minutes(AtomicU64);
+
+impl Heartbeat {
+    pub(crate) fn start(text: &'static str) -> Self {
+        let ((sender, receiver), begin) = (mpsc::channel(), Instant::now());
+        std::thread::spawn(move || {
+            let minutes = Minutes::default();
+            while receiver.recv_timeout(REFRESH) == Err(mpsc::RecvTimeoutError::Timeout) {
+                if let Some(line) = minutes.line(begin.elapsed(), text) {
+                    _ = write_err(&line);
+                }
+            }
+        });
+        Self { _sender: sender }
+    }
+}
+
+impl Minutes {
+    /// The line to print, if one is due.
+    fn line(&self, elapsed: Duration, text: &str) -> Option<String> {
+        let minute = elapsed.as_secs() / 60;
+        (!text.is_empty() && self.0.fetch_max(minute, Relaxed) < minute)
+            .then(|| format!("[{minute} min] {}\n", text.trim_start()))
+    }
+}
+
 impl<'a> StatusLine<'a> {
     pub(crate) fn new(options: &'a Options, is_visible: bool) -> Self {
-        Self { options, is_visible, begin: Instant::now(), state: Mutex::default() }
+        Self {
+            options,
+            is_visible,
+            begin: Instant::now(),
+            minutes: Minutes::default(),
+            state: Mutex::default(),
+        }
     }
 
     /// Keeps the line up to date while `work` runs.
@@ -76,6 +118,7 @@ impl<'a> StatusLine<'a> {
                 "shrinking".into()
             }
             Progress::Races => return self.set(RACES),
+            Progress::Confirming => return self.set("  confirming possible races"),
             Progress::Faults { has_races } => {
                 if has_races {
                     self.print(
@@ -125,21 +168,36 @@ impl<'a> StatusLine<'a> {
             });
             format!(", {}{}", plural(faults, "fault"), left.unwrap_or_default())
         });
+        let text = format!("{text}{}", rest.unwrap_or_default());
         if self.is_visible {
-            _ = write_err(&format!(
-                "\r\x1b[K{}",
-                shown(&format!("{text}{}", rest.unwrap_or_default()), COLUMNS - 1)
-            ));
+            _ = write_err(&format!("\r\x1b[K{}", shown(&text, COLUMNS - 1)));
+        } else if !self.options.progress
+            && let Some(line) = self.minutes.line(self.begin.elapsed(), &text)
+        {
+            _ = write_err(&line);
         }
     }
 
     fn seconds_left(&self, faults: u64, expected: u64) -> Option<u64> {
         let elapsed = self.begin.elapsed();
         match self.options.budget.time {
-            Some(limit) => Some(limit.saturating_sub(elapsed).as_secs()),
+            Some(limit) => limit.checked_sub(elapsed).map(|it| it.as_secs()),
             None => (faults >= SAMPLE_MIN).then(|| {
                 elapsed.as_secs().saturating_mul(expected.saturating_sub(faults)) / faults
             }),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_gets_one_line_a_minute_after_the_first() {
+        let minutes = Minutes::default();
+        let ticks = [(0, "a"), (59, "b"), (60, ""), (61, "  c"), (119, "d"), (250, "e")];
+        let lines = ticks.iter().filter_map(|it| minutes.line(Duration::from_secs(it.0), it.1));
+        assert_eq!(String::from_iter(lines), "[1 min] c\n[4 min] e\n");
     }
 }

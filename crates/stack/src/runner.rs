@@ -11,7 +11,6 @@ use crate::backend::{Backend, Disks, Observations, PortMap, Real, Simulated};
 use crate::builtin::{BuiltinHosts, Certificates, ensure_reachable_in_real_time};
 use crate::config::{Installed, System};
 use crate::fault::Recipe;
-use crate::pair::RaceRun;
 use crate::run::{self, Environment, Halt, Mode, RunResult, SetupResult};
 use crate::setup_cache::{SetupCache, Stage};
 
@@ -95,13 +94,10 @@ impl<'a> Runner<'a> {
         is_obsolete: &dyn Fn() -> bool,
     ) -> Result<RunResult, Halt> {
         self.with(recipe.stalls, mode, is_obsolete, |environment, backend| {
-            let result = run::run(environment, backend, recipe)?;
+            let mut result = run::run(environment, backend, recipe)?;
             // Race trials have a result even if they are cancelled.
-            if recipe.races == RaceRun::AllPairs && self.stop.load(Relaxed) {
-                Err(Halt::Cancelled)
-            } else {
-                Ok(result)
-            }
+            result.trials.is_interrupted = self.stop.load(Relaxed);
+            Ok(result)
         })
     }
 

@@ -19,6 +19,7 @@ use super::result_file::{self, CycleResult, Finding, Outcome};
 use crate::command::halted;
 use crate::config::System;
 use crate::fault::Recipe;
+use crate::options::Clock;
 use crate::pipeline::{Pipeline, Progress};
 use crate::report::{Screen, Verdict, display_label, saved_recipe};
 use crate::run::{Halt, SetupResult};
@@ -78,7 +79,7 @@ impl<'a> SystemJob<'a> {
                 system: self.system,
                 options: &self.request.options(seeds.clone()),
                 execute: &|recipe, mode, is_obsolete| runner.run(recipe, mode, is_obsolete),
-                is_out_of_time: &|| false,
+                clock: &|| Clock::Running,
                 progress: &|progress| {
                     if let Progress::Runs { runs, points, .. } = progress {
                         latest_points.replace(points());

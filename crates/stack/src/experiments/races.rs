@@ -72,6 +72,9 @@ pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
         let recipe = Recipe { races: RaceRun::AllPairs, ..first.recipe.without_faults() };
         let result = (lab.execute)(&recipe, Experiment::None)?;
         trials = result.trials;
+        if trials.is_cancelled && !trials.is_interrupted {
+            trials.break_off("their share of --for ran out");
+        }
         let gaps = std::mem::take(&mut trials.not_tested).into_iter();
         trials.not_tested.extend(gaps.map(|mut text| {
             result.record.secrets.hide(&mut text);
@@ -98,17 +101,28 @@ pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
 }
 
 /// Repeats each suspect on a freshly started system. `on_found` gets the runs that fail again.
+/// After Ctrl-C, the remaining suspects become warnings.
 pub(crate) fn reproduce(
     lab: Lab<'_>,
     first: &RunResult,
     trials: &mut Trials,
     on_found: &mut dyn FnMut(RunResult),
 ) -> Result<(), Halt> {
+    let mut is_interrupted = trials.is_interrupted;
     for (suspect, id) in std::mem::take(&mut trials.suspects) {
         let situation = situation(&suspect.pair, &suspect.requests);
         let recipe =
             Recipe { races: RaceRun::OnePair(suspect.into()), ..first.recipe.without_faults() };
-        let mut result = (lab.execute)(&recipe, Experiment::None)?;
+        let mut result = match (!is_interrupted).then(|| (lab.execute)(&recipe, Experiment::None)) {
+            None | Some(Err(Halt::Cancelled)) => {
+                let mut note = format!("before confirming a possible {id} {situation}");
+                first.redact(&mut note);
+                trials.unconfirmed.push(note);
+                is_interrupted = true;
+                continue;
+            }
+            Some(result) => result?,
+        };
         if let RaceRun::OnePair(saved) = &mut result.recipe.races {
             saved.serial.clone_from(&result.trials.serial);
         }
@@ -123,5 +137,5 @@ pub(crate) fn reproduce(
             trials.notes.insert(format!("the result differed {situation}, but not in a fresh run"));
         }
     }
-    Ok(())
+    if is_interrupted { Err(Halt::Cancelled) } else { Ok(()) }
 }

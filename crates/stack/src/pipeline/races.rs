@@ -2,9 +2,10 @@
 
 use super::{Pipeline, Progress, Results};
 use crate::check::Failure;
-use crate::experiments::races;
+use crate::experiments::{Lab, races};
+use crate::fault::Recipe;
 use crate::findings::{Group, accepted_at};
-use crate::options::Races;
+use crate::options::{Clock, Races};
 use crate::report::{Example, Size};
 use crate::run::{Halt, Mode, RunResult};
 
@@ -37,13 +38,19 @@ impl<'s> Pipeline<'_, 's> {
                         message: &result.redacted_message(),
                     });
                 }
-                (self.progress)(Progress::Races);
+                (self.progress)(Progress::Confirming);
                 found.push(result);
             }
         };
         if self.options.has_race_trials() && !results.summary.should_stop() {
             (self.progress)(Progress::Races);
-            let mut trials = self.in_lab(Mode::default(), |lab| races::explore(lab, first))?;
+            let is_late = &|| (self.clock)() > Clock::Running;
+            let execute = &|it: &Recipe, _| (self.execute)(it, Mode::default(), is_late);
+            let lab = Lab { system: self.system, is_real: self.options.is_real, execute };
+            let mut trials = races::explore(lab, first)?;
+            if !trials.suspects.is_empty() {
+                (self.progress)(Progress::Confirming);
+            }
             outcome = self.in_lab(Mode::default(), |lab| {
                 races::reproduce(lab, first, &mut trials, &mut |it| add(it, false))
             });

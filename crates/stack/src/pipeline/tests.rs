@@ -4,6 +4,7 @@ mod deploys;
 mod experiments;
 mod long_runs;
 mod sabotage;
+mod time_limits;
 
 use super::*;
 use crate::backend::scripted::{Input, Io, Script};
@@ -116,7 +117,7 @@ impl Shop {
                 ..options(0..5)
             },
             execute: &|recipe, mode, _| execute_in(mode, &system, self.script(), recipe),
-            is_out_of_time: &|| false,
+            clock: &|| Clock::Running,
             progress: &|_| {},
         };
         let verdict = pipeline.test(Vec::new(), &SetupResult::default()).ok().unwrap();

@@ -78,10 +78,23 @@ pub(crate) struct Trials {
     pub(crate) repeated: Option<BTreeSet<String>>,
     /// For a single pair, see [`Suspect::serial`].
     pub(crate) serial: BTreeMap<String, usize>,
+    /// The suspects that Ctrl-C kept from being confirmed.
+    pub(crate) unconfirmed: Vec<String>,
     pub(crate) notes: BTreeSet<String>,
     pub(crate) not_tested: BTreeSet<String>,
     /// Whether the trials broke off, or could not repeat any of the writes.
     pub(crate) is_inconclusive: bool,
+    /// Whether a time limit or Ctrl-C stopped them, and whether it was Ctrl-C.
+    pub(crate) is_cancelled: bool,
+    pub(crate) is_interrupted: bool,
+}
+
+impl Trials {
+    pub(crate) fn break_off(&mut self, why: &str) {
+        self.is_inconclusive = true;
+        let races = if self.schedules == 0 { "races" } else { "further races" };
+        self.not_tested.insert(format!("{races}, because {why}"));
+    }
 }
 
 impl Reply {

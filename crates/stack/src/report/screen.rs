@@ -214,7 +214,12 @@ impl<'a> Screen<'a> {
         let others = Some(Vec::from_iter(others)).filter(|it| !it.is_empty());
         footer.extend(others.iter().flat_map(|it| self.labelled("also found", &it.join(", "))));
         // A warning about the fault-free run would only repeat the race.
-        footer.extend(self.warnings().into_iter().filter(|_| failure.id() != RACE_ERROR));
+        if failure.id() == RACE_ERROR {
+            let shown = self.verdict.warnings.iter().filter(|it| it.0 == Verdict::INTERRUPTED);
+            footer.extend(shown.flat_map(|(label, text)| self.labelled(label, text)));
+        } else {
+            footer.extend(self.warnings());
+        }
         footer.extend(self.next_steps(result, failure));
         let room = LINES.saturating_sub(3 + all.len() + footer.len()).max(TIMELINE_MIN);
         let rows = timeline(&Formatter::new(self.verdict.system, result), failure, room);

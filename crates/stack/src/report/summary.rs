@@ -34,6 +34,8 @@ pub(crate) struct Summary<'a> {
     pub(crate) coverage: Coverage,
     pub(crate) possible_faults: BTreeSet<FaultKind>,
     pub(crate) trials: Option<Trials>,
+    /// What the time limit cut off.
+    pub(crate) skipped: Vec<&'static str>,
     baseline: Validation,
     evidence: Evidence,
     totals: Totals,
@@ -91,6 +93,7 @@ impl<'a> Summary<'a> {
             coverage,
             possible_faults,
             trials: None,
+            skipped: Vec::new(),
             baseline,
             evidence,
             totals,
@@ -155,6 +158,8 @@ impl<'a> Summary<'a> {
             Vec::from_iter(self.baseline.warnings.iter().map(|it| ("remark", it.clone())));
         warnings
             .extend(self.trials.iter().flat_map(|it| &it.notes).map(|it| ("remark", it.clone())));
+        let unconfirmed = self.trials.iter().flat_map(|it| &it.unconfirmed);
+        warnings.extend(unconfirmed.map(|it| (Verdict::INTERRUPTED, it.clone())));
         for (warning, Occurrences { runs, seed, text }) in &self.totals.warnings {
             let example = format!("in {}, such as seed {seed}: {text}", plural(*runs, "run"));
             warnings.push(match warning {
@@ -218,7 +223,10 @@ impl<'a> Summary<'a> {
         let mut rows = vec![("requests", if requests.is_empty() { "none".into() } else { fates })];
         rows.extend((!checks.is_empty()).then(|| ("checks", checks.join(", "))));
         rows.push(("faults", if faults.is_empty() { "none".into() } else { faults.join(", ") }));
-        rows.extend(self.trials.iter().filter(|it| it.pairs > 0).map(|it| {
+        rows.extend(self.trials.iter().filter(|it| it.pairs > 0 || it.is_cancelled).map(|it| {
+            if it.is_cancelled && it.schedules == 0 {
+                return ("races", "no trials finished".into());
+            }
             let (schedules, pairs) = (plural(it.schedules, "trial"), plural(it.pairs, "pair"));
             ("races", format!("{schedules} on {pairs} of requests, compared with serial runs"))
         }));
@@ -252,6 +260,7 @@ impl<'a> Summary<'a> {
         }
         gaps.extend(self.totals.deploy.gaps(self.system, self.is_real));
         gaps.extend(self.trials.iter().flat_map(|it| it.not_tested.iter().cloned()));
+        gaps.extend(self.skipped.iter().map(|it| format!("{it}, because --for ran out")));
         gaps.extend(self.coverage.gap());
         gaps
     }

@@ -84,6 +84,9 @@ pub(crate) fn display_label(label: &str) -> &str {
 }
 
 impl<'a> Verdict<'a> {
+    /// The label of the warnings about Ctrl-C.
+    pub(crate) const INTERRUPTED: &'static str = "interrupted";
+
     pub(super) fn new(system: &'a System, is_real: bool) -> Self {
         Self {
             system,

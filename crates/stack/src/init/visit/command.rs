@@ -23,6 +23,7 @@ use crate::ids::HostId;
 use crate::init::client_draft::{ClientDraft, upload_path};
 use crate::init::project::regex;
 use crate::init::{har, openapi};
+use crate::progress::Heartbeat;
 use crate::run::Halt;
 use crate::runner::{NoSimulation, Runner};
 use crate::time::SECOND;
@@ -160,6 +161,7 @@ impl<'a> Bench<'a> {
                 false => why,
             })?;
         write_out("Running the setup and starting your system...\n")?;
+        let _heartbeat = Heartbeat::start("running the setup");
         runner.set_up().map_err(|halt| error(halt, system))?;
         let client =
             system.hosts_in(Role::Client).find(|it| system.name(*it) == destination.client);
@@ -174,7 +176,9 @@ impl<'a> Bench<'a> {
         let today = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
         let shift =
             system.date.map_or(today.saturating_sub(splitbrain_machine::wire::DEFAULT_DATE), |_| 0);
+        let heartbeat = Heartbeat::start("starting your system");
         let result = self.runner.interact(shift.cast_signed() * 1_000, |live| {
+            drop(heartbeat);
             let urls = String::from_iter(proxy.urls.iter().map(|(name, url)| format!("  {url}  ({name})\n")));
             _ = write_out(&format!("\nOpen this in a private window, or point curl or Playwright at it:\n{urls}\nUse your app as a new visitor would. Press Ctrl-C when you are done.\n\n"));
             proxy.record(live, self.client, &mut visit, &|exchange| {
@@ -235,6 +239,7 @@ impl<'a> Bench<'a> {
             values: credentials.chain([("id".into(), json!(client))]).collect(),
             cookies: Cookies::new(),
         };
+        let _heartbeat = Heartbeat::start("replaying the list");
         let replay = self.runner.interact(0, |live| replayer.run(live))?;
         if let Some(difference) = &replay.difference {
             _ = write_out(&format!("  request {} differs\n", difference.request + 1));

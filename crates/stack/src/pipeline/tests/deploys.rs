@@ -59,7 +59,7 @@ fn check_script(extra: &[&str], script: &(dyn Fn() -> Script + Sync), expected: 
         system: &system,
         options: &Options { kinds: Some(vec![FaultKind::Deploy]), ..options(0..2) },
         execute: &|recipe, mode, _| execute_in(mode, &system, script(), recipe),
-        is_out_of_time: &|| false,
+        clock: &|| Clock::Running,
         progress: &|_| {},
     };
     let verdict = pipeline.test(Vec::new(), &SetupResult::default()).ok().unwrap();

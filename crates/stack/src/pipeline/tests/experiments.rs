@@ -23,7 +23,7 @@ fn check(
         system,
         options: &Options { kinds: Some(vec![kind]), short_runs: true, ..options(0..3) },
         execute: &|recipe, mode, _| execute_in(mode, system, script(), recipe),
-        is_out_of_time: &|| false,
+        clock: &|| Clock::Running,
         progress: &|_| {},
     };
     assert_verdict(

@@ -88,7 +88,7 @@ impl Bugs {
             system: &system,
             options,
             execute: &|recipe, mode, _| execute_in(mode, &system, self.script(), recipe),
-            is_out_of_time: &|| false,
+            clock: &|| Clock::Running,
             progress: &|_| {},
         };
         let verdict = pipeline.test(Vec::new(), &SetupResult::default()).ok().unwrap();

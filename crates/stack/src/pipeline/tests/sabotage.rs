@@ -153,7 +153,7 @@ fn passes(system: &System, victim: Option<(&'static str, Sabotage)>) -> (bool, S
         system,
         options: &Options { shrink: 0, short_runs: true, ..options(0..3) },
         execute: &|recipe, mode, _| execute_in(mode, system, script(), recipe),
-        is_out_of_time: &|| false,
+        clock: &|| Clock::Running,
         progress: &|_| {},
     };
     match pipeline.test(Vec::new(), &SetupResult::default()) {

@@ -2,6 +2,8 @@
 
 use std::env::consts::ARCH;
 
+use splitbrain_core::Validity;
+
 use super::{NO_TIMEOUT, Occurrences, Summary, Totals};
 use crate::check::baseline::validate;
 use crate::config::System;
@@ -32,7 +34,15 @@ impl<'a> Summary<'a> {
     pub(crate) fn interrupted(self) -> Verdict<'a> {
         let mut verdict = self.facts();
         verdict.obligations.doubt(Subject::Test, "the test was interrupted".into());
+        for gap in self.trials.iter().filter(|it| it.is_cancelled).flat_map(|it| &it.not_tested) {
+            verdict.obligations.doubt(Subject::Test, format!("not tested: {gap}"));
+        }
         verdict
+    }
+
+    /// Whether the runs so far are enough for a pass.
+    pub(crate) fn would_pass(&self, options: &Options) -> bool {
+        self.verdict(options, false).validity() == Validity::Valid
     }
 
     pub(crate) fn verdict(&self, options: &Options, has_failed: bool) -> Verdict<'a> {
@@ -215,10 +225,7 @@ impl<'a> Summary<'a> {
         if trials.is_inconclusive && (is_only || self.system.races.is_strict)
             || is_only && trials.pairs == 0
         {
-            let reason = if trials.pairs == 0
-                && trials.repeated.is_none()
-                && options.budget.time.is_some()
-            {
+            let reason = if trials.pairs == 0 && trials.is_cancelled {
                 "the race trials did not start within the time limit; raise or remove --for"
             } else if trials.pairs == 0 {
                 "no writing request could be tried for races"

@@ -16,7 +16,7 @@ mod trial;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use driver::Driver;
-use pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN};
+use pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN, Round};
 use splitbrain_check::show::visible::{listed, plural};
 
 use crate::check::CHECK;
@@ -41,16 +41,13 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
         RaceRun::OnePair(suspect) => reproduce(&mut driver, suspect),
         _ => Explorer::default().explore(&mut driver),
     });
-    let why = match outcome {
-        Ok(()) => return Ok(driver.totals),
+    match outcome {
+        Ok(()) => {}
         Err(Halt::Cancelled) if recipe.races != RaceRun::AllPairs => return Err(Halt::Cancelled),
-        Err(Halt::Cancelled) => "their share of --for ran out".into(),
-        Err(Halt::Error(why, _)) => why,
-        Err(Halt::Failed(failure)) => failure.finding.sentence,
-    };
-    driver.totals.is_inconclusive = true;
-    let races = if driver.totals.schedules == 0 { "races" } else { "further races" };
-    driver.totals.not_tested.insert(format!("{races}, because {why}"));
+        Err(Halt::Cancelled) => driver.totals.is_cancelled = true,
+        Err(Halt::Error(why, _)) => driver.totals.break_off(&why),
+        Err(Halt::Failed(failure)) => driver.totals.break_off(&failure.finding.sentence),
+    }
     Ok(driver.totals)
 }
 
@@ -103,17 +100,8 @@ struct Explorer {
 impl Explorer {
     fn explore(mut self, driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
         self.queue = plan::pairs(driver.run.system, &driver.steps).into();
-        while driver.has_budget() && driver.totals.suspects.len() < SUSPECTS_MAX {
-            // A lost connection may break a service for good, so the retries come last.
-            let is_due = |it: &mut Pair| it.kind != PairKind::Retry || self.unfinished.is_empty();
-            if let Some(pair) = self.queue.pop_front_if(is_due) {
-                self.start(driver, &pair)?;
-            } else if let Some(test) = self.unfinished.pop_front() {
-                self.resume(driver, test)?;
-            } else {
-                break;
-            }
-        }
+        let planned = Vec::from_iter(self.queue.iter().flat_map(|it| it.steps));
+        self.try_pairs(driver).inspect_err(|_| note_untried(driver, &planned))?;
         let left = self.queue.iter().chain(self.unfinished.iter().map(|it| &it.pair));
         let count = left.filter(|it| !is_settled(driver, it)).count() as u64;
         let remedy = if driver.has_budget() {
@@ -131,6 +119,21 @@ impl Explorer {
         );
         driver.totals.not_tested.extend((!waiting.is_empty()).then_some(gap));
         driver.totals.is_inconclusive = !self.started.is_empty() && driver.totals.schedules == 0;
+        Ok(())
+    }
+
+    fn try_pairs(&mut self, driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+        while driver.has_budget() && driver.totals.suspects.len() < SUSPECTS_MAX {
+            // A lost connection may break a service for good, so the retries come last.
+            let is_due = |it: &mut Pair| it.kind != PairKind::Retry || self.unfinished.is_empty();
+            if let Some(pair) = self.queue.pop_front_if(is_due) {
+                self.start(driver, &pair)?;
+            } else if let Some(test) = self.unfinished.pop_front() {
+                self.resume(driver, test)?;
+            } else {
+                break;
+            }
+        }
         Ok(())
     }
 
@@ -159,7 +162,13 @@ impl Explorer {
         if is_settled(driver, &test.pair) {
             return Ok(());
         }
-        let (found, has_broken_check) = test.run(driver, FIRST_ROUND)?;
+        let mut round = Round::default();
+        // What a round has found still counts if the rest of it is cancelled.
+        let outcome = test.run(driver, FIRST_ROUND, &mut round);
+        if !matches!(outcome, Ok(()) | Err(Halt::Cancelled)) {
+            return outcome;
+        }
+        let Round { found, has_broken_check } = round;
         let (pair, requests) = (test.pair.clone(), driver.names(&test.pair));
         let serial = BTreeMap::new();
         if let Some(Found { schedule, trial, difference }) = found {
@@ -184,8 +193,9 @@ impl Explorer {
             }
         } else if has_broken_check {
             driver.totals.suspects.push((Suspect { pair, requests, schedule: 0, serial }, CHECK));
-            return Ok(());
+            return outcome;
         }
+        outcome?;
         if test.is_spoiled {
             self.retry_from_setup(driver, &test.pair);
         } else if !test.is_finished() {
@@ -205,6 +215,15 @@ impl Explorer {
                 .not_tested
                 .insert(format!("some races of {name}, which stopped succeeding"));
         }
+    }
+}
+
+/// Names the writes among these steps that no trial has reached.
+fn note_untried(driver: &mut Driver<'_, '_>, steps: &[usize]) {
+    let untried = steps.iter().filter(|it| !driver.tried.contains(it)).map(|it| &driver.steps[*it]);
+    let names = BTreeSet::from_iter(untried.filter(|it| it.writes).map(|it| &it.name));
+    if !names.is_empty() {
+        driver.totals.not_tested.insert(format!("any race of {}", listed(&Vec::from_iter(names))));
     }
 }
 

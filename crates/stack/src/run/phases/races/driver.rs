@@ -1,6 +1,6 @@
 //! Sends the clients' steps one at a time, as new users with IDs of their own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -37,6 +37,8 @@ pub(super) struct Driver<'r, 'a> {
     /// The IDs of the current trial.
     pub(super) ids: Ids,
     pub(super) totals: Trials,
+    /// The steps that have been in a trial other than a reference.
+    pub(super) tried: BTreeSet<usize>,
     /// Whether each service has ever worked on one request while another was held.
     pub(super) overlapped: BTreeMap<ProgramId, bool>,
     /// What each check reported the last time, unless a request has been sent since.
@@ -87,6 +89,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             activity,
             ids,
             totals,
+            tried: BTreeSet::new(),
             overlapped,
             check_results: None,
             users: 0,

@@ -42,6 +42,14 @@ pub(super) struct Found {
     pub(super) difference: Difference,
 }
 
+/// What a few schedules have shown.
+#[derive(Default)]
+pub(super) struct Round {
+    /// The worst difference.
+    pub(super) found: Option<Found>,
+    pub(super) has_broken_check: bool,
+}
+
 impl PairTest {
     /// Runs the references. Returns `None` if they don't work from this pair's start.
     pub(super) fn new(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option<Self>, Halt> {
@@ -117,20 +125,23 @@ impl PairTest {
         }
     }
 
-    /// Tries some schedules. Returns the worst difference, and whether a check has broken.
+    /// Tries some schedules, and adds their results to `round`.
     pub(super) fn run(
         &mut self,
         driver: &mut Driver<'_, '_>,
         count: usize,
-    ) -> Result<(Option<Found>, bool), Halt> {
-        let (before, mut found, mut has_broken) = (checks::results(driver)?, None, false);
+        round: &mut Round,
+    ) -> Result<(), Halt> {
+        let before = checks::results(driver)?;
         for _ in 0..count {
             let Some((position, schedule)) = self.schedules.pop_front() else { break };
             let trial = self.try_schedule(driver, &schedule)?;
             // The next restore would remove the evidence.
-            has_broken |= matches!(self.pair.start, Start::Initial | Start::LastOne(_))
+            round.has_broken_check |= matches!(self.pair.start, Start::Initial | Start::LastOne(_))
                 && self.broken_check(driver, &before)?.is_some();
-            found = self.confirm(driver, position, &schedule, &trial)?.or(found);
+            if let Some(found) = self.confirm(driver, position, &schedule, &trial)? {
+                round.found = Some(found);
+            }
         }
         // A race in the background also makes the serial runs of other pairs differ.
         let unstable = self.references.unstable().filter(|_| driver.totals.suspects.is_empty());
@@ -138,7 +149,10 @@ impl PairTest {
             unstable
                 .map(|it| format!("some races in {it}, which differs even between serial runs")),
         );
-        Ok((found, has_broken || self.broken_check(driver, &before)?.is_some()))
+        if !round.has_broken_check {
+            round.has_broken_check = self.broken_check(driver, &before)?.is_some();
+        }
+        Ok(())
     }
 
     /// Tries all schedules, and runs the checks after each. Returns the worst result.
@@ -201,8 +215,11 @@ impl PairTest {
         driver: &mut Driver<'_, '_>,
         schedule: &Schedule,
     ) -> Result<Trial, Halt> {
+        let trial = TrialRun::new(driver, &self.pair)?.run(schedule)?.trial;
         driver.totals.schedules += 1;
-        Ok(TrialRun::new(driver, &self.pair)?.run(schedule)?.trial)
+        driver.tried.extend(self.pair.steps);
+        (driver.run.environment.on_trial)();
+        Ok(trial)
     }
 
     fn add_reference(

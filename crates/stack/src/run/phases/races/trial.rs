@@ -80,7 +80,6 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
     }
 
     pub(super) fn run(mut self, schedule: &Schedule) -> Result<Self, Halt> {
-        (self.driver.run.environment.on_trial)();
         match &self.pair.start {
             Start::Repeated(times) => _ = self.repeat(*times)?,
             Start::LastOne(counter)
