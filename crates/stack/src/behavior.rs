@@ -33,6 +33,10 @@ pub(crate) struct Behavior {
     pub(crate) deploy_awaits_calls: bool,
     /// Whether a call belongs to the request that the same thread has read.
     pub(crate) follows_threads: bool,
+    /// Whether a request list can capture values from an expected 4xx response.
+    pub(crate) captures_from_errors: bool,
+    /// Whether routing parameters such as `?action=save` are part of a request's name.
+    pub(crate) names_actions: bool,
 }
 
 impl Recipe {
@@ -66,6 +70,8 @@ impl Behavior {
             tests_client_failures: version >= 5,
             deploy_awaits_calls: version >= 5,
             follows_threads: version >= 5,
+            captures_from_errors: version >= 6,
+            names_actions: version >= 7,
         }
     }
 

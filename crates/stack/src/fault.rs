@@ -433,7 +433,7 @@ impl Recipe {
     pub(crate) const DEFAULT_ARCH: &str = "x86_64";
     pub(crate) const FORMAT: &str = "splitbrain-system-recipe";
     /// The latest version. `behavior.rs` lists how the older ones differ.
-    pub(crate) const VERSION: u32 = 6;
+    pub(crate) const VERSION: u32 = 7;
 
     /// Whether the run consists of episodes.
     pub(crate) fn is_long(&self) -> bool {

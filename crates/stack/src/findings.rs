@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use crate::check::Failure;
 use crate::config::{Accepted, System};
 use crate::fault::{Fault, FindingKind, Recipe};
+use crate::http::names_call;
 use crate::run::RunResult;
 
 /// After this many failures with the same finding and check, further ones are ignored.
@@ -76,7 +77,7 @@ fn covers(entry: &str, location: &str) -> bool {
         "AUTH", "DATA", "EHLO", "HELO", "MAIL", "NOOP", "QUIT", "RCPT", "RSET", "SEND", "STARTTLS",
     ];
     let call = entry.strip_suffix("bytes").and_then(|link| location.strip_prefix(link));
-    entry == location || call.is_some_and(|it| SMTP_CALLS.contains(&it))
+    names_call(entry, location) || call.is_some_and(|it| SMTP_CALLS.contains(&it))
 }
 
 /// The further findings of a run's checks that no entry accepts, with their secrets redacted.

@@ -3,6 +3,7 @@
 //!
 //! Both use `framing.rs` to find the end of a body. Start reading at `message.rs`.
 
+mod action;
 mod capture;
 mod content;
 mod framing;
@@ -15,6 +16,7 @@ mod route;
 mod tests;
 mod url;
 
+pub(crate) use action::{action, names_call};
 pub(crate) use capture::Captures;
 pub(crate) use content::{Body, Content, Lookup, escape, expand, expand_url, placeholders};
 pub(crate) use framing::{Framing, HEADERS_MAX, is_bodiless};
@@ -31,6 +33,7 @@ pub(crate) fn read_any(bytes: &[u8]) {
         reader.push(bytes);
         while let Ok(Some(message)) = reader.next() {
             _ = (message.field("a[0].b"), message.cookies().count());
+            _ = action(&message.target, &String::from_utf8_lossy(&message.body));
             _ = (read_multipart(&message), graphql_operation(&message.data()));
             _ = Captures::of(&message).get(message.header("c").unwrap_or("link /{} after a"));
         }

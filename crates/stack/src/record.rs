@@ -379,6 +379,7 @@ impl Record {
         let mut texts = Vec::new();
         for Call { kind, text, response, .. } in &mut self.calls {
             texts.extend(kind.signature.resource.name_mut());
+            texts.push(&mut kind.signature.action);
             texts.extend([text].into_iter().chain(response.as_mut().map(|it| &mut it.text)));
         }
         for entry in &mut self.entries {

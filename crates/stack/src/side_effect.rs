@@ -1,7 +1,8 @@
 //! Side effects such as mail, webhooks and jobs, and the patterns that link them to database rows.
 //!
 //! A side effect is reduced to named text fields, whatever its protocol. Patterns match whole
-//! words and ignore ASCII case, so the key `17` is not found in `170`.
+//! words and ignore ASCII case, so the key `17` is not found in `170`. An email address counts as
+//! one word.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -161,6 +162,42 @@ impl Finder {
             let ends = self.lengths.iter().map(move |it| start + it).filter(is_boundary);
             ends.filter_map(move |end| Some((start, &**self.values.get(text.get(start..end)?)?)))
         });
-        matches.collect()
+        matches.filter(|(start, value)| !is_in_longer_address(text, *start, value)).collect()
+    }
+}
+
+/// Whether a match is only part of an email address, as `ann@a.test` is of `jo.ann@a.test.uk`.
+fn is_in_longer_address(text: &str, start: usize, value: &str) -> bool {
+    let (before, after) = (&text[..start], &text[start + value.len()..]);
+    // Some scripts, such as Chinese, put no space around an address.
+    let is_letter = |it: char| it.is_alphanumeric() && it.len_utf8() <= 2;
+    let is_in_address = |it: char| is_letter(it) || "@._+-".contains(it);
+    let words = || value.split(|it| !is_in_address(it));
+    // The apostrophe is part of `o'ann@a.test`, but not of `b'ann@a.test'`.
+    let is_joiner = |it: char| "._+-".contains(it) || it == '\'' && !after.starts_with(it);
+    let starts_earlier = words().next().is_some_and(|it| it.find('@') > Some(0))
+        && before.trim_end_matches(is_joiner).ends_with(is_letter);
+    let ends_later = words().next_back().is_some_and(|it| it.contains('@'))
+        && value.ends_with(is_letter)
+        && after.strip_prefix(['.', '-']).unwrap_or(after).starts_with(is_letter);
+    starts_earlier || ends_later
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Finder;
+
+    #[test]
+    fn an_address_only_matches_as_a_whole() {
+        let matches = |value, text: &str| {
+            !Finder::new([value]).find(&text.replace('$', "Ann@a.test")).is_empty()
+        };
+        for text in ["$", "Jo <$>", "jo@a.test,$", "Sent to $.", "b'$'", "mailto:$", "给$的"] {
+            assert!(matches("ann@a.test", text), "{text}");
+        }
+        for text in ["jo.$", "jo+$", "jo__$", "jo-$", "o'$", "é$", "$.uk", "$-b.uk"] {
+            assert!(!matches("ann@a.test", text), "{text}");
+        }
+        assert!(matches("ann@", "$") && !matches("ann@", "jo.$") && matches("17", "order-17.pdf"));
     }
 }

@@ -80,7 +80,7 @@ impl Samples {
         let serial = run(&with_one_client(system, recipe), true)?;
         let [before, after] = &serial.snapshots[..] else { return None };
         let writers = learn::Writers::of(system, &serial.record);
-        let invariants = learn::learn(before, after, &first.snapshot, &writers);
+        let invariants = learn::learn(before, after, &first.snapshot, &writers, system.date);
         let is_ignored = |it: &&Invariant| system.ignored_suggestions.contains(&it.name());
         let ignored = Vec::from_iter(invariants.iter().filter(is_ignored));
         let wanted = invariants.iter().filter(|it| {

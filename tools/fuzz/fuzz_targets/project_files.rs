@@ -4,7 +4,7 @@
 
 use libfuzzer_sys::fuzz_target;
 
-const NAMES: [&str; 8] = [
+const NAMES: [&str; 9] = [
     "compose.yaml",
     ".env",
     "Dockerfile",
@@ -12,6 +12,7 @@ const NAMES: [&str; 8] = [
     "package.json",
     "start.sh",
     "app.js",
+    "config/database.yml",
     "README.md",
 ];
 

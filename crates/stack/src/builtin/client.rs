@@ -9,7 +9,9 @@ use serde_json::{Value, json};
 
 use super::generated;
 use crate::backend::{Backend, Event, Launch, Packet};
+use crate::behavior::Behavior;
 use crate::config::{Cookies, Request, RequestList, System};
+use crate::fault::Recipe;
 use crate::http::{Message, Reader, expand};
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::record::Step;
@@ -156,9 +158,10 @@ impl<'a> Client<'a> {
             (false, true) => Step::Info,
             (false, false) => Step::Fail,
         });
-        // An app may hand out its CSRF token with the 401 that precedes the login.
-        let has_values =
-            is_success || request.expected == [response.status] && response.status >= 400;
+        let behavior = Behavior::of(self.system.replayed_version.unwrap_or(Recipe::VERSION));
+        let has_values = is_success
+            || behavior.captures_from_errors
+                && self.list.captures_from_error(request, response.status);
         let has_captured = self.capture(Some(&response).filter(|_| has_values));
         if request.is_once && has_captured && !is_transient {
             self.done.insert(self.position);

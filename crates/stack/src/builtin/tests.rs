@@ -8,6 +8,7 @@ use super::tls::Session;
 use crate::backend::scripted::Input;
 use crate::backend::{Event, Packet};
 use crate::config::{Builtin, config_error, parse};
+use crate::fault::Recipe;
 use crate::ids::ConnectionId;
 use crate::record::Record;
 use crate::testing::{execute, recipe};
@@ -17,11 +18,16 @@ const PAYMENTS: &str = include_str!("../../../../demos/payments/system.toml");
 /// Runs a request list against a server that returns these statuses, and 200 after them.
 /// A status of 0 means that the server does not respond.
 fn run(requests: &str, statuses: &'static [u16]) -> Record {
-    let text =
-        format!("machines.app = 'x'\nclients.c = {{ timeout = '200ms', requests = [{requests}] }}");
+    replay(Recipe::VERSION, &format!("requests = [{requests}]"), statuses)
+}
+
+fn replay(version: u32, keys: &str, statuses: &'static [u16]) -> Record {
+    let text = format!("machines.app = 'x'\nclients.c = {{ timeout = '200ms', {keys} }}");
+    let mut system = parse(&text).unwrap();
+    system.replayed_version = Some(version);
     let mut statuses = statuses.iter();
     let result = execute(
-        &parse(&text).unwrap(),
+        &system,
         Box::new(move |io, _, input| {
             if let Input::Request(connection, _) = input
                 && let status @ 1.. = statuses.next().copied().unwrap_or(200)
@@ -29,7 +35,7 @@ fn run(requests: &str, statuses: &'static [u16]) -> Record {
                 io.respond(connection, status);
             }
         }),
-        &recipe(Vec::new()),
+        &Recipe { version, ..recipe(Vec::new()) },
     );
     result.ok().unwrap().record
 }
@@ -65,9 +71,24 @@ fn a_login_is_repeated_until_it_works_and_again_after_a_401() {
 }
 
 #[test]
-fn a_value_is_captured_from_an_expected_error() {
+fn only_a_new_session_captures_from_an_expected_error() {
     let requests = "{ get = '{app}/me', expect = 401, capture.t = 'header.Content-Length' }, { get = '{app}/{t}' }";
-    assert!(run(requests, &[401; 1_000]).calls.iter().any(|it| it.text == "GET /0"));
+    for (version, is_new, captures) in [(6, true, true), (5, true, false), (7, false, false)] {
+        let keys = format!("new-session = {is_new}, requests = [{requests}]");
+        let record = replay(version, &keys, &[401; 1_000]);
+        assert_eq!(record.calls.iter().any(|it| it.text == "GET /0"), captures, "{version}");
+    }
+    let lacking = "{ post = '{app}/a', expect = 409, capture.t = 'id' }";
+    assert!(run(lacking, &[409; 1_000]).calls.len() > 1);
+}
+
+#[test]
+fn routing_parameters_name_a_request_except_in_older_recipes() {
+    let keys = "requests = [{ post = '{app}/?action=save&id={number}' }, { post = '{app}/', form.op = 'add' }]";
+    for (version, expected) in [(6, ["POST /"; 2]), (7, ["POST /?action=save", "POST /?op=add"])] {
+        let calls = replay(version, keys, &[]).calls.raw;
+        assert_eq!([0, 1].map(|it| calls[it].kind.signature.to_string()), expected);
+    }
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::series::{self, Series};
 use crate::config::{Check, DeployStep, Role, Rule, System};
 use crate::fault::{Expected, Recipe};
+use crate::http::names_call;
 use crate::protocol::{CallClass, Resource};
 use crate::record::{Call, CallKind, Position, Record};
 
@@ -50,7 +51,7 @@ pub(crate) fn missing<'a>(
     let missing = recipe.expected.iter().filter(|(name, expected)| {
         expected.must_survive_deploy
             && !recipe.short_lived.contains(*name)
-            && !so_far().any(|it| it.removes.contains(name))
+            && !so_far().flat_map(|it| &it.removes).any(|it| names_call(it, name))
             && worked.iter().all(|it| it.name != **name)
     });
     let missing = missing.map(|(name, expected)| {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_core::End;
 
 use crate::config::{Role, System};
+use crate::http::names_call;
 use crate::ids::CallId;
 use crate::protocol::{CallClass, Outcome};
 use crate::record::{Call, Position, Record};
@@ -159,7 +160,8 @@ impl<'r> Series<'r> {
     /// Whether the protocol or the user says that it may wait indefinitely.
     pub(crate) fn is_declared_long_poll(&self, system: &System) -> bool {
         self.example.is_some_and(|it| {
-            it.is_blocking || system.long_polls.contains(&it.kind.signature.to_string())
+            let call = it.kind.signature.to_string();
+            it.is_blocking || system.long_polls.iter().any(|name| names_call(name, &call))
         })
     }
 

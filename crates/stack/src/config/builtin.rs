@@ -55,6 +55,14 @@ pub(crate) struct Request {
 /// A user's cookies, by machine and name.
 pub(crate) type Cookies = BTreeMap<(String, String), String>;
 
+impl RequestList {
+    /// An app may hand out a new session's CSRF token with the 401 that precedes the login. Other
+    /// lists rely on any error to skip the requests that need its values.
+    pub(crate) fn captures_from_error(&self, request: &Request, status: u16) -> bool {
+        self.starts_new_sessions && status >= 400 && request.expected == [status]
+    }
+}
+
 impl Request {
     pub(crate) fn render(&self, port: &str, cookies: &Cookies, lookup: Lookup<'_>) -> Vec<u8> {
         let Self { method, machine, path, content, .. } = self;

@@ -45,7 +45,7 @@ impl Content {
     pub(crate) fn placeholders(&self) -> Vec<String> {
         let body = match &self.body {
             Some(Body::Json(value) | Body::Form(value) | Body::Multipart(value)) => {
-                placeholders(&value.to_string())
+                placeholders_in_values(value)
             }
             Some(Body::Text(text)) => placeholders(text),
             Some(Body::File(_)) | None => Vec::new(),
@@ -138,6 +138,16 @@ pub(crate) fn escape(text: &str) -> String {
         };
     }
     escaped
+}
+
+/// Keys are sent as they are written.
+fn placeholders_in_values(json: &Value) -> Vec<String> {
+    match json {
+        Value::String(text) => placeholders(text),
+        Value::Array(items) => items.iter().flat_map(placeholders_in_values).collect(),
+        Value::Object(fields) => fields.values().flat_map(placeholders_in_values).collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// A string that consists of a single placeholder takes the type of its value.

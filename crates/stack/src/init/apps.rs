@@ -11,6 +11,8 @@ use super::languages::{Package, ancestors, is_manifest};
 use super::project::{Project, depth, file_name, is_test, join, parent, regex};
 use crate::dotenv::Variables;
 
+pub(super) const FASTCGI_PORT: u16 = 9000;
+
 #[derive(Default)]
 pub(super) struct App {
     pub(super) name: String,
@@ -30,6 +32,8 @@ pub(super) struct App {
     pub(super) variables: BTreeMap<String, Value>,
     /// The variables that its source code reads, with their defaults.
     pub(super) defaults: Variables,
+    /// The config file that its `DATABASE_URL` was translated from.
+    pub(super) database_file: Option<String>,
     pub(super) todos: Vec<String>,
 }
 
@@ -252,8 +256,9 @@ impl App {
         }
         let names = ["PORT", "APP_PORT", "SERVER_PORT", "HTTP_PORT", "API_PORT"];
         let configured = names.iter().filter_map(|it| self.variables.get(*it)?.text.parse().ok());
-        let mut declared =
+        let declared =
             self.service.ports.iter().copied().chain(configured).chain(self.image.ports.clone());
+        let mut declared = declared.filter(|it| !self.image.has_fpm || *it != FASTCGI_PORT);
         // These belong to databases and debuggers.
         declared.find(|it| ![0, 3306, 5432, 5672, 5678, 6379, 9229].contains(it))
     }

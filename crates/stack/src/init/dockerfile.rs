@@ -25,6 +25,8 @@ pub(super) struct Image {
     pub(super) workdir: String,
     pub(super) env: Variables,
     pub(super) ports: Vec<u16>,
+    /// Whether PHP-FPM is installed.
+    pub(super) has_fpm: bool,
     /// The project path for each container path.
     pub(super) paths: BTreeMap<String, String>,
     /// The commands in `RUN` that generate files from the project's code.
@@ -51,6 +53,7 @@ pub(super) fn read(project: &Project, file: &str, text: &str, build: &Build) -> 
         let base = empty.expand(&stage.from.image.value);
         let earlier = stages.iter().find(|it| it.0.eq_ignore_ascii_case(&base));
         let mut image = earlier.map_or_else(|| Image { base, ..empty.clone() }, |it| it.1.clone());
+        image.has_fpm |= image.base.contains("fpm");
         if stage.instructions.iter().any(|it| matches!(it, Instruction::Entrypoint(_))) {
             image.command = None;
         }
@@ -127,6 +130,7 @@ impl Image {
                     r"\b(manage\.py \w+|(npm|yarn|pnpm|bun) (run )?build[\w:-]*|\w+ assets:precompile|prisma generate)"
                 );
                 let line = command(&it.arguments).unwrap_or_default();
+                self.has_fpm |= line.contains("php") && line.contains("-fpm");
                 let paths = regex!(r"\bmkdir [^&;|']+").find_iter(&line);
                 for path in paths.flat_map(|it| it.as_str().split_whitespace().skip(1)) {
                     if self.directories.len() < DIRECTORIES_MAX {

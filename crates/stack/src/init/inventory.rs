@@ -9,10 +9,10 @@ use super::compose::{self, Service};
 use super::dockerfile::Image;
 use super::document::Names;
 use super::languages::Package;
-use super::mail;
 use super::project::{Project, join, regex};
 use super::servers::{KINDS, Kind, Server};
 use super::variables::{self, Rewriter};
+use super::{mail, rails};
 
 /// With their instances and setup steps, this many services still fit in a `system.toml`.
 const SERVICES_MAX: usize = 20;
@@ -152,7 +152,8 @@ impl Inventory {
         app.find_command(project, file, dockerfile.as_ref());
         app.load_variables(project)?;
         app.defaults = variables::in_code(project, &app);
-        self.files.extend(dockerfile);
+        rails::configure(project, &mut app);
+        self.files.extend(dockerfile.into_iter().chain(app.database_file.clone()));
         if app.is_task { &mut self.tasks } else { &mut self.apps }.push(app);
         Ok(())
     }
@@ -231,7 +232,8 @@ impl Inventory {
             }
             found.extend(values.iter().filter_map(|(name, value)| {
                 let kind = Kind::of_url(value).filter(|it| !is_unused(project, app, name, it))?;
-                Some((kind, format!("{name} refers to it")))
+                let file = app.database_file.as_ref().filter(|_| name == rails::URL);
+                Some((kind, format!("{} refers to it", file.unwrap_or(name))))
             }));
             let drivers = KINDS.iter().filter(|it| {
                 self.servers.is_empty()

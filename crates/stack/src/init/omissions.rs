@@ -1,7 +1,10 @@
 //! Lists what a project declares but the draft does not reproduce. Each item becomes a TODO.
 
-use super::apps::App;
+use std::collections::BTreeMap;
+
+use super::apps::{App, FASTCGI_PORT};
 use super::compose::{Origin, Service};
+use super::concurrency;
 use super::inventory::Inventory;
 use super::project::{Project, file_name, join, parent, regex};
 use super::variables::{Environment, host_in};
@@ -67,10 +70,16 @@ pub(super) fn of_app(
         );
     }
     let has_php = project.has(&join(&app.directory, "composer.json"));
-    if app.startup.server.contains("php-fpm") || has_php && app.port() == Some(9000) {
-        todos.push("clients need HTTP, but PHP-FPM serves FastCGI. For the web server, run 'php -S 0.0.0.0:{port}' with PHP_CLI_SERVER_WORKERS=4. For a worker, remove `port`.".into());
+    let serves_fastcgi = match app.port() {
+        Some(port) => has_php && port == FASTCGI_PORT,
+        None => app.image.has_fpm && !app.is_task && !app.startup.server.starts_with("php "),
+    };
+    if serves_fastcgi || app.startup.server.contains("php-fpm") {
+        todos.push("clients need HTTP, but PHP-FPM serves FastCGI. For the web server, run 'php -S 0.0.0.0:{port}' with PHP_CLI_SERVER_WORKERS=4. A worker needs no `port`.".into());
     }
+    todos.extend(concurrency::todo(project, app));
     todos.extend(of_files(project, app));
+    todos.extend(unset_variables(project, app, environment));
     todos.extend(of_variables(inventory, app, environment));
     todos
 }
@@ -104,6 +113,38 @@ fn of_files(project: &Project, app: &App) -> Vec<String> {
             "to configure the service, copy a template to .env and draft this file again",
             templates,
         ));
+    }
+    todos
+}
+
+/// The variables that the code cannot do without, but that nothing sets.
+fn unset_variables(project: &Project, app: &App, environment: &Environment) -> Vec<String> {
+    const SETTINGS: &str = "DJANGO_SETTINGS_MODULE";
+    let (directory, command) = (&app.package.directory, &app.startup.server);
+    let is_unset = |name: &str| {
+        !(["HOME", "PATH", "PORT"].contains(&name)
+            || app.variables.contains_key(name)
+            || environment.contains_key(name)
+            || command.contains(&format!("{name}=")))
+    };
+    // An indented line may never run.
+    let required = regex!(
+        r#"^\w+ = (?:\w+\()?(?:(?:os\.)?environ\[|ENV\.fetch\()["'](\w+)["'][\])]+ *(?:$|[.#])"#
+    );
+    let lines = project.grep(directory, &["environ[", "ENV.fetch("]).into_iter().rev();
+    let reads =
+        lines.filter_map(|(file, it)| Some((required.captures(it)?.get(1)?.as_str(), file)));
+    let reads = BTreeMap::from_iter(reads.filter(|it| is_unset(it.0)));
+    let mut todos = Vec::from_iter(listed(
+        "these variables have no default, so set them if the service loads their file",
+        reads.iter().map(|(name, file)| format!("{name} ({file})")),
+    ));
+    if let Some(file) = app.package.django(project)
+        && project.text(file).contains("django.core.management")
+        && !project.text(file).contains(SETTINGS)
+        && is_unset(SETTINGS)
+    {
+        todos.push(format!("set {SETTINGS} under [env], because {file} has no default for it."));
     }
     todos
 }
@@ -161,11 +202,11 @@ fn of_variables(inventory: &Inventory, app: &App, environment: &Environment) -> 
     todos
 }
 
-/// Names the alternatives if the project has no default Compose file.
+/// Names the Compose files next to the one that was read.
 pub(super) fn other_compose_files(project: &Project, used: &[String]) -> Option<String> {
-    let is_variant = |path: &str| regex!(r"^(docker-)?compose.+\.ya?ml$").is_match(file_name(path));
-    let directory = parent(used.first().filter(|it| is_variant(it))?);
-    let files = project.under(directory).filter(|it| parent(it) == directory && is_variant(it));
+    let is_compose = |path: &str| regex!(r"^(docker-)?compose.*\.ya?ml$").is_match(file_name(path));
+    let directory = parent(used.first().filter(|it| is_compose(it))?);
+    let files = project.under(directory).filter(|it| parent(it) == directory && is_compose(it));
     listed(
         "to use another Compose file, set COMPOSE_FILE in .env and draft this file again",
         files.filter(|file| used.iter().all(|it| it != file)),

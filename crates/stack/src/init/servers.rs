@@ -53,7 +53,7 @@ pub(super) const MYSQL: Kind = Kind {
     port: 3306,
     name: "db",
     images: &["mysql", "mysql-server", "mariadb", "percona"],
-    schemes: &["mysql", "mysql2", "mariadb"],
+    schemes: &["mysql", "mysql2", "mariadb", "trilogy"],
     prefixes: &["MYSQL", "MARIADB"],
     drivers: &["mysql", "mysql2", "mysqlclient", "pymysql", "aiomysql", "mariadb"],
     login: [&["MYSQL_USER", "MARIADB_USER"], &["MYSQL_DATABASE", "MARIADB_DATABASE"]],

@@ -490,3 +490,75 @@ fn a_php_image_gets_its_schema_and_a_todo_for_each_gap() {
         "ROOT = \"/opt/app\"\na variable chooses\nFastCGI\nsql/schema.sql\n!3.sql\ncompose.sqlite.yml",
     );
 }
+
+#[test]
+fn a_fastcgi_port_is_not_used_for_http() {
+    for start in ["FROM php:8-fpm", "FROM alpine\nRUN apk add php85-fpm"] {
+        let dockerfile = format!("{start}\nEXPOSE 9000\nCMD start");
+        check(&[("Dockerfile", &dockerfile), ("composer.json", "{}")], "FastCGI\n!9000");
+    }
+}
+
+#[test]
+fn unread_compose_files_are_named() {
+    check_web("", "", &[("compose.prod.yml", "")], "again: compose.prod.yml.");
+    check_web("", "", &[], "!COMPOSE_FILE");
+}
+
+#[test]
+fn rails_gets_the_database_that_it_declares() {
+    let gems = ("Gemfile", "gem 'rails'\ngem 'pg'\ngem 'mysql2'");
+    for (text, expected) in [
+        (
+            "production: {adapter: mysql2, database: shop, password: hunter2}",
+            "mysql2://{db.location}\nRAILS_ENV = \"production\"\ndatabase = \"shop\"\nSECRET_KEY_BASE\n!postgres\n!publish\n!hunter2",
+        ),
+        (
+            "a: &a\n  adapter: postgresql\n  url: <%= ENV['DATABASE_URL'] %>\n  database: <%= a ? b : c %>\ndevelopment: {<<: *a}",
+            "postgresql://{db.location}\n!RAILS_ENV\n!database =",
+        ),
+        (
+            "development: {queue: {adapter: sqlite3}, primary: {adapter: trilogy}}",
+            "trilogy://{db.location}\nSet QUEUE_DATABASE_URL.",
+        ),
+        ("development: {adapter: sqlite3}", "selects sqlite3\n!DATABASE_URL ="),
+        ("development: {adapter: <%= a %>}", "no fixed `adapter`"),
+        ("development: {url: 'postgres://a:hunter2@b/c'}", "takes precedence\n!hunter2"),
+        ("<% a\n %>\nb: 1\nb: 2", "TODO: config/database.yml:4:"),
+        ("", "no development section"),
+    ] {
+        check(&[gems, ("config/database.yml", text)], expected);
+    }
+    check(&[gems, ("config/database.yml.example", "")], "copy config/database.yml.example");
+}
+
+#[test]
+fn required_variables_are_set_or_named() {
+    let files = [
+        ("manage.py", "import django.core.management"),
+        ("base.py", "A = os.environ.get('SECRET_KEY')\nB = os.environ['BUCKET']"),
+        ("dev.py", "A = os.environ.get('SECRET_KEY') or 'dev'\nos.environ['ZONE'] = 'a'"),
+    ];
+    check_web("", "", &files, "SECRET_KEY = \"dummy\nset DJANGO_SETTINGS\nBUCKET (base.py)\n!ZONE");
+    let keys = "environment: [DJANGO_SETTINGS_MODULE=base, BUCKET=a]";
+    check_web(keys, "", &files, "!no default");
+}
+
+#[test]
+fn a_server_that_cannot_overlap_requests_gets_a_todo() {
+    for (keys, is_serial) in [
+        ("command: gunicorn a", true),
+        ("command: gunicorn a -w 1 -k sync", true),
+        ("command: gunicorn a -w12", false),
+        ("command: gunicorn a --threads=2", false),
+        ("command: gunicorn a -k gevent", false),
+        ("command: gunicorn a -c many.py", false),
+        ("command: gunicorn a, scale: 2", false),
+        ("command: gunicorn a, environment: [WEB_CONCURRENCY=3]", false),
+        ("command: 'php -S 0.0.0.0:80'", true),
+        ("command: php artisan serve, environment: [PHP_CLI_SERVER_WORKERS=4]", false),
+    ] {
+        let expected = if is_serial { "hides races" } else { "!hides races" };
+        check_web(keys, "", &[("many.py", "workers = cpus()")], expected);
+    }
+}

@@ -71,6 +71,8 @@ pub(super) fn in_code(project: &Project, app: &App) -> Variables {
         }
     }
     found.sort();
+    // The last default wins. A key that only has one in the development settings is still needed.
+    found.sort_by_key(|(name, default)| default.is_empty() && is_signing_key(name));
     found.into_iter().collect()
 }
 

@@ -7,6 +7,8 @@ use std::fmt;
 pub(crate) struct Signature {
     pub(crate) verb: String,
     pub(crate) resource: Resource,
+    /// The parameters that choose an HTTP handler, such as `?action=save`.
+    pub(crate) action: String,
     /// If the request commits a transaction, its own verb. The other fields then describe the
     /// transaction's last write.
     pub(crate) commit: Option<&'static str>,
@@ -47,7 +49,7 @@ impl Resource {
 
 impl Signature {
     pub(crate) fn new(verb: &str, resource: Resource) -> Self {
-        Self { verb: verb.into(), resource, commit: None }
+        Self { verb: verb.into(), resource, ..Self::default() }
     }
 
     pub(crate) fn verb(verb: &str) -> Self {
@@ -72,6 +74,6 @@ impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let commit = self.commit.into_iter().flat_map(|verb| [verb, "of"]);
         let words = commit.chain([&*self.verb, self.resource.name()]).filter(|it| !it.is_empty());
-        f.write_str(&Vec::from_iter(words).join(" "))
+        write!(f, "{}{}", Vec::from_iter(words).join(" "), self.action)
     }
 }

@@ -114,7 +114,7 @@ fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Ha
         Probe::Learn => probe::final_snapshot(run, snapshots),
         Probe::LearnLate => probe::late_snapshot(run, snapshots)?,
         Probe::FollowedBy(database, sql, expected) => {
-            probe::expect_side_effects(run, *database, sql, expected, &initial_rows)
+            probe::expect_side_effects(run, *database, sql, expected, initial_rows.as_deref())
                 .inspect_err(|_| probe::final_snapshot(run, snapshots))?;
         }
     }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_machine::wire::DEFAULT_DATE;
+
 use super::invariant::{Aggregate, Invariant, Total, numbers};
 use crate::config::System;
 use crate::protocol::Resource;
@@ -14,6 +16,8 @@ pub(super) const ROWS_MIN: usize = 3;
 const TABLES_MAX: usize = 24;
 /// The same for the counters and amounts of one table.
 const NUMBERS_MAX: usize = 8;
+/// A number within about six years of the simulated date is taken for a Unix time.
+const TIME_DISTANCE_MAX_SECONDS: u64 = 200_000_000;
 pub(super) const KEY_WORDS: [&str; 8] =
     ["id", "key", "no", "nr", "number", "ref", "seq", "sequence"];
 pub(super) const TIME_WORDS: [&str; 8] =
@@ -62,6 +66,7 @@ struct Learner<'a> {
     before: &'a Snapshot,
     serial: &'a Snapshot,
     concurrent: &'a Snapshot,
+    date: u64,
 }
 
 /// The snapshots are from before any request, after a run with one instance of each client, and
@@ -71,8 +76,10 @@ pub(super) fn learn(
     serial: &Snapshot,
     concurrent: &Snapshot,
     writers: &Writers<'_>,
+    date: Option<u32>,
 ) -> Vec<Invariant> {
-    let learner = Learner { before, serial, concurrent };
+    let learner =
+        Learner { before, serial, concurrent, date: date.map_or(DEFAULT_DATE, u64::from) };
     let changed = concurrent.0.iter().filter(|it| before.0.get(it.0) != Some(it.1));
     let tables = Vec::from_iter(changed.map(|it| it.0).take(TABLES_MAX));
     let (mut unique, mut matched, mut totals) = (Vec::new(), Vec::new(), Vec::new());
@@ -133,7 +140,18 @@ impl Learner<'_> {
     fn amounts(&self, table: &Table) -> impl Iterator<Item = &Column> {
         self.columns(table)
             .filter(|it| it.kind == ColumnType::Number && !ends_with_any(it, &KEY_WORDS))
+            .filter(|it| !self.has_unix_times(it))
             .take(NUMBERS_MAX)
+    }
+
+    /// Whether the clients only stored times in a column, in any unit from seconds to nanoseconds.
+    fn has_unix_times(&self, column: &Column) -> bool {
+        let [old, all] = [self.before, self.concurrent]
+            .map(|it| BTreeSet::from_iter(it.get(column).into_iter().flatten().flatten()));
+        let new = all.difference(&old).filter_map(|it| it.split('.').next()?.parse::<u64>().ok());
+        let mut new = new.filter(|it| *it != 0).peekable();
+        let is_near = |seconds| self.date.abs_diff(seconds) < TIME_DISTANCE_MAX_SECONDS;
+        new.peek().is_some() && new.all(|it| (0..4).any(|unit| is_near(it / 1_000_u64.pow(unit))))
     }
 
     fn has_grown(&self, snapshot: &Snapshot, table: &Table) -> bool {

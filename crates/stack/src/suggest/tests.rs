@@ -41,7 +41,7 @@ fn snapshot(tables: &[&str]) -> Snapshot {
 /// The invariants of the first two states that the third one breaks.
 fn broken(states: [&[&str]; 3], writers: &Writers<'_>) -> Vec<String> {
     let [before, after, faulty] = states.map(snapshot);
-    learn(&before, &after, &after, writers)
+    learn(&before, &after, &after, writers, None)
         .iter()
         .filter(|it| !it.holds(&faulty))
         .map(Invariant::name)
@@ -106,5 +106,15 @@ fn transfers_keep_the_sum() {
 fn secrets_logs_and_garbled_output_are_not_read() {
     for table in ["users: password | hunter2", "audit_logs: id | 1", "short: a b | 1"] {
         assert_eq!(snapshot(&[table]), Snapshot::default(), "{table}");
+    }
+}
+
+#[test]
+fn unix_times_are_not_summed_whatever_their_names() {
+    let empty = ["visits: since#", "devices: since#"];
+    for (start, is_time) in [("170000000", true), ("170000000000", true), ("100000000", false)] {
+        let [a, b] = empty.map(|it| format!("{it} | {start}1 | {start}2 | {start}3 | 0"));
+        let found = broken([&empty, &[&a, &b], &[&a, &b.replace('3', "4")]], &Writers::default());
+        assert_eq!(found.is_empty(), is_time, "{start}");
     }
 }

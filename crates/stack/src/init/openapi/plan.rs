@@ -28,6 +28,7 @@ const REQUESTS_MAX: usize = 50;
 const REQUESTS_PER_RESOURCE: usize = 6;
 const LISTED_MAX: usize = 8;
 const FULL: &str = "the list is limited to 50 requests";
+const NO_AUTHENTICATION: &str = "these requests have no credentials, because the description requires none. If the service does, set `env-file` and a header such as headers.Authorization = \"Bearer {env.TOKEN}\", or use --record.";
 const DISRUPTIVE: &str = "auth oauth login signin logout signout logoff password token tokens refresh revoke 2fa mfa totp otp deactivate disable close cancel archive delete remove destroy purge wipe clear reset restore shutdown restart";
 /// A PNG image with one pixel.
 const IMAGE: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x01\0\0\0\x01\x08\x06\0\0\0\x1f\x15\xc4\x89\0\0\0\rIDATx\xdacd\xf8\xcfP\x0f\0\x03\x86\x01\x80Z4}k\0\0\0\0IEND\xaeB`\x82";
@@ -68,6 +69,9 @@ pub(super) fn draft(description: &Description, machine: &str) -> Result<ClientDr
         .iter()
         .any(|it| it["file"] == UPLOAD || it["multipart"].to_string().contains(UPLOAD));
     let uploads = BTreeMap::from_iter(has_upload.then(|| (UPLOAD.into(), IMAGE.into())));
+    let is_anonymous =
+        login_length == 0 && note.is_none() && operations.iter().all(Operation::is_public);
+    let note = note.or(is_anonymous.then(|| NO_AUTHENTICATION.into()));
     let notes = note.into_iter().chain(notes).chain(omitted).collect();
     Ok(ClientDraft { requests, credentials, uploads, notes, ..ClientDraft::default() })
 }

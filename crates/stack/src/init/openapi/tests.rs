@@ -180,7 +180,7 @@ fn a_long_list_is_capped_with_a_note() {
         (0..99).map(|it| format!("\n /r{it}: {{post: {{responses: {{201: {{}}}}}}}}")),
     );
     let draft = draft(&format!("openapi: 3.0.0\npaths:{paths}")).unwrap();
-    assert!(draft.requests.len() <= 50 && draft.notes[0].contains("more (the list is limited"));
+    assert!(draft.requests.len() <= 50 && draft.notes[1].contains("more (the list is limited"));
 }
 
 #[test]
@@ -225,4 +225,10 @@ fn only_the_projects_own_description_is_found() {
         ("src/main/api.yml", TRACKER),
     ];
     assert_eq!(find(&Project::in_memory(&files)).unwrap().0, "src/main/api.yml");
+}
+
+#[test]
+fn a_list_without_credentials_says_so() {
+    let has_note = |text: &str| draft(text).unwrap().notes.concat().contains("no credentials");
+    assert!(has_note(&with_field("{}")) && !has_note(TRACKER));
 }

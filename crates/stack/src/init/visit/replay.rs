@@ -10,7 +10,7 @@ use super::values::may_be_id;
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
 use crate::config::{Cookies, Request, RequestList, System};
-use crate::http::{Message, expand, split_origin};
+use crate::http::{Message, action, expand, split_origin};
 use crate::ids::HostId;
 use crate::init::project::regex;
 use crate::logs::LogFiles;
@@ -139,11 +139,11 @@ pub(super) fn compare(
             (200..300).contains(&response.status) || request.expected.contains(&response.status);
         return (!is_success).then(|| ("a 2xx status".into(), outcome(response)));
     };
-    let [old, new] =
-        [&recorded.response, response].map(|it| Vec::from_iter(redirect(it).split('/')));
+    let pages = [&recorded.response, response].map(redirect);
+    let [old, new] = pages.each_ref().map(|it| Vec::from_iter(it.0.split('/')));
     let is_same_page =
         old.len() == new.len() && old.iter().zip(new).all(|(a, b)| *a == b || may_be_id(b));
-    if recorded.response.status != response.status || !is_same_page {
+    if recorded.response.status != response.status || !is_same_page || pages[0].1 != pages[1].1 {
         return Some((outcome(&recorded.response), outcome(response)));
     }
     let (mut old, new) = (data_tables(&recorded.tables), data_tables(&reply.tables));
@@ -167,12 +167,15 @@ pub(super) fn data_tables(tables: &BTreeSet<String>) -> BTreeSet<&String> {
     tables.iter().filter(|it| !is_bookkeeping(it)).collect()
 }
 
-fn redirect(response: &Message) -> &str {
-    split_origin(response.location().unwrap_or("")).1.split('?').next().unwrap_or("")
+/// The path and the routing parameters of the page that a response leads to.
+fn redirect(response: &Message) -> (&str, String) {
+    let url = split_origin(response.location().unwrap_or("")).1;
+    (url.split('?').next().unwrap_or(""), action(url, ""))
 }
 
 fn outcome(response: &Message) -> String {
-    match (response.status, redirect(response)) {
+    let (path, action) = redirect(response);
+    match (response.status, &*format!("{path}{action}")) {
         (0, _) => "no response".into(),
         (status, "") => status.to_string(),
         (status, path) => format!("{status} to {}", shown(path, 60)),

@@ -9,6 +9,7 @@ use super::exchange::{Exchange, Visit};
 use super::replay::{Difference, Replay, data_tables};
 use super::translate::Translation;
 use crate::config::METHODS;
+use crate::http::action;
 use crate::init::client_draft::{ClientDraft, env_file};
 use crate::init::document::wrap;
 use crate::secrets::Secrets;
@@ -17,12 +18,16 @@ const NAMES_MAX: usize = 6;
 
 pub(super) fn exchange_line(exchange: &Exchange) -> String {
     let Exchange { request, response, tables, .. } = exchange;
-    let name = exchange.graphql().unwrap_or(format!("{} {}", request.method, request.path()));
+    let action = action(&request.target, &String::from_utf8_lossy(&request.body));
+    let name =
+        exchange.graphql().unwrap_or(format!("{} {}{action}", request.method, request.path()));
     let writes = match names(data_tables(tables)) {
         tables if tables.is_empty() => tables,
         tables => format!(" wrote to {tables}"),
     };
-    format!("  {}\n", shown(&format!("{} {name}{writes}", response.status), 76))
+    let start = shown(&format!("{} {name}", response.status), 76);
+    let gap = if !writes.is_empty() && start.len() + writes.len() > 76 { "\n     " } else { "" };
+    format!("  {start}{gap}{}\n", shown(&writes, 73))
 }
 
 pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file: &str) -> String {

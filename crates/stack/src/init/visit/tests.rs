@@ -255,3 +255,23 @@ fn edits_keep_the_rest_of_the_file() {
         "{text}"
     );
 }
+
+#[test]
+fn pages_that_share_a_path_are_told_apart() {
+    let recorded = exchange("POST /?action=save&id=1 => 302|location: /?action=show&id=1|");
+    assert_eq!(super::summary::exchange_line(&recorded), "  302 POST /?action=save\n");
+    let writer = Exchange { tables: ["tasks".into()].into(), ..recorded.clone() };
+    assert!(super::summary::exchange_line(&writer).ends_with("save wrote to tasks\n"));
+    for (query, differs) in [("action=show&id=2", false), ("action=login", true)] {
+        let response = message(&format!("302|location: /?{query}|"));
+        let reply = Reply { response, tables: BTreeSet::new(), error: None };
+        assert_eq!(compare(&Request::default(), Some(&recorded), &reply, 1).is_some(), differs);
+    }
+}
+
+#[test]
+fn braces_in_a_key_are_not_a_placeholder() {
+    for body in [r#"{"a{name}":1}"#, r#"[{"b":{"a{name}":null}}]"#, "a%7Bname%7D=1"] {
+        check(&[&format!("POST /a|{body} => 200")], &["\"a{name}\""]);
+    }
+}

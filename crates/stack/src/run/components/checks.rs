@@ -24,8 +24,9 @@ pub(crate) struct Checks<'a> {
     /// When each check last started during the faults.
     started: BTreeMap<CheckId, u64>,
     unevaluated: BTreeSet<CheckId>,
-    /// What each `followed-by` check printed before the clients started, by its host.
-    pub(crate) initial_rows: BTreeMap<HostId, String>,
+    /// What each `followed-by` check printed before the clients started, by its host, or the error
+    /// if it failed.
+    pub(crate) initial_rows: BTreeMap<HostId, Result<String, Halt>>,
     /// The checks that have passed or failed at the end of the run.
     pub(crate) decided: BTreeSet<CheckId>,
     /// The run's findings so far, apart from the muted ones.
@@ -130,7 +131,8 @@ impl<'a> Checks<'a> {
                 })
             }
             Rule::FollowedBy(expected) => {
-                let before = self.initial_rows.get(&host).map_or("", String::as_str);
+                let before = self.initial_rows.get(&host).and_then(|it| it.as_deref().ok());
+                let before = before.unwrap_or("");
                 let rows = Rows { source: &check.source, before, after: &printed };
                 check::followed_by(world.system, &world.record, expected, rows).named(&check.name)
             }

@@ -8,6 +8,7 @@ use crate::ids::{CheckId, HostId};
 use crate::record::Call;
 use crate::run::coordinator::Run;
 use crate::run::result::{Halt, Warning};
+use crate::run::startup_errors::startup_error;
 use crate::time::{MS, SECOND, duration};
 
 /// The time before the first retry.
@@ -26,8 +27,13 @@ pub(super) fn read_initial_rows(run: &mut Run<'_>) -> Result<(), Halt> {
     for host in checks.filter_map(|it| it.host) {
         run.world.start(host);
         run.wait_for_exit(host, run.system.recovery)?;
-        let printed = String::from_utf8_lossy(&run.world.output[host].stdout);
-        run.checks.initial_rows.insert(host, printed.into());
+        let rows = if run.world.hosts[host].exit.as_ref().is_some_and(|it| it.is_success) {
+            Ok(String::from_utf8_lossy(&run.world.output[host].stdout).into())
+        } else {
+            let what = "failed before the clients started, so it cannot tell which rows are new";
+            Err(startup_error(&run.world, host, what))
+        };
+        run.checks.initial_rows.insert(host, rows);
     }
     Ok(())
 }
@@ -53,6 +59,10 @@ pub(super) fn check_all(run: &mut Run<'_>, is_down: bool) -> Result<(), Halt> {
         }
         if is_down && check.host.is_some_and(|it| !run.world.calls_of(it).all(Call::is_served)) {
             continue;
+        }
+        // The initial rows only matter if a row has no side effect, because it may be one of them.
+        if let (CheckResult::Failed(_), Some(host)) = (&outcome, check.host) {
+            run.checks.initial_rows.remove(&host).transpose()?;
         }
         run.checks.decided.insert(at);
         let counter = check.host.filter(|_| matches!(check.rule, Rule::Once { .. }));

@@ -59,9 +59,9 @@ pub(super) fn expect_no_rows(
 }
 
 /// What the query of a [`Probe::FollowedBy`] prints before the clients start.
-pub(super) fn initial_rows(run: &mut Run<'_>) -> String {
-    let Probe::FollowedBy(database, sql, _) = &run.recipe.probe else { return String::new() };
-    query(run, *database, sql, Layout::Values).unwrap_or_default()
+pub(super) fn initial_rows(run: &mut Run<'_>) -> Option<String> {
+    let Probe::FollowedBy(database, sql, _) = &run.recipe.probe else { return None };
+    query(run, *database, sql, Layout::Values)
 }
 
 pub(super) fn expect_side_effects(
@@ -69,8 +69,9 @@ pub(super) fn expect_side_effects(
     database: ProgramId,
     sql: &str,
     expected: &Expectation,
-    before: &str,
+    before: Option<&str>,
 ) -> Result<(), Halt> {
+    let Some(before) = before else { return Ok(()) };
     retry(run, |run| {
         let rows = Rows { source: sql, before, after: &query(run, database, sql, Layout::Values)? };
         match check::followed_by(run.system, &run.world.record, expected, rows) {

@@ -12,6 +12,7 @@ use super::network::Endpoint;
 use super::threads::Threads;
 use crate::behavior::Behavior;
 use crate::config::System;
+use crate::http::action;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId, Side};
 use crate::patterns::Patterns;
 use crate::protocol::{
@@ -424,6 +425,14 @@ impl<'a> CallTracker<'a> {
             self.behavior.name_segments,
             &record.secrets,
         );
+        if self.behavior.names_actions
+            && signature.is_http()
+            && self.system.program(to).is_service()
+        {
+            let url = text.split(' ').nth(1).unwrap_or("");
+            signature.action = action(url, payload.first().map_or("", String::as_str));
+            record.secrets.hide_in_call_name(&mut signature.action);
+        }
 
         let id = record.calls.push_and_get_key(Call {
             from,

@@ -4,11 +4,14 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
 use super::snapshot;
+use crate::backend::scripted::{Input, Script};
 use crate::check::fixture::{record, system};
 use crate::check::{CheckResult, Rows, followed_by, side_effects};
 use crate::config::{Rule, parse};
 use crate::protocol::{CallClass, Protocol};
+use crate::run::Halt;
 use crate::suggest::link::learn;
+use crate::testing::{execute, recipe};
 
 const SERVERS: &str = "machines.mq = 'x'\nstubs = { mail = 'smtp', api.'POST /hook' = {} }\n";
 
@@ -119,4 +122,25 @@ fn mistakes_in_a_check_are_explained() {
         let why = parse(&format!("{SERVERS}clients.c = 'x'\nchecks.a = {{ {keys} }}")).unwrap_err();
         assert!(why.contains(expected), "{why}");
     }
+}
+
+#[test]
+fn a_row_is_not_reported_as_lost_if_the_first_query_failed() {
+    let text = "machines.app = 'x'\nclients.c.requests = [{ post = '{app}/a', body = 'sent' }]
+        checks.a = { run = 'x', followed-by = 'app: POST /a', with.body = '{}', within = '1s' }";
+    let run = |first_status, row: &'static str| {
+        let mut first = Some(first_status);
+        let script: Script = Box::new(move |io, name, input| match (name, input) {
+            ("check-a", Input::Start) => {
+                io.print(if first.is_some() { "" } else { row });
+                io.exit(first.take().unwrap_or(0));
+            }
+            (_, Input::Request(connection, _)) => io.respond(connection, 200),
+            _ => {}
+        });
+        execute(&parse(text).unwrap(), script, &recipe(Vec::new())).map(|it| it.failure.is_some())
+    };
+    assert!(matches!(run(0, "unsent"), Ok(true)));
+    assert!(matches!(run(1, "sent"), Ok(false)));
+    assert!(matches!(run(1, "unsent"), Err(Halt::Error(why, _)) if why.contains("which rows")));
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::{Position, Translator};
-use crate::http::{Message, escape, read_multipart, split_origin, url_parts};
+use crate::http::{Message, action, escape, read_multipart, split_origin, url_parts};
 use crate::init::project::regex;
 use crate::init::visit::exchange::Exchange;
 use crate::init::visit::sources::Wanted;
@@ -156,7 +156,7 @@ impl Translator<'_> {
 /// A signup has a password too, but it says so or asks for the password twice.
 fn is_login(request: &Message) -> bool {
     let body = String::from_utf8_lossy(&request.body[..request.body.len().min(TEXT_MAX)]);
-    let text = format!("{} {body}", request.path());
+    let text = format!("{} {} {body}", request.path(), action(&request.target, ""));
     let signup = regex!(
         r"(?i)regist|sign.?up|create.?(user|account)|confirm|password2|^\S*/(users|accounts|join)/? "
     );

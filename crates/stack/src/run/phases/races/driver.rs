@@ -167,7 +167,11 @@ impl<'r, 'a> Driver<'r, 'a> {
         let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
         let ids = BTreeMap::from_iter(uses.map(|it| (it.clone(), self.value(user, request, &it))));
         let lookup = |name: &str| ids.get(name).cloned().flatten().unwrap_or_default();
-        let has_values = reply.is_success() || request.expected == [reply.status];
+        let client = &self.run.system.programs[self.steps[step].client].builtin;
+        let has_values = reply.is_success()
+            || self.run.recipe.behavior().captures_from_errors
+                && matches!(client, Some(Builtin::Client(list))
+                    if list.captures_from_error(request, reply.status));
         for (name, value) in request.capture(&response, &lookup) {
             user.values.remove(name);
             user.values.extend(value.filter(|_| has_values).map(|it| (name.clone(), it)));
