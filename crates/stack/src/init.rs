@@ -56,6 +56,11 @@ pub fn init(file: &Path) -> Result<u8> {
     let mut draft = Project::open(directory)
         .and_then(|project| draft::of(&project))
         .with_context(|| format!("failed to create {name}"))?;
+    if let Some((client, requests)) = draft.as_ref().and_then(|it| it.client.as_ref())
+        && !requests.credentials.is_empty()
+    {
+        client_draft::ensure_env_file_is_untracked(directory, client)?;
+    }
     File::create_new(file)
         .and_then(|mut new| new.write_all(draft.as_ref().map_or(STARTER, |it| &it.text).as_bytes()))
         .with_context(|| format!("failed to create {name}"))?;

@@ -47,6 +47,7 @@ mod record;
 mod replay;
 mod replay_command;
 mod report;
+mod rollbacks;
 mod run;
 mod runner;
 mod scenario;

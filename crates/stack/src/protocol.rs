@@ -24,7 +24,8 @@ mod v1;
 use splitbrain_check::show::visible::plural;
 
 pub(crate) use decoder::{
-    CallClass, Flow, Outcome, Protocol, ProtocolEvent, Request, Response, StreamId,
+    BODY_MAX, CallClass, Flow, Outcome, Protocol, ProtocolEvent, Request, Response, StreamId,
+    TransactionStep,
 };
 use decoder::{DecodeError, Decoder};
 pub(crate) use signature::{Resource, Signature};

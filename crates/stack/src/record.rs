@@ -22,7 +22,9 @@ use crate::http::Message;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId};
 use crate::logs::{Log, LogFiles};
 use crate::patterns::{Patterns, SEGMENTS, Sample};
-use crate::protocol::{CallClass, Flow, Outcome, Protocol, Resource, Response, SMTP, Signature};
+use crate::protocol::{
+    CallClass, Flow, Outcome, Protocol, Resource, Response, SMTP, Signature, TransactionStep,
+};
 use crate::secrets::Secrets;
 
 /// What a caller got if it gave up waiting.
@@ -108,6 +110,7 @@ pub(crate) struct Call {
     pub(crate) text: String,
     /// The body or arguments of a write. They are not redacted, so no report may show them.
     pub(crate) payload: Arc<[String]>,
+    pub(crate) steps: Vec<TransactionStep>,
     pub(crate) class: CallClass,
     pub(crate) sent: u64,
     pub(crate) response: Option<Response>,

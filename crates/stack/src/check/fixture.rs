@@ -96,6 +96,7 @@ fn call(system: &System, request: &str, result: &str, sent: u64, latency: u64) -
         protocol: None,
         text: words[2..].join(" "),
         payload: [].into(),
+        steps: Vec::new(),
         class,
         sent,
         response: outcome

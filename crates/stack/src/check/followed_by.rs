@@ -1,5 +1,8 @@
 //! The `followed-by` checker, which requires a side effect for each new row.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_check::show::visible::shown;
@@ -7,8 +10,9 @@ use splitbrain_check::show::visible::shown;
 use super::failure::{CHECK, CheckResult, Failure};
 use crate::config::{Role, System};
 use crate::ids::CallId;
-use crate::protocol::{CallClass, Outcome, Signature};
+use crate::protocol::{BODY_MAX, CallClass, Outcome, Signature};
 use crate::record::{Call, EntryKind, Record};
+use crate::rollbacks::rolled_back;
 use crate::side_effect::{Expectation, Finder, SideEffect, url_decoded};
 
 const NAMES_MAX: usize = 12;
@@ -43,6 +47,14 @@ pub(crate) fn followed_by(
     if opaque.any(|it| is_to_server(it) && system.program(it.from).is_service()) {
         return CheckResult::Undecided(format!("some calls to {server} could not be decoded"));
     }
+    let mut calls = effects.iter().filter(|it| expected.is_call(it)).map(|it| &record.calls[it.id]);
+    // If some values were found, the part of a call that is kept is enough to find the others.
+    if calls.any(|it| may_lack_rows(it) || missing.len() == values.len() && may_lack_values(it)) {
+        let call = &expected.call;
+        return CheckResult::Undecided(format!(
+            "{call} has data that is binary or too long to search"
+        ));
+    }
     let sentence =
         format!("{} was stored, but {server} got no {} for it", shown(first, 200), expected.call);
     let write = write_of(record, rows.source, first);
@@ -53,6 +65,19 @@ pub(crate) fn followed_by(
             !record.entries.iter().any(|it| matches!(it.kind, EntryKind::Fault { .. }))
         })),
         ..Failure::new(CHECK, sentence)
+    })
+}
+
+fn may_lack_rows(call: &Call) -> bool {
+    !call.steps.is_empty()
+        && (call.kind.signature.verb == "COPY" || call.payload.iter().any(|it| it.ends_with('…')))
+}
+
+/// A long SQL parameter ends with an ellipsis, and a binary one is shown by its size.
+fn may_lack_values(call: &Call) -> bool {
+    call.payload.iter().any(|it| match call.steps[..] {
+        [] => it.len() >= BODY_MAX && !call.is_mail(),
+        _ => it.contains("…'") || it.contains(" bytes)'"),
     })
 }
 
@@ -67,6 +92,7 @@ pub(crate) fn side_effects(
         EntryKind::RequestReceived(call) => Some(call),
         _ => None,
     }));
+    let undone = rolled_back(record.calls.iter_enumerated());
     let (mut committed, mut transactions) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
     for (id, call) in record.calls.iter_enumerated() {
         let is_accepted = match &call.response {
@@ -75,6 +101,7 @@ pub(crate) fn side_effects(
         };
         if call.class > CallClass::Read
             && is_accepted
+            && !undone.contains(&id)
             && system.role(call.from) != Role::Check
             && is_wanted(call)
         {
@@ -83,17 +110,9 @@ pub(crate) fn side_effects(
         if call.class == CallClass::Write {
             let writes = transactions.remove(&call.connection).filter(|_| is_accepted);
             committed.extend(writes.into_iter().flatten());
-        } else if is_rollback(call) {
-            transactions.remove(&call.connection);
         }
     }
     committed.into_iter().map(|id| side_effect(id, &record.calls[id])).collect()
-}
-
-/// `ROLLBACK TO` a savepoint leaves the transaction open.
-fn is_rollback(call: &Call) -> bool {
-    ["ABORT", "DISCARD", "ROLLBACK"].contains(&&*call.kind.signature.verb)
-        && !call.text.split(' ').any(|it| it.eq_ignore_ascii_case("to"))
 }
 
 fn side_effect(id: CallId, call: &Call) -> SideEffect {

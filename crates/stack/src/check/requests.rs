@@ -8,6 +8,7 @@ use splitbrain_check::show::visible::{count, listed, shown};
 use crate::config::{Role, System};
 use crate::protocol::{CallClass, Outcome, Resource};
 use crate::record::{Call, CallKind, NO_RESPONSE, Record};
+use crate::rollbacks::rolled_back;
 
 const WRITES_SHOWN: usize = 6;
 
@@ -53,6 +54,7 @@ impl Requests {
 
     pub(crate) fn add(&mut self, system: &System, record: &Record) {
         let (is_first, mut seen) = (self.0.is_empty(), BTreeSet::new());
+        let undone = rolled_back(record.calls.iter_enumerated());
         for (id, call) in
             record.calls.iter_enumerated().filter(|it| it.1.class > CallClass::Control)
         {
@@ -65,7 +67,12 @@ impl Requests {
             if let Some(request) = self.0.get_mut(&call.kind) {
                 request.add_attempt(record, call);
             } else if let Some(request) = self.0.get_mut(&record.calls[record.root(id)].kind) {
-                request.add_effect(system, call, &record.calls[record.root(id)]);
+                if undone.contains(&id) {
+                    // A dry run rolls back on purpose, so it must not make the test inconclusive.
+                    request.may_write_unseen = true;
+                } else {
+                    request.add_effect(system, call, &record.calls[record.root(id)]);
+                }
             } else if is_first && call.parent.is_none() && call.class != CallClass::Read {
                 // This write could belong to any request that its caller serves.
                 let served = self.0.iter_mut().filter(|it| it.0.to == call.kind.from);

@@ -58,7 +58,11 @@ fn add_uploads(content: &mut Content, field: Entry<'_>) -> Parsed<()> {
         add_uploads(content, Entry { value: item.get_ref(), ..field })?;
     }
     if field.value.is_table() {
-        let upload = field.table()?.only("an upload", &["file", "name", "type"])?;
+        let upload = field.table()?.only("an upload", &["file", "body", "name", "type"])?;
+        if upload.read("body", Entry::text)?.is_some() {
+            let why = "an upload takes either file or body";
+            return upload.get("file").map_or(Ok(()), |it| Err(it.error(why)));
+        }
         let path = upload.get("file").and_then(|it| it.value.as_str());
         let path = path.ok_or_else(|| field.error("an upload needs a path: file = \"...\""))?;
         content.files.extend((!path.is_empty()).then(|| (path.into(), [].into())));

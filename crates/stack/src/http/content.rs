@@ -35,7 +35,7 @@ pub(crate) enum Body {
     Json(Value),
     Form(Value),
     Text(String),
-    /// Each field is a value, a table with a `file`, or a list of those.
+    /// Each field is a value, a table with a `file` or `body`, or a list of those.
     Multipart(Value),
     File(String),
 }
@@ -93,11 +93,13 @@ impl Content {
         for (name, field) in form.as_object().into_iter().flatten() {
             for value in field.as_array().map_or(std::slice::from_ref(field), Vec::as_slice) {
                 let path = value["file"].as_str();
-                let file = path.map(|path| {
+                let body = value.get("body");
+                let file = path.or(body.map(|_| "blob")).map(|path| {
                     let name = value["name"].as_str().or(path.rsplit('/').next()).unwrap_or("");
                     (name.into(), value["type"].as_str().unwrap_or(BINARY).into())
                 });
-                let bytes = path.map_or_else(|| unquoted(value).into(), |it| self.file(it));
+                let bytes =
+                    path.map_or_else(|| unquoted(body.unwrap_or(value)).into(), |it| self.file(it));
                 parts.push(Part { name: name.clone(), file, bytes });
             }
         }

@@ -34,6 +34,15 @@ impl Route {
             })
     }
 
+    /// Whether a request could match both routes.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        self.method == other.method
+            && segments(&self.path).count() == segments(&other.path).count()
+            && segments(&self.path).zip(segments(&other.path)).all(|(a, b)| {
+                a == b || [a, b].iter().any(|it| it.contains('*') || parameter(it).is_some())
+            })
+    }
+
     /// A path parameter of a matching request, or else one of its [fields](Message::field).
     pub(crate) fn field(&self, request: &Message, name: &str) -> Option<Value> {
         let mut pairs = segments(&self.path).zip(segments(request.path()));

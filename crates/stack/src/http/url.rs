@@ -2,6 +2,9 @@
 
 use percent_encoding::percent_decode_str;
 
+/// Java servers put this parameter in the path until they know that a browser accepts cookies.
+const SESSION: &str = ";jsessionid=";
+
 /// A path segment or a query parameter.
 pub(crate) struct UrlPart<'a> {
     /// The parameter's name, or the previous segment.
@@ -32,10 +35,20 @@ pub(crate) fn url_parts(url: &str) -> Vec<UrlPart<'_>> {
     let (mut rest, mut parts) = (split_origin(url).1, Vec::<UrlPart<'_>>::new());
     let mut is_parameter = false;
     while !rest.is_empty() {
+        if !is_parameter && starts_with_session(rest) {
+            let (part, next) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+            let (prefix, encoded) = part.split_at(SESSION.len());
+            parts.push(UrlPart { name: "jsessionid", is_parameter: true, prefix, encoded });
+            rest = next;
+            continue;
+        }
         is_parameter |= rest.starts_with('?');
         let separators: &[char] = if is_parameter { &['&'] } else { &['/', '?'] };
         let start = usize::from(is_parameter || rest.starts_with('/'));
         let end = rest[start..].find(separators).map_or(rest.len(), |it| it + start);
+        let mut semicolons = rest[..end].match_indices(';').map(|it| it.0);
+        let end =
+            semicolons.find(|it| !is_parameter && starts_with_session(&rest[*it..])).unwrap_or(end);
         let (mut name, mut encoded) = (parts.last().map_or("", |it| it.encoded), &rest[start..end]);
         if is_parameter {
             (name, encoded) = encoded.split_once('=').unwrap_or(("", encoded));
@@ -47,6 +60,10 @@ pub(crate) fn url_parts(url: &str) -> Vec<UrlPart<'_>> {
         parts.push(UrlPart { name, is_parameter, prefix, encoded });
     }
     parts
+}
+
+fn starts_with_session(text: &str) -> bool {
+    text.get(..SESSION.len()).is_some_and(|it| it.eq_ignore_ascii_case(SESSION))
 }
 
 /// If the URL matches, the value at the pattern's `{}`. The URL may have further parameters.

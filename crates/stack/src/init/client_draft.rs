@@ -5,6 +5,7 @@ use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
+use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
@@ -27,6 +28,18 @@ pub(super) struct ClientDraft {
 
 pub(super) fn env_file(client: &str) -> String {
     format!(".env.{client}")
+}
+
+/// `.gitignore` has no effect on a file that Git already tracks.
+pub(super) fn ensure_env_file_is_untracked(directory: &Path, client: &str) -> Result<()> {
+    let name = env_file(client);
+    let arguments = ["-c", "core.fsmonitor=", "ls-files", "--", &name];
+    let listing = Command::new("git").arg("-C").arg(directory).args(arguments).output();
+    ensure!(
+        listing.map(|it| it.stdout).unwrap_or_default().is_empty(),
+        "cannot save credentials in {name}, because Git tracks it; run 'git rm --cached {name}' in its directory first"
+    );
+    Ok(())
 }
 
 pub(super) fn upload_path(client: &str, name: &str) -> String {
@@ -78,8 +91,11 @@ impl ClientDraft {
         if self.credentials.is_empty() {
             return Ok(());
         }
+        ensure_env_file_is_untracked(directory, client)?;
         let (name, ignore) = (env_file(client), directory.join(".gitignore"));
-        if !fs::read_to_string(&ignore).is_ok_and(|text| text.lines().any(|it| it == name)) {
+        let rules = fs::read_to_string(&ignore).unwrap_or_default();
+        // A later rule such as `!.env.*` would override ours.
+        if rules.lines().rfind(|it| *it == name || it.starts_with('!')) != Some(&name) {
             append(&ignore, 0o666, &format!("{name}\n"))?;
         }
         let saved = saved_credentials(directory, client);
@@ -161,4 +177,31 @@ fn append(path: &Path, mode: u32, lines: &str) -> Result<()> {
     let file = OpenOptions::new().create(true).append(true).mode(mode).open(path);
     file.and_then(|mut it| write!(it, "{}{lines}", if needs_newline { "\n" } else { "" }))
         .with_context(|| format!("failed to write {}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_are_only_saved_where_git_ignores_them() {
+        let root = std::env::temp_dir().join(format!("splitbrain-tracked-{}", std::process::id()));
+        let git = |line: &str| {
+            let status = Command::new("git").current_dir(&root).args(line.split(' ')).status();
+            assert!(status.unwrap().success(), "{line}");
+        };
+        fs::create_dir_all(&root).unwrap();
+        fs::write(root.join(".env.v"), "").unwrap();
+        fs::write(root.join(".gitignore"), ".env.v\n!.env.*\n").unwrap();
+        git("init -q");
+        git("add .env.v");
+        let credentials = [("PASSWORD".into(), "hunter2".into())].into();
+        let draft = ClientDraft { credentials, ..ClientDraft::default() };
+        assert!(draft.save_files(&root, "v").unwrap_err().to_string().contains("Git tracks"));
+        assert!(saved_credentials(&root, "v").is_empty());
+        git("rm -q --cached .env.v");
+        draft.save_files(&root, "v").unwrap();
+        git("check-ignore -q .env.v");
+        fs::remove_dir_all(root).unwrap();
+    }
 }

@@ -8,6 +8,7 @@
 //! Requests are only ever addressed to machines, so no recorded host name is contacted.
 
 mod command;
+mod credentials;
 mod edit;
 mod exchange;
 mod proxy;

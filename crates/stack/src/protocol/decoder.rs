@@ -1,13 +1,13 @@
 //! The interface that each protocol implements, and the events that it emits.
 
-use super::signature::Signature;
+use super::signature::{Resource, Signature};
 use crate::ids::Side;
 use crate::secrets::passwords;
 
 /// The number of bytes that are kept of a request or response.
 pub(super) const TEXT_MAX: usize = 600;
 /// How much of a body is searched for passwords and IDs.
-pub(super) const BODY_MAX: usize = 16 << 10;
+pub(crate) const BODY_MAX: usize = 16 << 10;
 
 pub(crate) struct Protocol {
     /// The value of the `protocol` key.
@@ -74,6 +74,7 @@ pub(crate) struct Request {
     pub(crate) text: String,
     /// The body or arguments of a write, without redaction.
     pub(crate) payload: Vec<String>,
+    pub(crate) steps: Vec<TransactionStep>,
     pub(crate) class: CallClass,
     /// Whether the server may wait for an event before it responds, as with `BLPOP`.
     pub(crate) is_blocking: bool,
@@ -89,6 +90,7 @@ impl Request {
             signature,
             text,
             payload: Vec::new(),
+            steps: Vec::new(),
             class,
             is_blocking: false,
             flow: Flow::RoundTrip,
@@ -99,6 +101,17 @@ impl Request {
     pub(crate) fn housekeeping(text: &str) -> Self {
         Self::new(Signature::verb(text), text.into(), CallClass::Housekeeping)
     }
+}
+
+/// What a SQL statement does to its transaction. One request may hold several statements.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum TransactionStep {
+    Write(Resource),
+    Savepoint(String),
+    Release(String),
+    RollbackTo(String),
+    Rollback,
+    Commit,
 }
 
 /// Who sends a request, and whether it gets a response. If it doesn't, it succeeds on arrival.

@@ -219,7 +219,11 @@ impl Mysql {
         }
         let (signature, class) = self.transaction.execute(&query.statements);
         self.transaction.end_batch();
-        let request = Request::new(signature, query.display(values, secrecy), class);
+        let request = Request {
+            payload: Vec::from_iter(query.payload(values)),
+            steps: query.steps.clone(),
+            ..Request::new(signature, query.display(values, secrecy), class)
+        };
         (request, Reply::to(statement, expected, secrecy))
     }
 

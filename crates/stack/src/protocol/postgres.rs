@@ -180,10 +180,15 @@ impl Postgres {
         let is_blocking = ["LISTEN", "START_REPLICATION"].contains(&&*signature.verb);
         let mut request =
             Request { is_blocking, ..Request::new(signature, portal.text.clone(), class) };
-        if let Some(earlier) = self.batch.take() {
+        if let Some(mut earlier) = self.batch.take() {
             let text = text_of(format!("{}; {}", earlier.text, request.text).as_bytes());
-            request = Request { text, ..if earlier.class > class { earlier } else { request } };
+            let payload = std::mem::take(&mut earlier.payload);
+            let steps = std::mem::take(&mut earlier.steps);
+            let named = if earlier.class > class { earlier } else { request };
+            request = Request { text, payload, steps, ..named };
         }
+        request.payload.extend(portal.payload.clone());
+        request.steps.extend_from_slice(&portal.statement.query.steps);
         (self.batch, self.is_mid_batch) = (Some(request), true);
     }
 

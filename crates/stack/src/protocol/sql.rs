@@ -16,15 +16,17 @@ use rows::literal;
 pub(super) use rows::{Column, Rows};
 pub(super) use transaction::Transaction;
 
-use super::decoder::{CallClass, TEXT_MAX};
+use super::decoder::{BODY_MAX, CallClass, TEXT_MAX, TransactionStep};
 use super::v1;
 use crate::secrets::{HIDDEN, Secrecy, field_secrecy, secrecy};
 
 pub(super) struct Query {
     pub(super) statements: Vec<Statement>,
+    pub(super) steps: Vec<TransactionStep>,
     pub(super) v1: v1::Kind,
     pub(super) secrecy: Secrecy,
     text: String,
+    is_truncated: bool,
 }
 
 impl Query {
@@ -48,9 +50,14 @@ impl Query {
             // On one line, a comment has no end, and an apostrophe in it would start a string.
             line = v1::one_line(uncommented(&sql).as_bytes());
         }
-        let statements =
-            literals::normalize(&sql).into_iter().map(|it| classify::cached(it, syntax)).collect();
-        Self { statements, v1, secrecy, text: without_columns(&without_preamble(&line)) }
+        let (mut statements, mut steps) = (Vec::new(), Vec::new());
+        for normalized in literals::normalize(&sql) {
+            let statement = classify::cached(normalized.clone(), syntax);
+            steps.extend(transaction::step(&statement, &normalized));
+            statements.push(statement);
+        }
+        let text = without_columns(&without_preamble(&line));
+        Self { statements, steps, v1, secrecy, text, is_truncated: bytes.len() > BODY_MAX }
     }
 
     /// The secrecy once these values are bound. In a settings table, a password's name is a value.
@@ -65,7 +72,15 @@ impl Query {
 
     /// The unredacted query, to be searched for passwords.
     pub(super) fn unredacted(&self, values: &[Option<String>]) -> String {
-        self.substitute(values, Secrecy::None, 16 << 10)
+        self.substitute(values, Secrecy::None, BODY_MAX)
+    }
+
+    /// The unredacted query, if it writes. It ends with an ellipsis if it is incomplete.
+    pub(super) fn payload(&self, values: &[Option<String>]) -> Option<String> {
+        self.statements.iter().find(|it| it.effect == Effect::Write)?;
+        let text = self.unredacted(values);
+        let is_full = text.len() + size_of::<char>() > BODY_MAX;
+        Some(text + if self.is_truncated || is_full { "…" } else { "" })
     }
 
     fn substitute(&self, values: &[Option<String>], secrecy: Secrecy, limit: usize) -> String {

@@ -13,6 +13,7 @@ use crate::config::System;
 use crate::ids::CallId;
 use crate::protocol::Resource;
 use crate::record::{Call, CallKind, Record};
+use crate::secrets::HIDDEN;
 use crate::side_effect::{Expectation, Finder, PLACEHOLDER, SideEffect};
 use crate::snapshot::{Snapshot, words};
 
@@ -93,6 +94,11 @@ pub(super) fn learn(
             let calls = values.iter().map(|it| found.get(&*it.to_ascii_lowercase()).copied());
             let Some(calls) = calls.collect::<Option<Vec<_>>>() else { continue };
             let call = &record.calls[calls[0]];
+            // The word before the value may be a token that reports hide.
+            let is_redacted_sql = !call.steps.is_empty() && call.text.contains(HIDDEN);
+            if is_redacted_sql && !call.text.contains(&expected.prefix) {
+                continue;
+            }
             let requests =
                 Vec::from_iter(calls.iter().flat_map(|it| request_of(system, record, *it)));
             let link = category(system, call).map(|category| Link {

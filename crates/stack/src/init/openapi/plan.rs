@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use splitbrain_check::show::visible::shown;
 
@@ -27,6 +27,7 @@ use crate::init::document::Names;
 const REQUESTS_MAX: usize = 50;
 const REQUESTS_PER_RESOURCE: usize = 6;
 const LISTED_MAX: usize = 8;
+const UNUSED: &str = "outside the list's create, read, update and delete steps";
 const FULL: &str = "the list is limited to 50 requests";
 const NO_AUTHENTICATION: &str = "these requests have no credentials, because the description requires none. If the service does, set `env-file` and a header such as headers.Authorization = \"Bearer {env.TOKEN}\", or use --record.";
 const DISRUPTIVE: &str = "auth oauth login signin logout signout logoff password token tokens refresh revoke 2fa mfa totp otp deactivate disable close cancel archive delete remove destroy purge wipe clear reset restore shutdown restart";
@@ -57,12 +58,15 @@ pub(super) fn draft(description: &Description, machine: &str) -> Result<ClientDr
             planner.attempt(read, Planner::add_plain);
         }
     }
+    if planner.list.requests.len() == login_length {
+        let reasons = Some(planner.omitted().join(" ")).filter(|it| !it.is_empty());
+        let reasons = reasons.as_deref().unwrap_or("the description has no such operation");
+        bail!("cannot create or read any resource: {}", reasons.trim_end_matches('.'));
+    }
+    for operation in &operations {
+        planner.omissions.entry(operation.label()).or_insert(UNUSED.into());
+    }
     let omitted = planner.omitted();
-    ensure!(
-        planner.list.requests.len() > login_length,
-        "no operation can be called: {}",
-        omitted.join(" ").trim_end_matches('.')
-    );
     let List { mut requests, notes, .. } = planner.list;
     let (credentials, note) = login::variables(&drop_unused_captures(&mut requests), has_signup);
     let has_upload = requests
@@ -262,12 +266,7 @@ impl<'a> Planner<'a> {
     }
 
     /// One note for each reason to leave operations out.
-    fn omitted(&mut self) -> Vec<String> {
-        for operation in self.operations {
-            self.omissions
-                .entry(operation.label())
-                .or_insert("outside the create, read, update and delete steps below".into());
-        }
+    fn omitted(&self) -> Vec<String> {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for (label, why) in self.omissions.iter().filter(|it| !self.list.called.contains(it.0)) {
             let is_listed = groups.len() < LISTED_MAX || groups.contains_key(&**why) || why == FULL;

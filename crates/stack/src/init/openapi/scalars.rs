@@ -1,12 +1,14 @@
 //! Chooses strings and numbers, by taking the first candidate that satisfies the schema.
 
+use std::collections::BTreeSet;
+
 use regex_lite::RegexBuilder;
 use serde_json::Value;
 
 use super::names::{ends_with, is_id, is_identifying, mentions};
 use super::pattern;
 use super::schema::Schema;
-use crate::http::{escape, expand};
+use crate::http::{escape, expand, placeholders};
 
 const LENGTH_MAX: usize = 1_000;
 const PATTERN_SIZE_MAX: usize = 1 << 16;
@@ -32,11 +34,13 @@ impl Variant {
     }
 }
 
+/// Each `offset` gives a different string, for an array whose items must be unique.
 pub(super) fn string(
     name: &str,
     schema: &Schema<'_>,
     example: Option<&str>,
     variant: Variant,
+    offset: u8,
 ) -> Option<String> {
     let min = schema.count("minLength").unwrap_or(0);
     let max = schema.count("maxLength").unwrap_or(LENGTH_MAX).min(LENGTH_MAX);
@@ -73,10 +77,34 @@ pub(super) fn string(
         (min..=max).contains(&text.chars().count())
             && regex.as_ref().is_none_or(|it| it.is_match(text))
     };
-    candidates.into_iter().find(|it| expansions(it).iter().all(fits))
+    let mut candidates = candidates.into_iter().filter_map(|it| varied(it, offset, variant));
+    candidates.find(|it| expansions(it).iter().all(fits))
 }
 
-pub(super) fn number(schema: &Schema<'_>, example: &Value, variant: Variant) -> Option<Value> {
+/// Changes a template as little as possible, so that it keeps its format.
+fn varied(mut template: String, offset: u8, variant: Variant) -> Option<String> {
+    if offset == 0 {
+        return Some(template);
+    } else if template.starts_with("{uuid") {
+        return Some(format!("{{uuid-{}}}", 3 * u32::from(offset) + variant.choose([1, 2, 3])));
+    } else if let Some(name) = placeholders(&template).first() {
+        return Some(template.replace(&format!("{{{name}}}"), &format!("{offset}{{{name}}}")));
+    }
+    let digit = template.rfind(|it: char| it.is_ascii_digit());
+    let at = digit.or(template.rfind(|it: char| it.is_ascii_alphabetic()))?;
+    let old = char::from(template.as_bytes()[at]);
+    let class = ['0'..='9', 'a'..='z', 'A'..='Z'].into_iter().find(|it| it.contains(&old))?;
+    let new = class.cycle().skip_while(|it| *it != old).nth(offset.into())?;
+    template.replace_range(at..=at, &new.to_string());
+    Some(template)
+}
+
+pub(super) fn number(
+    schema: &Schema<'_>,
+    example: &Value,
+    variant: Variant,
+    offset: u8,
+) -> Option<Value> {
     // In OpenAPI 3.0, `exclusiveMinimum` is a flag. In 3.1, it is the bound itself.
     let bound = |inclusive, exclusive| match schema.get(exclusive).as_f64() {
         Some(bound) => Some((bound, true)),
@@ -86,18 +114,24 @@ pub(super) fn number(schema: &Schema<'_>, example: &Value, variant: Variant) -> 
     let whole = |it: f64| it.to_string().parse::<i64>().ok();
     let step = schema.get("multipleOf").as_f64().and_then(whole).unwrap_or(1).max(1);
     let bounds = [min, max].into_iter().filter_map(|it| whole(it?.0.floor()));
-    let near = bounds.flat_map(|it| [0, 1, -1].map(|offset| (it / step).saturating_add(offset)));
-    let multiples = [variant.choose([1, 1, 2])].into_iter().chain(near);
+    let distances = 0..=i64::from(offset) + 1;
+    let near = bounds.flat_map(|bound| {
+        let signed = distances.clone().flat_map(|it| [it, -it]);
+        signed.map(move |it| (bound / step).saturating_add(it))
+    });
+    let multiples = (variant.choose([1, 1, 2])..).take(usize::from(offset) + 1).chain(near);
     let middle = min.zip(max).filter(|_| schema.kind() == "number").map(|(a, b)| a.0.midpoint(b.0));
-    let candidates = multiples.map(|it| it.saturating_mul(step).into()).chain([middle.into()]);
-    [example.clone()].into_iter().chain(candidates).find(|value| {
+    let candidates = multiples.map(|it: i64| it.saturating_mul(step).into()).chain([middle.into()]);
+    let mut seen = BTreeSet::new();
+    let valid = [example.clone()].into_iter().chain(candidates).filter(|value| {
         value.as_f64().is_some_and(|it| {
             min.is_none_or(|(min, is_exclusive)| if is_exclusive { it > min } else { it >= min })
                 && max.is_none_or(
                     |(max, is_exclusive)| if is_exclusive { it < max } else { it <= max },
                 )
         })
-    })
+    });
+    valid.filter(|it| seen.insert(it.to_string())).nth(offset.into())
 }
 
 /// The declared format, or the one that the name or example suggests.

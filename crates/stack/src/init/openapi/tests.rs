@@ -124,6 +124,21 @@ fn values_satisfy_their_schemas() {
         (r"{pattern: '^\p{L}+$'}", json!("a")),
         ("{example: 'Hi {env.HOME}'}", json!("Hi {{env.HOME}}")),
         ("{example: 'https://hooks.example.com'}", json!("https://example.test/{unique}")),
+        (
+            "{minItems: 3, uniqueItems: true, items: {type: string}}",
+            json!(["{unique}", "1{unique}", "2{unique}"]),
+        ),
+        ("{minItems: 2, uniqueItems: true, items: {format: uuid}}", json!(["{uuid}", "{uuid-4}"])),
+        (
+            "{minItems: 2, uniqueItems: true, items: {format: date}}",
+            json!(["2023-11-01", "2023-11-02"]),
+        ),
+        ("{minItems: 2, uniqueItems: true, items: {pattern: '^[A-Z]{2}$'}}", json!(["AA", "AB"])),
+        ("{minItems: 3, uniqueItems: true, items: {type: integer, maximum: 2}}", json!([1, 2, 0])),
+        (
+            "{minItems: 2, uniqueItems: true, items: {type: object, required: [a]}}",
+            json!([{ "a": "{unique}" }, { "a": "1{unique}" }]),
+        ),
         ("{minItems: 2, uniqueItems: true, items: {enum: [a, b]}}", json!(["a", "b"])),
         (
             "{required: [a, b], properties: {a: {readOnly: true}, b: {const: 3}, c: {$ref: '#/f'}}}",
@@ -195,6 +210,8 @@ fn errors_name_the_cause() {
         (with_field("{$ref: '#/missing'}"), "not defined"),
         (with_field("{required: [a], properties: {a: {$ref: '#/f'}}}"), "recursive"),
         (with_field("{minItems: 999999999, items: {type: integer}}"), "too large"),
+        (with_field("{minItems: 2, uniqueItems: true, items: {const: 1}}"), "distinct items"),
+        ("openapi: 3.0.0\npaths: {/a: {patch: {}}}".into(), "has no such operation"),
         (with_field("{minLength: 999999999}"), "valid example"),
     ] {
         let error = draft(&text).err().expect(expected).to_string();

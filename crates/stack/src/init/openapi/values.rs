@@ -34,6 +34,8 @@ pub(super) struct Generator<'a> {
     /// The fields that look like foreign keys, but match no row.
     pub(super) unlinked: BTreeSet<String>,
     pub(super) allows_files: bool,
+    /// How many of the usual values to skip, because earlier items of an array have them.
+    offset: u8,
     depth: usize,
     count: usize,
 }
@@ -46,7 +48,17 @@ impl<'a> Generator<'a> {
         overrides: &'a Overrides,
     ) -> Self {
         let unlinked = BTreeSet::new();
-        Self { rows, variant, overrides, noun, unlinked, allows_files: false, depth: 0, count: 0 }
+        Self {
+            rows,
+            variant,
+            overrides,
+            noun,
+            unlinked,
+            allows_files: false,
+            offset: 0,
+            depth: 0,
+            count: 0,
+        }
     }
 
     pub(super) fn value(
@@ -70,6 +82,8 @@ impl<'a> Generator<'a> {
         let example =
             examples.into_iter().find(|it| !it.is_null() && *it != "").unwrap_or(&Value::Null);
         let choices = items(schema.get("enum"));
+        let example =
+            choices.get(usize::from(self.offset)).filter(|_| self.offset > 0).unwrap_or(example);
         let allowed =
             [schema.get("const")].into_iter().chain(choices.iter().find(|it| *it == example));
         if let Some(value) = allowed.chain(choices).find(|it| !it.is_null()) {
@@ -111,10 +125,12 @@ impl<'a> Generator<'a> {
         let has_room = schema.get("maximum").as_f64().is_none_or(|it| it >= 1e9);
         match (schema.kind(), example) {
             ("null", _) => Some(Value::Null),
-            ("boolean", _) | ("", Value::Bool(_)) => Some(example.as_bool().unwrap_or(true).into()),
+            ("boolean", _) | ("", Value::Bool(_)) => {
+                Some((example.as_bool().unwrap_or(true) != (self.offset == 1)).into())
+            }
             ("integer", _) if is_own && has_room && is_id(name) => Some("{number}".into()),
             ("integer" | "number", _) | ("", Value::Number(_)) => {
-                scalars::number(schema, example, self.variant)
+                scalars::number(schema, example, self.variant, self.offset)
             }
             _ if self.allows_files && schema.is_file() => {
                 Some(json!({ "file": UPLOAD, "type": "image/png" }))
@@ -122,7 +138,7 @@ impl<'a> Generator<'a> {
             _ if is_password(name) => Some("{env.PASSWORD}".into()),
             _ => {
                 let example = example.as_str().filter(|_| !is_secret_name(name));
-                scalars::string(name, schema, example, self.variant).map(Value::from)
+                scalars::string(name, schema, example, self.variant, self.offset).map(Value::from)
             }
         }
     }
@@ -191,7 +207,13 @@ impl<'a> Generator<'a> {
                 self.unlinked = unlinked;
                 break;
             }
-            let value = value?;
+            let mut value = value?;
+            if schema.get("uniqueItems") == true && values.contains(&value) {
+                let outer = self.offset;
+                self.offset = outer.saturating_add(u8::try_from(index).unwrap_or(0));
+                value = self.value(&singular(name), &item, example).unwrap_or(value);
+                self.offset = outer;
+            }
             ensure!(
                 schema.get("uniqueItems") != true || !values.contains(&value),
                 "{name:?} needs an example with distinct items"

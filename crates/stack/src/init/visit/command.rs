@@ -20,7 +20,7 @@ use crate::backend::RawRequest;
 use crate::command::halted;
 use crate::config::{self, Builtin, Cookies, Program, Request, Role, System};
 use crate::ids::HostId;
-use crate::init::client_draft::{ClientDraft, upload_path};
+use crate::init::client_draft::{ClientDraft, ensure_env_file_is_untracked, upload_path};
 use crate::init::project::regex;
 use crate::init::{har, openapi};
 use crate::progress::Heartbeat;
@@ -82,6 +82,7 @@ pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool
     let requests = machines.iter().map(|it| json!({ "get": format!("{{{it}}}") })).collect();
     let idle = ClientDraft { requests, ..ClientDraft::default() }.to_toml(client);
     let system = config::load(file, &format!("{text}{idle}"))?;
+    ensure_env_file_is_untracked(&system.directory, client)?;
     let bench = Bench::set_up(&system, &destination, options.is_real, stop)?;
     match &options.source {
         ClientSource::Record { port } => visit = bench.record(*port, options.is_real, stop)?,

@@ -170,7 +170,7 @@ pub(super) fn data_tables(tables: &BTreeSet<String>) -> BTreeSet<&String> {
 /// The path and the routing parameters of the page that a response leads to.
 fn redirect(response: &Message) -> (&str, String) {
     let url = split_origin(response.location().unwrap_or("")).1;
-    (url.split('?').next().unwrap_or(""), action(url, ""))
+    (url.split(['?', ';']).next().unwrap_or(""), action(url, ""))
 }
 
 fn outcome(response: &Message) -> String {

@@ -9,7 +9,8 @@ use percent_encoding::percent_decode_str;
 
 use super::exchange::Exchange;
 use super::values::{
-    has_digit, is_distinctive, is_id_name, is_random, is_token_name, letters, may_be_id, noun,
+    has_digit, is_distinctive, is_id_list, is_id_name, is_random, is_token_name, letters,
+    may_be_id, noun,
 };
 use crate::http::{Captures, ElementKind, UrlPart, escape, url_parts};
 use crate::init::project::regex;
@@ -81,7 +82,25 @@ impl<'a> Sources<'a> {
     }
 
     pub(super) fn find(&self, wanted: &Wanted<'_>) -> Option<Source> {
-        self.in_form(wanted).or_else(|| self.find_segment(wanted))
+        self.in_form(wanted).or_else(|| self.find_segment(wanted)).or_else(|| self.in_bulk(wanted))
+    }
+
+    /// The `ids` that are sent to `/notes/archive` or `/notes-done` are those of notes.
+    fn in_bulk(&self, wanted: &Wanted<'_>) -> Option<Source> {
+        let exchange = &self.exchanges[wanted.request];
+        if !is_id_list(wanted.name)
+            || !["", "selected", &subject(exchange)].contains(&&*noun(wanted.name))
+        {
+            return None;
+        }
+        let path = exchange.graphql().unwrap_or_else(|| exchange.request.path().into());
+        let segments = path.rsplit('/').take_while(|it| !may_be_id(it) || it.contains(' '));
+        let mut names = segments.flat_map(|it| words(it).into_iter().rev());
+        let name = names.find(|name| {
+            let noun = noun(name);
+            !noun.is_empty() && self.earlier(wanted).any(|it| it.nouns.contains(&noun))
+        })?;
+        self.as_id(&Wanted { name: &name, ..*wanted })
     }
 
     /// The 1 in `/issues/1` does not come from a hidden field that happens to be called `issues`.
@@ -249,7 +268,7 @@ impl<'a> Sources<'a> {
 
 /// What a request is about, such as `task` for `POST /projects/1/tasks`.
 pub(super) fn subject(exchange: &Exchange) -> String {
-    let path = exchange.request.path().split('/').filter(|it| !may_be_id(it));
+    let path = exchange.request.path().split(['/', ';']).filter(|it| !may_be_id(it));
     noun(&exchange.graphql().unwrap_or_else(|| Vec::from_iter(path).join("/")))
 }
 

@@ -19,8 +19,9 @@ const NAMES_MAX: usize = 6;
 pub(super) fn exchange_line(exchange: &Exchange) -> String {
     let Exchange { request, response, tables, .. } = exchange;
     let action = action(&request.target, &String::from_utf8_lossy(&request.body));
-    let name =
-        exchange.graphql().unwrap_or(format!("{} {}{action}", request.method, request.path()));
+    // A path parameter may be a session ID.
+    let path = request.path().split(';').next().unwrap_or("");
+    let name = exchange.graphql().unwrap_or(format!("{} {path}{action}", request.method));
     let writes = match names(data_tables(tables)) {
         tables if tables.is_empty() => tables,
         tables => format!(" wrote to {tables}"),

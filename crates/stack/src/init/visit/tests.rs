@@ -156,6 +156,14 @@ fn credentials_never_reach_the_list() {
         r#"POST /graphql|{"query":"mutation { login(password: \"hunter2\") { id } }"}"#,
         "POST /soap|<a><Password>hunter2</Password></a>",
         "GET /a?api_key=hunter2",
+        "GET /a?key=hunter2&tokens[0]=hunter3&db=redis%3A%2F%2F%3Ahunter4%40db",
+        r#"POST /a|{"apiKeys":["hunter2"],"passwords":["hunter3"],"credentials":"hunter4"}"#,
+        r#"POST /a|{"secrets":{"stripe":"hunter2"},"config":"{\"tokens\":[\"hunter+3\"]}"}"#,
+        r#"POST /a|{"url":"postgres://u:hunter2@db/x","name":"at amqp://u:a@hunter3@mq"}"#,
+        r#"POST /a|[{"name":"password","value":"hunter2"},{"Key":"API_KEY","Value":"hunter3"}]"#,
+        "POST /a|s[0][name]=password&s[0][value]=hunter2",
+        r#"POST /q|{"query":"mutation($p:String){a(password: $p)}","variables":{"p":"hunter2"}}"#,
+        "POST /a;jsessionid=hunter2?b=1|referer: http://shop.test/;JSESSIONID=hunter3|a=1",
         "GET /a?input=%7B%22token%22:%22hunter2%22%7D",
         "POST /signup|password=hunter2&retype=hunter2",
         "POST /signup|pass1=hunter2&pass2=hunter2",
@@ -164,6 +172,63 @@ fn credentials_never_reach_the_list() {
         "POST /a|referer: http://shop.test/reset?token=hunter2|a=1",
     ] {
         check(&[&format!("{request} => 200")], &["{env.", "!hunter", "!shop.test"]);
+    }
+}
+
+#[test]
+fn fields_near_credentials_stay_in_the_list() {
+    let body = r#"{"max_tokens":4096,"url":"http://a:80?to=b@c","tokens":[{"type":"read"}],"name":"color","value":"blue"}"#;
+    check(&[&format!("POST /a|{body} => 200")], &["!{env."]);
+}
+
+#[test]
+fn a_session_in_a_path_is_linked_and_never_shown() {
+    let request = "POST /notes/7;jsessionid=hunter2 => 200";
+    check(
+        &["POST /notes => 302|location: /notes/7;jsessionid=hunter2|", request],
+        &["/notes/{note};jsessionid={token}", "!hunter"],
+    );
+    assert_eq!(super::summary::exchange_line(&exchange(request)), "  200 POST /notes/7\n");
+}
+
+#[test]
+fn a_json_upload_is_sent_with_its_credentials_but_saved_without() {
+    let json = r#"{"password":"a\"hunter2","note_id":7}"#;
+    let exchanges = [
+        exchange(r#"POST /notes => 201|{"id":7}"#),
+        exchange(&format!(
+            "POST /a|content-type: multipart/form-data; boundary=b|--b\r\nContent-Disposition: form-data; name=\"u\"; filename=\"blob\"\r\nContent-Type: application/json\r\n\r\n{json}\r\n--b--\r\n => 200"
+        )),
+    ];
+    let draft = translate(&exchanges, &Sources::new(&exchanges), &[], &BTreeSet::new()).draft;
+    let text = format!("{SYSTEM}{}", draft.to_toml("v"));
+    assert!(draft.uploads.is_empty() && !text.contains("hunter"), "{text}");
+    let builtin = config::parse(&text).unwrap().programs.into_iter().find_map(|it| it.builtin);
+    let Some(config::Builtin::Client(list)) = builtin else { panic!("{text}") };
+    let (_, body) = list.requests[1].content.render(&[], &|name| {
+        name.strip_prefix("env.").map_or("8", |it| &draft.credentials[it]).into()
+    });
+    let body = String::from_utf8(body).unwrap();
+    assert!(body.contains(&json.replace('7', "8")) && body.contains("filename=\"blob\""), "{body}");
+}
+
+#[test]
+fn ids_in_a_list_are_linked_or_reported() {
+    let [first, second] = [r#"POST /notes => 201|{"id":41}"#, r#"POST /notes => 201|{"id":42}"#];
+    for (request, fixed) in [
+        (r#"POST /notes-done|{"ids":[41,42],"count":3}"#, ""),
+        ("POST /notes/archive?ids=41,42", ""),
+        ("POST /notes/archive|ids[]=41&ids[]=42", ""),
+        ("DELETE /notes/41,42", ""),
+        (r#"POST /q|{"query":"mutation {deleteNotes(ids: [41, 42])}"}"#, ""),
+        (r#"POST /tags|{"ids":[41,42],"shop_id":9}"#, "ids=41 ids=42 shop_id=9"),
+        ("POST /notes/41/tags?ids=41,42", "tags_ids=41 tags_ids=42"),
+    ] {
+        let texts = [first, second, &format!("{request} => 200")];
+        check(&texts, if fixed.is_empty() { &["{note}", "{note_2}"] } else { &["!{note_2}"] });
+        let exchanges = texts.map(exchange);
+        let found = translate(&exchanges, &Sources::new(&exchanges), &[], &BTreeSet::new());
+        assert_eq!(Vec::from_iter(found.fixed_ids).join(" "), fixed);
     }
 }
 

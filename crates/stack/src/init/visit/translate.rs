@@ -1,11 +1,13 @@
 //! Turns recorded requests into templates, with a placeholder for each value that changes.
 
+mod embedded;
 mod message;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::credentials::Credentials;
 use super::exchange::Exchange;
 use super::sources::{Label, Source, Sources, Wanted, part_names, subject};
 use super::values;
@@ -25,7 +27,7 @@ pub(super) struct Translation {
     pub(super) draft: ClientDraft,
     /// The values that the user or their browser made up.
     pub(super) typed: Vec<Typed>,
-    /// The IDs in the URLs of writes that no response explains.
+    /// The IDs in writes that no response explains.
     pub(super) fixed_ids: BTreeSet<String>,
 }
 
@@ -60,8 +62,8 @@ struct Translator<'a> {
     captures: BTreeMap<(usize, String), String>,
     /// The path segments that the user knew before any response had them.
     fixed: BTreeSet<String>,
-    /// The passwords in the current request, which may repeat them under any name.
-    passwords: BTreeSet<String>,
+    /// The credentials in the current request, which may repeat them under any name.
+    credentials: Credentials,
     is_write: bool,
     is_login: bool,
 }
@@ -84,7 +86,7 @@ pub(super) fn translate<'a>(
         known,
         captures,
         fixed,
-        passwords: BTreeSet::new(),
+        credentials: Credentials::default(),
         is_write,
         is_login,
     };
@@ -112,8 +114,11 @@ impl Translator<'_> {
             template += &escape(part.prefix);
             let value = part.value();
             let found = self.template(&name, &value, position).or_else(|| {
-                let json = value.starts_with(['{', '[']).then(|| self.embedded(&value));
-                json.filter(|it| *it != escape(&value))
+                if part.is_parameter && part.name == "key" && values::is_distinctive(&value) {
+                    return Some(self.credential("key", &value, position));
+                }
+                let has_fields = value.starts_with(['{', '[']) || value.contains("://");
+                has_fields.then(|| self.embedded(&value)).filter(|it| *it != escape(&value))
             });
             // A placeholder's value is escaped when it is sent, but the text around it is not.
             let escapes = [("%", "%25"), ("&", "%26"), ("+", "%2B"), ("?", "%3F"), ("/", "%2F")];
@@ -129,14 +134,20 @@ impl Translator<'_> {
         let is_named = position != Position::Path;
         if ["", "true", "false", "on"].contains(&value) {
             return None;
+        } else if (!is_named || values::is_reference(name)) && values::has_several_ids(value) {
+            return Some(self.list(name, value, position)).filter(|it| it != value);
         }
         let wanted = Wanted { request: self.current(), name, value, labels: &self.labels };
         let is_offered = self.sources.is_offered(&wanted);
         let source =
             if is_named { self.sources.find(&wanted) } else { self.sources.find_segment(&wanted) };
-        let is_password = values::is_password(name)
-            || self.passwords.contains(value) && !values::is_usually_unique(name, "");
-        if is_named && is_password && !(source.is_some() && values::is_random(value)) {
+        let role = self.credential_name(name, value);
+        // With a source or a number, a plural is more likely a list of IDs or a count.
+        let may_be_plural = source.is_none() && position != Position::JsonNumber;
+        let role =
+            values::singular_credential(role).filter(|_| may_be_plural).unwrap_or(role.into());
+        if is_named && values::is_password(&role) && !(source.is_some() && values::is_random(value))
+        {
             return Some(self.credential("password", value, position));
         }
         let is_url = value.starts_with('/') && !values::is_random(value)
@@ -146,40 +157,60 @@ impl Translator<'_> {
         } else if is_url && value.len() < 2_000 && value.matches('/').count() < 20 {
             return Some(self.url(value)).filter(|it| *it != escape(value));
         }
-        let was_typed = self
-            .result
-            .typed
-            .iter()
-            .any(|it| it.value == value && (it.name == name || value.parse::<u32>().is_err()));
+        let was_typed = self.was_typed(name, value);
         let segment = format!("{name}/{value}");
-        let source = source.or_else(|| {
-            let expression = match position {
-                _ if !regex!(r"(?i)[cx]srf|token|nonce").is_match(name) => return None,
-                Position::Form => format!("input {name}"),
-                _ if name == "x-csrf-token" => "meta csrf-token".into(),
-                _ => return None,
-            };
-            self.sources.in_last_page(wanted.request, &expression)
-        });
+        let source = source.or_else(|| self.csrf_source(name, position));
+        let is_unexplained =
+            self.is_write && values::may_be_id(value) && !self.sources.is_preexisting(&wanted);
         if let Some(source) = source.filter(|_| !was_typed && !self.fixed.contains(&segment)) {
             return Some(self.capture(source, name, value, position));
         } else if !is_named {
-            let is_unexplained = values::may_be_id(value) && !self.sources.is_preexisting(&wanted);
-            if is_unexplained && self.is_write && !values::is_uuid(value) {
+            if is_unexplained && !values::is_uuid(value) {
                 self.result.fixed_ids.insert(segment);
             } else if value.parse::<u64>().is_err() {
                 self.fixed.insert(segment);
             }
         }
-        let is_token = is_named && values::is_token_name(name) && value.len() >= 4;
+        let is_token = is_named && values::is_token_name(&role) && value.len() >= 4;
         if is_token && !is_offered || regex!(r"^eyJ[\w-]+\.[\w-]+\.").is_match(value) {
-            return Some(self.credential(name, value, position));
+            return Some(self.credential(&role, value, position));
+        } else if values::url_secrets(value).next().is_some() {
+            return Some(self.embedded(value));
         }
         let unique = (!is_offered && !was_typed).then(|| self.typed_in(name, value, position));
         let is_account = is_named && self.is_login && values::is_account(name, value);
         let template =
             unique.flatten().or_else(|| is_account.then(|| self.credential(name, value, position)));
-        template.or_else(|| self.known.get(value).cloned())
+        let template = template.or_else(|| self.known.get(value).cloned());
+        let is_id = is_named && values::is_reference(name) && value != "0";
+        if template.is_none() && is_id && is_unexplained && !is_offered {
+            self.result.fixed_ids.insert(format!("{}={value}", name.trim_start_matches('_')));
+        }
+        template
+    }
+
+    fn was_typed(&self, name: &str, value: &str) -> bool {
+        let mut typed = self.result.typed.iter();
+        typed.any(|it| it.value == value && (it.name == name || value.parse::<u32>().is_err()))
+    }
+
+    /// The name that decides whether a value is a credential.
+    fn credential_name<'a>(&'a self, name: &'a str, value: &str) -> &'a str {
+        let other = self.credentials.name_of(value);
+        other
+            .filter(|_| !values::is_password(name) && !values::is_usually_unique(name, ""))
+            .unwrap_or(name)
+    }
+
+    /// Where a CSRF token probably came from, if no response has it.
+    fn csrf_source(&self, name: &str, position: Position) -> Option<Source> {
+        let expression = match position {
+            _ if !regex!(r"(?i)[cx]srf|token|nonce").is_match(name) => return None,
+            Position::Form => format!("input {name}"),
+            _ if name == "x-csrf-token" => "meta csrf-token".into(),
+            _ => return None,
+        };
+        self.sources.in_last_page(self.current(), &expression)
     }
 
     fn typed_in(&mut self, name: &str, value: &str, position: Position) -> Option<String> {
@@ -224,10 +255,14 @@ impl Translator<'_> {
             (Position::JsonString, true) => " as string",
             _ => "",
         };
+        // In `/notes/archive?ids=1`, the name comes from the action.
+        let action = values::is_id_list(name).then(|| subject(&self.exchanges[self.current()]));
         let wish = match values::noun(name) {
             _ if regex!(r"(?i)[cx]srf|authenticity").is_match(name) => "csrf".into(),
             _ if values::is_token_name(name) => "token".into(),
-            noun if noun.is_empty() => subject(&self.exchanges[response]),
+            noun if noun.is_empty() || action.as_ref() == Some(&noun) => {
+                subject(&self.exchanges[response])
+            }
             noun => noun,
         };
         let entry = self.captures.entry((response, expression.clone()));
@@ -264,37 +299,6 @@ impl Translator<'_> {
             self.known.insert(value.into(), template.clone());
         }
         template
-    }
-
-    /// Replaces the values inside a GraphQL query, XML, or JSON that is nested in a string.
-    fn embedded(&mut self, text: &str) -> String {
-        let pair =
-            regex!(r#"(\w+)(?:\\*"?\s*[:=]\s*(?:\\*"([^"\\]+)|(\d+)\b)|>([^<>]+)</|=([^\s&"']+))"#);
-        let (mut template, mut end) = (String::new(), 0);
-        for found in pair.captures_iter(text) {
-            let Some((group, value)) = (2..=5).find_map(|it| Some((it, found.get(it)?))) else {
-                continue;
-            };
-            let position = if group == 2 { Position::Form } else { Position::Head };
-            if let Some(replaced) = self.template(&found[1], value.as_str(), position) {
-                template += &(self.with_known(&text[end..value.start()]) + &replaced);
-                end = value.end();
-            }
-        }
-        template + &self.with_known(&text[end..])
-    }
-
-    fn with_known(&self, text: &str) -> String {
-        let found = self
-            .known
-            .iter()
-            .filter(|it| !it.0.chars().all(char::is_alphabetic) && text.contains(it.0));
-        match found.max_by_key(|it| it.0.len()) {
-            Some((value, template)) => {
-                Vec::from_iter(text.split(value).map(|it| self.with_known(it))).join(template)
-            }
-            None => escape(text),
-        }
     }
 
     fn json(&mut self, name: &str, value: &Value) -> Value {

@@ -1,5 +1,7 @@
 //! Guesses what a recorded value is, from its spelling and the name of its field.
 
+use std::ops::Range;
+
 use crate::http::escape;
 use crate::init::project::regex;
 use crate::secrets::{Secrecy, field_secrecy};
@@ -33,8 +35,33 @@ pub(super) fn may_be_id(value: &str) -> bool {
         && !regex!(r"^(v\d|oauth2|i18n|2fa|step[-_]?\d)$").is_match(value)
 }
 
+pub(super) fn has_several_ids(value: &str) -> bool {
+    value.contains([',', '['])
+        && has_digit(value)
+        && regex!(r#"^\[?[\w\s,"-]+\]?$"#).is_match(value)
+}
+
+/// The position and name of each password or session ID in a text's URLs.
+pub(super) fn url_secrets(text: &str) -> impl Iterator<Item = (Range<usize>, &'static str)> {
+    let secret = regex!(r#"(?i):\\?/\\?/[^\s/:"<]*:([^\s/?#"<]+)@|;jsessionid=([\w.!:-]{6,})"#);
+    secret.captures_iter(text).filter_map(|it| match it.get(1) {
+        Some(password) => Some((password.range(), "password")),
+        None => Some((it.get(2)?.range(), "jsessionid")),
+    })
+}
+
 pub(super) fn is_id_name(name: &str) -> bool {
     words(name).last().is_some_and(|it| ID_WORDS.contains(&&**it))
+}
+
+/// Whether a field holds the IDs of rows. Headers such as `x-request-id` don't.
+pub(super) fn is_reference(name: &str) -> bool {
+    is_id_list(name)
+        || !name.starts_with("x-") && words(name).last().is_some_and(|it| it == "id" || it == "pk")
+}
+
+pub(super) fn is_id_list(name: &str) -> bool {
+    regex!(r"(^|_)(ids|pks|uuids|selected)(_\d+)?$").is_match(&words(name).join("_"))
 }
 
 /// What a name refers to: `task` for `tasks`, `taskId` and `/data/createTask/id` alike.
@@ -74,8 +101,21 @@ pub(super) fn is_password(name: &str) -> bool {
 }
 
 pub(super) fn is_token_name(name: &str) -> bool {
-    regex!(r"(token|authorization|auth|(api|access|private)_?key|session(_?id)?|jwt|signature)$")
-        .is_match(&words(name).join("_"))
+    regex!(
+        r"(token|authorization|auth|(api|access|private)_?key|session(_?id)?|sessid|jwt|signature)$"
+    )
+    .is_match(&words(name).join("_"))
+}
+
+/// `api_key` for `apiKeys` or `api_keys[0]`, if the name is the plural of a credential's.
+pub(super) fn singular_credential(name: &str) -> Option<String> {
+    let name = words(name).join("_");
+    let singular = name.trim_end_matches(|it: char| !it.is_alphabetic()).strip_suffix('s')?;
+    is_credential(singular).then(|| singular.into())
+}
+
+pub(super) fn is_credential(name: &str) -> bool {
+    is_password(name) || is_token_name(name)
 }
 
 /// Whether it says who is logging in.

@@ -28,6 +28,7 @@ pub(super) struct Prepared {
 pub(super) struct Portal {
     pub(super) statement: Rc<Prepared>,
     pub(super) text: String,
+    pub(super) payload: Option<String>,
     /// The result formats from `Bind`. Empty for a simple query.
     pub(super) formats: Vec<u16>,
     pub(super) secrecy: Secrecy,
@@ -65,6 +66,7 @@ impl Portal {
     ) -> Self {
         Self {
             text: statement.query.display(values, secrecy),
+            payload: statement.query.payload(values),
             statement,
             formats: Vec::new(),
             secrecy,

@@ -1,7 +1,7 @@
 //! Follows a connection's transactions, to find the request that makes a write durable.
 
 use super::classify::{Effect, Statement};
-use crate::protocol::decoder::CallClass;
+use crate::protocol::decoder::{CallClass, TransactionStep};
 use crate::protocol::signature::Signature;
 
 #[derive(Default)]
@@ -73,4 +73,22 @@ impl Transaction {
         };
         (statement.signature.clone(), class)
     }
+}
+
+/// `sql` is the statement's normalized text.
+pub(super) fn step(statement: &Statement, sql: &str) -> Option<TransactionStep> {
+    let name = || {
+        let sql = sql.trim_end();
+        let quoted = sql.rsplit(['"', '`']).nth(1);
+        quoted.or(sql.rsplit(' ').next()).unwrap_or("").into()
+    };
+    Some(match (statement.effect, &*statement.signature.verb) {
+        (Effect::Write, _) => TransactionStep::Write(statement.signature.resource.clone()),
+        (Effect::Savepoint, "SAVEPOINT") => TransactionStep::Savepoint(name()),
+        (Effect::Savepoint, "RELEASE") => TransactionStep::Release(name()),
+        (Effect::Savepoint, _) => TransactionStep::RollbackTo(name()),
+        (Effect::Rollback { .. }, _) => TransactionStep::Rollback,
+        (Effect::Commit { .. }, _) => TransactionStep::Commit,
+        _ => return None,
+    })
 }

@@ -11,6 +11,7 @@ use crate::fault::Recipe;
 use crate::http::Message;
 use crate::ids::{CallId, ConnectionId, HostId};
 use crate::protocol::{CallClass, Resource};
+use crate::rollbacks::rolled_back;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::Halt;
 use crate::run::startup_errors::with_logs;
@@ -77,29 +78,23 @@ impl LiveSystem<'_> {
         let (response, request) = (world.requests.finish(id), world.requests.get(id).call);
         let record = &world.record;
         let later = (request.map_or(usize::MAX, |it| it.0 + 1)..record.calls.len()).map(CallId);
-        let own = later.filter(|it| Some(record.root(*it)) == request).map(|it| &record.calls[it]);
+        let later = later.map(|it| (it, &record.calls[it]));
+        // An open transaction counts, because some frameworks commit after they have responded.
+        let undone = rolled_back(later.clone());
         let (mut tables, mut error) = (BTreeSet::new(), None);
-        let mut uncommitted = BTreeMap::<_, Vec<String>>::new();
-        for call in own {
-            let (signature, pending) =
-                (&call.kind.signature, uncommitted.entry(call.connection).or_default());
+        for (id, call) in later.filter(|it| Some(record.root(it.0)) == request) {
+            let signature = &call.kind.signature;
             if call.is_error() {
                 error = Some(cause::describe(world.system, call));
-            } else if call.text.trim_end_matches(';').eq_ignore_ascii_case("rollback") {
-                pending.clear();
             } else if let Resource::Table(name) = &signature.resource
                 && call.class > CallClass::Read
                 && signature.commit.is_none()
                 && call.response.as_ref().is_some_and(|it| it.rows != Some(0))
+                && !undone.contains(&id)
             {
-                pending.push(name.clone());
-            }
-            if call.class == CallClass::Write && call.has_succeeded() {
-                tables.extend(pending.drain(..));
+                tables.insert(name.clone());
             }
         }
-        // Some frameworks commit only after they have responded.
-        tables.extend(uncommitted.into_values().flatten());
         error.iter_mut().for_each(|it| record.secrets.hide(it));
         Reply { response, tables, error }
     }

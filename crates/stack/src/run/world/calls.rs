@@ -413,7 +413,7 @@ impl<'a> CallTracker<'a> {
         (connection, side): Endpoint,
         request: Request,
     ) -> CallId {
-        let Request { mut signature, text, payload, class, is_blocking, flow, .. } = request;
+        let Request { mut signature, text, payload, steps, class, is_blocking, flow, .. } = request;
         let [from, to] = [side, side.peer()].map(|it| self.connections[&connection].hosts[it]);
         let Connection { hosts: [caller, _], named, .. } = self.connections[&connection];
         let programs = [self.system.hosts[caller].program, named];
@@ -445,6 +445,7 @@ impl<'a> CallTracker<'a> {
             kind: CallKind { from: programs[side], to: programs[side.peer()], signature },
             text,
             payload: payload.into(),
+            steps,
             class,
             sent: record.now,
             response: None,

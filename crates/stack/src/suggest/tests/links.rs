@@ -100,7 +100,6 @@ fn a_job_counts_once_it_may_have_been_committed() {
         ("app db COMMIT: lost", 1),
         ("app db COMMIT: 40001", 0),
         ("app db ROLLBACK: ok; app db COMMIT: ok", 0),
-        ("app db ROLLBACK TO a: ok; app db COMMIT: ok", 1),
     ] {
         let mut record = record(&system, 0, &format!("app db INSERT jobs: ok; {rest}"));
         record.calls.raw[0].class = CallClass::UncommittedWrite;
@@ -115,6 +114,10 @@ fn mistakes_in_a_check_are_explained() {
         ("run = 'x', followed-by = 'SEND'", "name a server and a call"),
         ("run = 'x', followed-by = 'mial: SEND'", "machine or stub"),
         ("run = 'x', followed-by = 'mail: SEND', with.to = 'ann'", "exactly one {}"),
+        ("run = 'x', followed-by = 'mail: SEN', with.to = '{}'", "unknown mail call"),
+        ("run = 'x', followed-by = 'mail: SEND', with.too = '{}'", "unknown mail field"),
+        ("run = 'x', followed-by = 'mail: SEND', with = { to = '{}', title = 'a' }", "mail field"),
+        ("run = 'x', followed-by = 'api: POST /hok', with.a = '{}'", "unknown route"),
         ("run = 'x', with.to = '{}'", "only works with followed-by"),
         ("run = 'x', subject = 'Hi'", "only works with received"),
         ("exactly-once = 'a', received = 'SEND', field = 'recipient'", "header.NAME"),

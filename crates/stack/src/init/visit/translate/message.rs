@@ -1,16 +1,14 @@
 //! Takes a recorded request apart into the keys that describe it in `system.toml`.
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value, json};
 
 use super::{Position, Translator};
 use crate::http::{Message, action, escape, read_multipart, split_origin, url_parts};
 use crate::init::project::regex;
+use crate::init::visit::credentials::Credentials;
 use crate::init::visit::exchange::Exchange;
 use crate::init::visit::sources::Wanted;
 use crate::init::visit::values;
-use crate::races::vary::walk;
 
 /// A longer text body goes into a file.
 const TEXT_MAX: usize = 64 << 10;
@@ -19,7 +17,7 @@ impl Translator<'_> {
     pub(super) fn request(&mut self, exchange: &Exchange) -> Value {
         let Exchange { machine, request, response, .. } = exchange;
         (self.is_write, self.is_login) = (exchange.is_write(), is_login(request));
-        self.passwords = passwords(request);
+        self.credentials = Credentials::of(request);
         let url = format!("{{{machine}}}{}", self.url(&request.target));
         let mut fields = json!({ request.method.to_lowercase(): url });
         if request.body.is_empty() && request.header("content-length").is_some_and(|it| it != "0") {
@@ -63,6 +61,10 @@ impl Translator<'_> {
             for part in parts {
                 let value = match part.file {
                     Some((name, _)) if name.is_empty() => json!({ "file": "" }),
+                    Some((name, kind)) if needs_template(&name, &part.bytes) => {
+                        let body = self.embedded(&String::from_utf8_lossy(&part.bytes));
+                        json!({ "body": body, "name": escape(&name), "type": escape(&kind) })
+                    }
                     Some((name, kind)) => {
                         let file = self.upload(&name, part.bytes);
                         json!({ "file": file, "name": escape(&name), "type": escape(&kind) })
@@ -163,17 +165,11 @@ fn is_login(request: &Message) -> bool {
     regex!(r"(?i)passw|\b(pass|pwd?)\b").is_match(&body) && !signup.is_match(&text)
 }
 
-/// The values of the password fields in a body, apart from flags such as `show_password=1`.
-fn passwords(request: &Message) -> BTreeSet<String> {
-    let parts = read_multipart(request).into_iter().flatten();
-    let parts = parts.filter(|it| values::is_password(&it.name));
-    let mut found = BTreeSet::from_iter(parts.filter_map(|it| String::from_utf8(it.bytes).ok()));
-    walk(&request.data(), "", &mut |pointer, value| {
-        let name = pointer.rsplit('/').next().unwrap_or("");
-        found.extend(value.as_str().filter(|_| values::is_password(name)).map(String::from));
-    });
-    found.retain(|it| it.len() >= 4);
-    found
+/// Whether an upload is JSON that a script has built, or that holds a credential.
+fn needs_template(file_name: &str, bytes: &[u8]) -> bool {
+    bytes.len() <= TEXT_MAX
+        && serde_json::from_slice(bytes)
+            .is_ok_and(|it| file_name == "blob" || Credentials::are_in(&it))
 }
 
 fn add_field(form: &mut Value, name: &str, value: Value) {
