@@ -82,6 +82,7 @@ fn options(asked: &Stack) -> Result<Options> {
             calm,
             only_races,
             no_races,
+            observe,
             threads,
             shrink,
         } => {
@@ -99,6 +100,7 @@ fn options(asked: &Stack) -> Result<Options> {
                 threads: threads.map_or_else(splitbrain_runner::cores, usize::from),
                 shrink: *shrink,
                 races: if *no_races { Races::Off } else { races },
+                observes: *observe,
                 suggests: !common.short_runs,
                 ..usual
             }
@@ -136,6 +138,7 @@ fn usual(
     budget: Budget,
 ) -> Result<Options> {
     Ok(Options {
+        observes: false,
         file: file.clone(),
         is_real: false,
         budget,

@@ -9,8 +9,9 @@ use serde_json::json;
 use splitbrain_lab::{Session, write_err, write_out};
 
 use crate::config::{self, System};
-use crate::fault::Fault;
+use crate::fault::{Fault, Recipe};
 use crate::logs::LogFiles;
+use crate::observers::Observers;
 use crate::options::{Clock, Options};
 use crate::pair::RaceRun;
 use crate::pipeline::Pipeline;
@@ -54,7 +55,8 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             execute: &|recipe, mode, is_obsolete| {
                 let limit = options.time_for_races().filter(|_| recipe.races == RaceRun::AllPairs);
                 let start = Instant::now();
-                runner.run(recipe, mode, &|| {
+                let observers = if options.observes { Observers::ALL } else { recipe.observers };
+                runner.run(&Recipe { observers, ..recipe.clone() }, mode, &|| {
                     is_obsolete() || limit.is_some_and(|it| start.elapsed() >= it)
                 })
             },
@@ -162,6 +164,11 @@ pub(crate) fn print(verdict: &Verdict<'_>, run: Option<&Path>, session: &Session
         write_out(&format!("{json:#}\n"))?;
     } else {
         write_out(&screen)?;
+        if std::env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
+            && let Some(workspace) = std::env::var_os("GITHUB_WORKSPACE")
+        {
+            write_out(&report::annotations(verdict, workspace.as_ref()))?;
+        }
     }
     Ok(verdict.validity().exit_status())
 }

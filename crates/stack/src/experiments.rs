@@ -2,13 +2,14 @@
 //!
 //! `control` asks whether the same thing happens without faults, `clients` asks why a client
 //! failed, and `follow_ups` asks whether the rest of a run covered up some damage. `races` asks
-//! whether requests behave differently when they overlap.
+//! whether requests behave differently when they overlap, and `observe` asks which code failed.
 
 mod clients;
 mod control;
 #[cfg(test)]
 mod control_tests;
 mod follow_ups;
+pub(crate) mod observe;
 pub(crate) mod races;
 
 pub(crate) use clients::explain_failures;

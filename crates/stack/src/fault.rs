@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_runner::nearest;
 
 use crate::ids::{FaultId, PointId, ProgramId};
+use crate::observers::Observers;
 use crate::pair::RaceRun;
 use crate::patterns::Patterns;
 use crate::side_effect::Expectation;
@@ -360,6 +361,8 @@ pub(crate) struct Recipe {
     pub(crate) muted: BTreeSet<FindingKind>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) races: RaceRun,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) observers: Observers,
     /// In a saved recipe, the simulated date and the revision of the simulated machines.
     #[serde(default)]
     pub(crate) date: Option<u32>,

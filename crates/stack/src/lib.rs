@@ -36,6 +36,7 @@ mod job_trail;
 mod logs;
 mod mail;
 mod obligations;
+mod observers;
 mod options;
 mod pair;
 mod patterns;
@@ -57,6 +58,7 @@ mod segment;
 mod setup_cache;
 mod side_effect;
 mod snapshot;
+mod source;
 mod suggest;
 #[cfg(test)]
 mod testing;

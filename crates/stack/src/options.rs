@@ -33,6 +33,8 @@ pub struct Options {
     pub short_runs: bool,
     pub races: Races,
     pub keep_going: bool,
+    /// Whether every run records source lines and row changes.
+    pub observes: bool,
     /// Whether to suggest checks if the test passes.
     pub suggests: bool,
     pub json: bool,

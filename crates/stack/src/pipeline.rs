@@ -6,6 +6,7 @@
 //! A time limit never cuts short the work on a finding, or a run that the test needs to pass.
 
 mod races;
+mod shrinking;
 #[cfg(test)]
 mod tests;
 
@@ -14,16 +15,16 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use splitbrain_core::Validity;
 
-use crate::check::{CHECK, baseline};
+use crate::check::baseline;
 use crate::config::System;
-use crate::experiments::{FollowUps, Lab, explain_failures};
+use crate::experiments::{FollowUps, Lab};
 use crate::fault::{Fault, Probe, Recipe};
 use crate::findings::{Findings, Group, accepted, other_findings};
 use crate::options::{Clock, Options};
 use crate::patterns::Patterns;
 use crate::report::{Example, Size, Summary, Verdict, early_timeline};
 use crate::run::{Halt, Mode, RunResult, SetupResult, Warning};
-use crate::search::{Coverage, Search, Sweep, culprits, fails_alike, shrink};
+use crate::search::{Coverage, Search, Sweep, culprits};
 use crate::suggest::Samples;
 
 type Execute<'a> = dyn Fn(&Recipe, Mode, &dyn Fn() -> bool) -> Result<RunResult, Halt> + Sync + 'a;
@@ -349,37 +350,6 @@ impl<'s> Pipeline<'_, 's> {
             results.examples.push(Example { result, original_size, differs, others });
         }
         self.options.keep_going || accepted.is_some()
-    }
-
-    /// Returns the smallest run, and whether it differed when it was repeated.
-    fn shrink(&self, found: RunResult) -> (RunResult, bool) {
-        let Some(failure) = found.failure.clone() else { return (found, false) };
-        let run = |recipe: &Recipe, is_quick| {
-            let mode = Mode { check: failure.check, is_quick, ..Mode::default() };
-            if failure.check.is_none() && failure.id() == CHECK {
-                self.in_lab(mode, |lab| explain_failures(lab, recipe))
-            } else {
-                (self.execute)(recipe, mode, &|| false)
-            }
-        };
-        let mut runs = 0;
-        let mut attempt = |recipe: &Recipe, is_quick| {
-            runs += 1;
-            (self.progress)(Progress::Shrinking(failure.id(), runs.min(self.options.shrink)));
-            (runs <= self.options.shrink).then(|| run(recipe, is_quick).ok())?
-        };
-        let Some(smaller) = shrink(self.system, &found, &mut |it| attempt(it, true)) else {
-            let may_repeat = self.options.shrink > 0 || !found.recipe.is_long();
-            let differs = may_repeat
-                && run(&found.recipe, true).is_ok_and(|it| it.record.digest != found.record.digest);
-            return (found, differs);
-        };
-        let Ok(confirmed) = run(&smaller.recipe, false) else { return (smaller, false) };
-        let differs = confirmed.record.digest != smaller.record.digest;
-        if fails_alike(self.system, &found, &confirmed) {
-            return (confirmed, differs);
-        }
-        (shrink(self.system, &found, &mut |it| attempt(it, false)).unwrap_or(found), differs)
     }
 }
 

@@ -1,13 +1,16 @@
 //! The record of a run: its calls, the clients' operations, and a log of everything in order.
 
+mod details;
 mod digest;
 mod entry;
+mod steps;
 mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
+pub(crate) use details::{ChangeKind, ColumnChange, Frame, RowChange, Waiter};
 pub(crate) use entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
     TrialEvent,
@@ -48,6 +51,10 @@ pub(crate) struct Record {
     pub(crate) suspensions: BTreeMap<HostId, Vec<Range<u64>>>,
     /// The deploy steps that have ended.
     pub(crate) deploy: Vec<StepReport>,
+    /// Where the programs were waiting when a hang was detected.
+    pub(crate) waiting: Vec<Waiter>,
+    /// Whether its steps have no numbers, because `replay --at` would stop in a different run.
+    pub(crate) hides_steps: bool,
     /// Runs that are identical up to their checks have the same digest.
     pub(crate) digest: Option<u64>,
 }
@@ -120,6 +127,10 @@ pub(crate) struct Call {
     pub(crate) is_delivered: bool,
     /// The request that the caller was probably handling.
     pub(crate) parent: Option<CallId>,
+    /// The user's code that made it, starting with the innermost function.
+    pub(crate) frames: Vec<Frame>,
+    /// The rows that it committed.
+    pub(crate) changes: Vec<RowChange>,
 }
 
 impl Call {
@@ -379,8 +390,9 @@ impl Record {
     }
 
     pub(crate) fn hide_secrets(&mut self) {
-        let mut texts = Vec::new();
-        for Call { kind, text, response, .. } in &mut self.calls {
+        let (mut texts, mut rows) = (Vec::new(), Vec::new());
+        for Call { kind, text, response, changes, .. } in &mut self.calls {
+            rows.extend(changes);
             texts.extend(kind.signature.resource.name_mut());
             texts.push(&mut kind.signature.action);
             texts.extend([text].into_iter().chain(response.as_mut().map(|it| &mut it.text)));
@@ -401,6 +413,11 @@ impl Record {
         }
         texts.iter().for_each(|text| self.secrets.learn(text));
         values.iter().for_each(|value| self.secrets.learn(&value.to_string()));
+        for (field, value) in rows.iter_mut().flat_map(|it| it.named_values()) {
+            self.secrets.learn(&field);
+            self.secrets.learn(value);
+        }
+        rows.into_iter().for_each(|it| it.hide_secrets(&self.secrets));
         texts.into_iter().for_each(|text| self.secrets.hide(text));
         for value in values {
             let mut text = value.to_string();

@@ -10,10 +10,11 @@ use splitbrain_check::show::visible::listed;
 use crate::check::baseline;
 use crate::check::series::{self, Attempt, Source};
 use crate::config::System;
-use crate::experiments::{Lab, explain_failures, races};
+use crate::experiments::{Lab, explain_failures, observe, races};
 use crate::fault::{FaultKind, Probe, Recipe};
 use crate::findings::{accepted, accepted_at};
 use crate::obligations::Subject;
+use crate::observers::Observers;
 use crate::pair::{RaceRun, Suspect};
 use crate::races::trial::Trials;
 use crate::report::{Summary, Verdict};
@@ -21,6 +22,7 @@ use crate::run::{Halt, RunResult, SetupResult};
 use crate::search::culprits;
 use crate::time::{MS, SECOND};
 
+const AS_SAVED: &str = "as saved";
 const STRETCH: u64 = 4;
 /// No fault is stretched beyond the longest outage of the search.
 const FAULT_MAX: u64 = 150 * SECOND;
@@ -67,7 +69,7 @@ pub(crate) fn widen<'a>(
     });
     let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
     wide.request_limits.clear();
-    wide.races = RaceRun::None;
+    (wide.races, wide.observers) = (RaceRun::None, Observers::NONE);
     // The search looked past these findings, but a fix may cause them anew.
     wide.muted.clear();
     let calm = run(lab, Recipe { seed: 0, stalls: false, ..wide.without_faults() })?;
@@ -84,7 +86,7 @@ pub(crate) fn widen<'a>(
     }
     // The fix may have changed which calls the services make.
     baseline::expect(system, &calm.record, &mut wide);
-    let (mut tried, mut has_fired) = (vec!["as saved", "without faults"], false);
+    let (mut tried, mut has_fired) = (vec![AS_SAVED, "without faults"], false);
     let mut doubtful = summary.should_stop().then_some(calm);
     if saved.request_limits.is_empty() {
         has_fired = exact.fired.is_superset(&saved.fired);
@@ -96,7 +98,12 @@ pub(crate) fn widen<'a>(
         }
         let result = run(lab, recipe)?;
         if result.failure.is_some() {
-            return Ok(failed(system, result, how));
+            let observed = observe::attempt(system, &result, Observers::ALL, &|it| repeat(lab, it));
+            let how = if how == AS_SAVED { "with different timing" } else { how };
+            return Ok(failed(system, observed.unwrap_or(result), how));
+        }
+        if how == AS_SAVED {
+            continue;
         }
         has_fired |= result.fired.is_superset(&saved.fired);
         doubtful = summary.add(&result).then_some(result);
@@ -123,7 +130,7 @@ fn retest_races<'a>(
     let (mut trials, mut found) = (races::explore(lab, calm)?, Vec::new());
     let requests = exact.recipe.races.requests();
     trials.suspects.retain(|it| it.0.requests.iter().any(|name| requests.contains(name)));
-    races::reproduce(lab, calm, &mut trials, &mut |it| found.push(it))?;
+    races::reproduce(lab, calm, &mut trials, Observers::ALL, &mut |it| found.push(it))?;
     found.retain(|it| {
         it.failure.iter().all(|it| accepted_at(system, &it.kind(system), it.race_at()).is_none())
     });
@@ -183,6 +190,9 @@ fn variants(system: &System, saved: &Recipe, wide: &Recipe) -> Vec<(&'static str
             (fault.duration_ms * STRETCH).max(least).min(limit).max(fault.duration_ms);
     }
     let mut all = Vec::new();
+    // The run was shrunk without observers, and they must not be the reason why it passes.
+    let plain = Recipe { observers: Observers::NONE, ..saved.clone() };
+    all.extend((plain != *saved).then_some((AS_SAVED, plain)));
     all.extend((!saved.request_limits.is_empty()).then(|| ("with all requests", wide.clone())));
     all.extend((longer != *wide).then_some(("with longer faults", longer)));
     // A deploy or a long run already has many chances to fail, and costs as much as several runs.
@@ -217,6 +227,7 @@ fn run(lab: Lab<'_>, mut recipe: Recipe) -> Result<RunResult, Halt> {
 fn failed<'a>(system: &'a System, mut result: RunResult, how: &str) -> Verdict<'a> {
     let note = format!("the saved run passes now, but it fails {how}");
     result.failure.iter_mut().for_each(|it| it.notes.push(note.clone()));
+    result.record.hides_steps = true;
     let mut verdict = Summary::of_replay(system, result);
     verdict.rows.insert(0, ("replayed", how.into()));
     verdict

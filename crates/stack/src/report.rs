@@ -4,12 +4,16 @@
 //! formats a run's events, and `timeline` picks those that explain a failure. A record's secrets
 //! are redacted before any part of it is reported.
 
+mod annotations;
 mod bug_report;
+mod changes;
+mod code;
 mod connections;
 mod costs;
 mod deploy;
 mod files;
 mod junit;
+mod layout;
 mod rows;
 mod screen;
 mod shorten;
@@ -19,6 +23,7 @@ mod timeline;
 mod trace;
 mod verdict;
 
+pub(crate) use annotations::annotations;
 pub(crate) use bug_report::embedded_recipe;
 pub(crate) use files::{RECIPE, STORY, listing, new_run, save, save_logs, saved_recipe};
 pub(crate) use junit::Junit;

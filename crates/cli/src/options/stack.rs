@@ -45,6 +45,9 @@ pub(crate) enum Stack {
         /// Do not look for race conditions
         #[arg(long)]
         no_races: bool,
+        /// Record source lines and row changes in every run, not only in a shrunk failure
+        #[arg(long)]
+        observe: bool,
         /// Number of threads; it does not affect the verdict
         #[arg(long, value_name = "N", value_parser = count(1..=1_024_u16))]
         threads: Option<u16>,

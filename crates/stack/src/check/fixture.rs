@@ -102,6 +102,8 @@ fn call(system: &System, request: &str, result: &str, sent: u64, latency: u64) -
         response: outcome
             .map(|it| Response { code: Some(result.into()), ..Response::new(result.into(), it) }),
         ended: (result != "open").then_some(sent + latency),
+        frames: Vec::new(),
+        changes: Vec::new(),
         is_delivered: outcome.is_some(),
         parent: None,
     }

@@ -9,6 +9,7 @@ use crate::check::race::RACE_ERROR;
 use crate::check::{CHECK, Failure, series};
 use crate::config::Role;
 use crate::fault::{Probe, Recipe};
+use crate::observers::Observers;
 use crate::pair::RaceRun;
 use crate::races::explain::situation;
 use crate::races::observed::{Symptom, Traffic};
@@ -106,6 +107,7 @@ pub(crate) fn reproduce(
     lab: Lab<'_>,
     first: &RunResult,
     trials: &mut Trials,
+    observers: Observers,
     on_found: &mut dyn FnMut(RunResult),
 ) -> Result<(), Halt> {
     let mut is_interrupted = trials.is_interrupted;
@@ -113,7 +115,7 @@ pub(crate) fn reproduce(
         let situation = situation(&suspect.pair, &suspect.requests);
         let recipe =
             Recipe { races: RaceRun::OnePair(suspect.into()), ..first.recipe.without_faults() };
-        let mut result = match (!is_interrupted).then(|| (lab.execute)(&recipe, Experiment::None)) {
+        let mut result = match (!is_interrupted).then(|| run_suspect(lab, &recipe, id, observers)) {
             None | Some(Err(Halt::Cancelled)) => {
                 let mut note = format!("before confirming a possible {id} {situation}");
                 first.redact(&mut note);
@@ -138,4 +140,26 @@ pub(crate) fn reproduce(
         }
     }
     if is_interrupted { Err(Halt::Cancelled) } else { Ok(()) }
+}
+
+/// Most suspects are confirmed, so observing them at once saves a run. Those that only a check can
+/// decide are usually harmless. Either way, only a run without observers can dismiss a suspect.
+fn run_suspect(
+    lab: Lab<'_>,
+    recipe: &Recipe,
+    id: &str,
+    observers: Observers,
+) -> Result<RunResult, Halt> {
+    let plain = || (lab.execute)(recipe, Experiment::None);
+    let observed = || {
+        let result = (lab.execute)(&Recipe { observers, ..recipe.clone() }, Experiment::None);
+        result.ok().filter(|it| it.failure.is_some())
+    };
+    if observers == recipe.observers {
+        plain()
+    } else if id == CHECK {
+        plain().map(|it| it.failure.is_some().then(observed).flatten().unwrap_or(it))
+    } else {
+        observed().map_or_else(plain, Ok)
+    }
 }

@@ -2,10 +2,12 @@
 
 use super::{Pipeline, Progress, Results};
 use crate::check::Failure;
-use crate::experiments::{Lab, races};
+use crate::experiments::{Lab, observe, races};
 use crate::fault::Recipe;
 use crate::findings::{Group, accepted_at};
+use crate::observers::Observers;
 use crate::options::{Clock, Races};
+use crate::replay::repeat;
 use crate::report::{Example, Size};
 use crate::run::{Halt, Mode, RunResult};
 
@@ -39,7 +41,7 @@ impl<'s> Pipeline<'_, 's> {
                     });
                 }
                 (self.progress)(Progress::Confirming);
-                found.push(result);
+                found.push(if is_observed { self.with_source(result) } else { result });
             }
         };
         if self.options.has_race_trials() && !results.summary.should_stop() {
@@ -52,7 +54,7 @@ impl<'s> Pipeline<'_, 's> {
                 (self.progress)(Progress::Confirming);
             }
             outcome = self.in_lab(Mode::default(), |lab| {
-                races::reproduce(lab, first, &mut trials, &mut |it| add(it, false))
+                races::reproduce(lab, first, &mut trials, Observers::ALL, &mut |it| add(it, false))
             });
             results.summary.trials = Some(trials);
         }
@@ -61,6 +63,15 @@ impl<'s> Pipeline<'_, 's> {
         found.sort_by_key(|it| it.failure.as_ref().is_some_and(Failure::is_race_in_data));
         found.into_iter().for_each(|it| self.add_race(it, results));
         outcome.map(|()| results.examples.is_empty() || self.options.keep_going)
+    }
+
+    /// Repeats a race from the fault-free run with the observers.
+    fn with_source(&self, plain: RunResult) -> RunResult {
+        if self.options.is_real || self.options.shrink == 0 {
+            return plain;
+        }
+        let run = &|it: &Recipe| self.in_lab(Mode::default(), |lab| repeat(lab, it));
+        observe::best_run(self.system, plain, &[Observers::ALL], run)
     }
 
     fn add_race(&self, result: RunResult, results: &mut Results<'s>) {

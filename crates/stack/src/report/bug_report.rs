@@ -15,7 +15,9 @@ use serde_json::Value;
 use splitbrain_check::show::visible::{shown, wrapped};
 use splitbrain_runner::read_text;
 
-use super::rows::{Formatter, Item, Row, RowKind, lines};
+use super::code::Code;
+use super::layout::lines;
+use super::rows::{Formatter, Item, Row, RowKind};
 use super::timeline::timeline;
 use super::verdict::Verdict;
 use crate::check::Failure;
@@ -32,6 +34,7 @@ pub(super) const FILE: &str = "bug-report.md";
 pub(super) const LOG_ROWS: usize = 150;
 
 const ROWS: usize = 24;
+const CODE_LINES: u32 = 13;
 const COLUMNS: usize = 120;
 const RECIPE_LANGUAGE: &str = "json splitbrain-recipe";
 
@@ -66,6 +69,7 @@ pub(super) fn render(
             "Timeline",
             report.timeline() + &details("Event log", &block("text", &report.redact(listing))),
         ),
+        ("Code", report.code()),
         ("Versions", Versions::find(system).markdown()),
         (
             "How to reproduce",
@@ -194,6 +198,16 @@ impl Report<'_> {
             block("text", &lines.join("\n")),
             block("mermaid", &diagram::mermaid(self.system, &self.result.record, &self.rows)),
         )
+    }
+
+    fn code(&self) -> String {
+        let formatter = Formatter::new(self.system, self.result);
+        let lines = Code::new(&formatter, self.failure).lines(CODE_LINES, COLUMNS);
+        if lines.is_empty() {
+            String::new()
+        } else {
+            block("text", &self.redact(&lines.join("\n")))
+        }
     }
 
     fn steps(&self) -> String {

@@ -11,7 +11,8 @@ use splitbrain_lab::trace_file::{self, About, Timing};
 use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs, write_err};
 
 use super::bug_report;
-use super::rows::{Formatter, Item, lines};
+use super::layout::lines;
+use super::rows::{Formatter, Item};
 use super::screen::{Screen, labelled};
 use super::timeline::timeline;
 use super::trace::trace;

@@ -8,15 +8,16 @@ use std::collections::BTreeMap;
 use splitbrain_check::show::visible::{shown, width};
 use splitbrain_core::End;
 
-use super::connections;
 use super::shorten::shortened;
+use super::{changes, connections};
 use crate::check::race::Race;
 use crate::config::{Role, System};
 use crate::fault::{FaultTarget, Trigger};
 use crate::ids::{CallId, ConnectionId, FaultId};
 use crate::protocol::Flow;
-use crate::record::{EntryKind, Operation, bare};
+use crate::record::{EntryKind, Frame, Operation, bare};
 use crate::run::RunResult;
+use crate::source::Sources;
 use crate::time::{MS, SECOND, duration};
 
 /// A call or another log entry that a report can show.
@@ -30,6 +31,10 @@ pub(super) enum Item {
 pub(super) struct Row {
     pub(super) entry: usize,
     pub(super) at: u64,
+    pub(super) step: Option<usize>,
+    /// The call that it shows or that its fault hit, and the line that made that call.
+    pub(super) call: Option<CallId>,
+    pub(super) frame: Option<Frame>,
     pub(super) kind: RowKind,
     pub(super) parties: String,
     pub(super) text: String,
@@ -63,6 +68,8 @@ pub(super) struct Formatter<'a> {
     /// For each call, the log entries for sending it, receiving it and responding to it.
     pub(super) entries: BTreeMap<CallId, [Option<usize>; 3]>,
     pub(super) connections: BTreeMap<ConnectionId, usize>,
+    pub(super) sources: Sources<'a>,
+    steps: BTreeMap<usize, usize>,
 }
 
 impl<'a> Formatter<'a> {
@@ -77,7 +84,9 @@ impl<'a> Formatter<'a> {
             };
             entries.entry(call).or_default()[step] = Some(at);
         }
-        Self { system, result, entries, connections: connections::numbers(&result.record) }
+        let record = &result.record;
+        let (sources, steps) = (Sources::new(system, record), record.steps(system));
+        Self { system, result, entries, connections: connections::numbers(record), sources, steps }
     }
 
     pub(super) fn rows(&self, items: impl IntoIterator<Item = Item>) -> Vec<Row> {
@@ -100,8 +109,8 @@ impl<'a> Formatter<'a> {
             last = place.map(|it| it.0);
         }
         rows.dedup_by(|next, row| {
-            let is_same =
-                *row == Row { entry: row.entry, at: row.at, times: row.times, ..next.clone() };
+            let Row { entry, at, step, call, times, .. } = *row;
+            let is_same = *row == Row { entry, at, step, call, times, ..next.clone() };
             row.times += u64::from(is_same);
             is_same
         });
@@ -143,6 +152,9 @@ impl<'a> Formatter<'a> {
         Row {
             entry,
             at,
+            step: self.steps.get(&entry).copied(),
+            call: None,
+            frame: None,
             kind,
             parties,
             text,
@@ -159,7 +171,12 @@ impl<'a> Formatter<'a> {
         let is_late =
             !call.is_delivered && call.ended.zip(at).is_some_and(|(ended, at)| ended < at);
         let text = call.response.as_ref().map(|it| it.text.as_str()).unwrap_or_default();
-        if is_late { format!("{text}, too late") } else { text.into() }
+        let finding = self.result.failure.as_ref().map_or("", |it| &it.finding.sentence);
+        let text = match &call.changes[..] {
+            [] => text.into(),
+            changes => changes::summary(changes, finding),
+        };
+        if is_late { format!("{text}, too late") } else { text }
     }
 
     /// The log entries at which a call's request and response are shown.
@@ -212,7 +229,15 @@ impl<'a> Formatter<'a> {
         let request = self.request_of(at).filter(|it| *it != at);
         // Rows with different labels are never merged.
         let label = self.race().and_then(|it| ('A'..).nth(*it.sides.get(&at)?));
-        Row { response, label, request, ..self.row(entry, RowKind::Call, parties, text) }
+        let frame = self.sources.frame_of(at).filter(|_| arrow == '→').cloned();
+        Row {
+            response,
+            label,
+            request,
+            call: Some(at),
+            frame,
+            ..self.row(entry, RowKind::Call, parties, text)
+        }
     }
 
     /// How many faults like this one fired before it, and how many after it.
@@ -284,7 +309,11 @@ impl<'a> Formatter<'a> {
             }
             _ => entry.describe(self.system)?,
         };
-        Some(self.row(at, RowKind::Fault, String::new(), text))
+        let call = if let EntryKind::Fault { call, .. } = entry.kind { call } else { None };
+        // A request that never arrived has no row of its own.
+        let lost = call.filter(|it| self.entries.get(it).is_some_and(|it| it[1].is_none()));
+        let frame = lost.and_then(|it| self.sources.frame_of(it)).cloned();
+        Some(Row { call, frame, ..self.row(at, RowKind::Fault, String::new(), text) })
     }
 }
 
@@ -311,27 +340,4 @@ impl Row {
         };
         shortened(&self.text, columns.saturating_sub(width(&response))) + &response
     }
-}
-
-/// The rows as lines of this width.
-pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
-    const PARTIES_MAX: usize = 30;
-    let time = |row: &Row| format!("{}ms", row.at / MS);
-    let times = rows.iter().map(|row| time(row).len()).max().unwrap_or(0) + 1;
-    let has_labels = rows.iter().any(|it| it.label.is_some());
-    let line = |row: &Row| {
-        let parties = match row.kind {
-            RowKind::Fault => "✗".into(),
-            RowKind::Deploy => "▸".into(),
-            _ => shown(&row.parties, PARTIES_MAX) + " ",
-        };
-        let label = match row.label {
-            Some(letter) => format!("{letter} "),
-            None if has_labels && matches!(row.kind, RowKind::Call | RowKind::Log) => "  ".into(),
-            None => String::new(),
-        };
-        let head = format!("{:>times$} {label}{parties} ", time(row));
-        (row.kind, head.clone() + &row.words(columns.saturating_sub(width(&head))))
-    };
-    rows.iter().map(line).collect()
 }

@@ -6,7 +6,9 @@ use splitbrain_check::show::visible::{plural, shown, span, width, wrapped};
 use splitbrain_core::Validity;
 use splitbrain_lab::{Colour, Style};
 
-use super::rows::{Formatter, RowKind, lines};
+use super::code::{Code, KEY_ROWS};
+use super::layout::lines;
+use super::rows::{Formatter, RowKind};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
 use crate::check::Failure;
@@ -21,11 +23,13 @@ pub(crate) const COLUMNS: usize = 80;
 /// Two lines are left for the command and the next prompt.
 const LINES: usize = 22;
 const TIMELINE_MIN: usize = 10;
+const CODE_LINES: u32 = 4;
 const LABEL: usize = 12;
 
 const BAD: &str = "1;31";
 const GOOD: &str = "1;32";
 const FAULT: &str = "33";
+const BOLD: &str = "1";
 const DIM: &str = "2";
 const COMMAND: &str = "36";
 
@@ -46,6 +50,7 @@ pub(crate) fn timeline_lines(verdict: &Verdict<'_>) -> Vec<String> {
 pub(crate) fn early_timeline(system: &System, result: &RunResult) -> Vec<String> {
     let mut result = result.clone();
     result.record.hide_secrets();
+    result.record.hides_steps = true;
     plain_timeline(system, &result)
 }
 
@@ -220,16 +225,30 @@ impl<'a> Screen<'a> {
         } else {
             footer.extend(self.warnings());
         }
+        let formatter = Formatter::new(self.verdict.system, result);
+        let code = Code::new(&formatter, failure);
+        let quote = |height| code.lines(height, self.columns - 2);
+        let has_code = code.frame().is_some();
         footer.extend(self.next_steps(result, failure));
-        let room = LINES.saturating_sub(3 + all.len() + footer.len()).max(TIMELINE_MIN);
-        let rows = timeline(&Formatter::new(self.verdict.system, result), failure, room);
-        all.push(String::new());
+        let room = LINES.saturating_sub(2 + all.len() + footer.len());
+        // The quote gets shorter before the timeline does, and blank lines are the first to go.
+        let quote = (2..=CODE_LINES)
+            .rev()
+            .map(quote)
+            .find(|it| it.len() + KEY_ROWS <= room)
+            .unwrap_or_else(|| quote(1));
+        let least = if has_code { KEY_ROWS } else { TIMELINE_MIN };
+        let rows = timeline(&formatter, failure, room.saturating_sub(quote.len() + 1).max(least));
+        all.extend((!has_code || rows.len() + quote.len() < room).then(String::new));
         all.extend(lines(&rows, self.columns).into_iter().map(|(kind, line)| match kind {
             RowKind::Call => line,
             RowKind::Fault | RowKind::Deploy => self.paint(FAULT, &line),
             RowKind::Log => self.paint(DIM, &line),
         }));
         all.extend((!rows.is_empty()).then(String::new));
+        all.extend(quote.iter().map(|it| {
+            format!("  {}", self.paint(if it.starts_with(' ') { DIM } else { BOLD }, it))
+        }));
         all.extend(footer);
         all
     }
@@ -244,11 +263,13 @@ impl<'a> Screen<'a> {
             );
         }
         if let Some(run) = self.run {
-            let fix = if self.verdict.is_real { "" } else { ", or test a fix" };
-            all.push(
-                self.command(&format!("replay {run}"), &format!("list all calls and logs{fix}")),
-            );
-            let view = || self.command(&format!("view {run}"), "open the diagram in a browser");
+            let about = if self.verdict.is_real {
+                "list all calls and logs"
+            } else {
+                "test a fix, or pause it with --at STEP"
+            };
+            all.push(self.command(&format!("replay {run}"), about));
+            let view = || self.command(&format!("view {run}"), "inspect the requests in a browser");
             all.extend(failure.race.is_none().then(view));
         }
         all.push(match &failure.race {

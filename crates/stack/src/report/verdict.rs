@@ -1,12 +1,16 @@
 //! The result of a test, from which all reports are made.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use splitbrain_core::Validity;
 
+use super::code::Code;
 use super::deploy::DeployTotals;
+use super::rows::Formatter;
+use super::timeline::timeline;
 use crate::check::requests::Request;
 use crate::check::{Failure, cause, lost_connections, series};
 use crate::config::{Accepted, System};
@@ -179,6 +183,7 @@ impl<'a> Verdict<'a> {
     /// Sets the run to show, explains its failure, and redacts its secrets.
     pub(crate) fn attach(&mut self, mut result: RunResult) {
         result.record.hide_secrets();
+        result.record.hides_steps |= self.is_real;
         if let Some(failure) = &mut result.failure {
             let record = &result.record;
             if let Some(race) = &mut failure.race {
@@ -211,6 +216,22 @@ impl<'a> Verdict<'a> {
         self.obligations.validity()
     }
 
+    /// Where the failure is in the user's code, and the calls of its timeline.
+    fn source_json(&self) -> Option<Value> {
+        const ROWS: usize = 24;
+        let (result, failure) = self.failure()?;
+        let formatter = Formatter::new(self.system, result);
+        let mut seen = BTreeSet::new();
+        let calls = timeline(&formatter, failure, ROWS).into_iter().filter_map(|row| {
+            let id = row.call.filter(|it| seen.insert(*it))?;
+            let (call, stack) = (&result.record.calls[id], formatter.sources.stack_of(id));
+            Some(json!({ "step": row.step, "request": call.text, "stack": stack, "changes": call.changes }))
+        });
+        let mut json = Code::new(&formatter, failure).json();
+        json["calls"] = calls.collect();
+        Some(json)
+    }
+
     fn races_json(&self) -> Vec<Value> {
         let runs = self.findings.unaccepted().map(|it| &it.run).chain([&None]);
         let examples = [self].into_iter().chain(self.others.iter().flatten()).zip(runs);
@@ -224,6 +245,7 @@ impl<'a> Verdict<'a> {
                 "message": failure.finding.sentence,
                 "pattern": race.pattern.name,
                 "differences": race.differences,
+                "source": verdict.source_json(),
                 "fails": failure.fails_test(self.system),
                 "run": run.as_ref().map(|it| it.display().to_string()),
             }))
@@ -256,6 +278,7 @@ impl<'a> Verdict<'a> {
             "clusters": self.runs,
             "findings": Vec::from_iter(self.failures().map(|it| &it.finding)),
             "check": check,
+            "source": self.source_json(),
             "seed": failure.map(|it| it.0.recipe.seed),
             "undecided": self.obligations.reasons(),
             "races": self.races_json(),

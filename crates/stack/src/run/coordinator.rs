@@ -44,6 +44,8 @@ pub(crate) struct Mode {
     pub(crate) check: Option<CheckId>,
     /// Whether to wait seconds rather than minutes for things that may just be late.
     pub(crate) is_quick: bool,
+    /// Whether breakpoints in the programs stop at the user's terminal.
+    pub(crate) debugs: bool,
     pub(crate) experiment: Experiment,
 }
 
@@ -93,7 +95,8 @@ impl<'a> Run<'a> {
         backend: &'a mut dyn Backend,
     ) -> Self {
         let Environment { system, installed, is_real, on_fault, .. } = environment;
-        let (seed, patterns) = (recipe.seed, &recipe.patterns);
+        let (seed, patterns) =
+            (recipe.seed.wrapping_add(recipe.observers.seed_offset), &recipe.patterns);
         let routes = system.checks.iter().filter_map(|it| it.observes.as_ref());
         // The extra requests of race trials must not count as operations.
         let routes = routes.filter(|_| !recipe.races.has_trials()).collect();

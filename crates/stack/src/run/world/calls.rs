@@ -450,6 +450,8 @@ impl<'a> CallTracker<'a> {
             sent: record.now,
             response: None,
             ended: None,
+            frames: Vec::new(),
+            changes: Vec::new(),
             is_delivered: false,
             parent: self.current_request(record.now, from),
         });

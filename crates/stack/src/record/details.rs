@@ -1,0 +1,90 @@
+//! What the observers add to a record. None of it is part of the digest.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use serde::Serialize;
+
+use crate::ids::HostId;
+use crate::secrets::{HIDDEN, Secrets};
+
+/// A line of the user's own code. The field names are part of the JSON output.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+pub(crate) struct Frame {
+    /// Relative to the directory of `system.toml`, or starting with the name of its package.
+    pub(crate) file: String,
+    pub(crate) line: u32,
+    /// Empty if the function has no name.
+    pub(crate) function: String,
+    /// Where the file can be read.
+    #[serde(skip)]
+    pub(crate) path: PathBuf,
+}
+
+impl fmt::Display for Frame {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.file, self.line)
+    }
+}
+
+/// A request, task or thread that was still waiting when a hang was detected.
+#[derive(Clone)]
+pub(crate) struct Waiter {
+    pub(crate) host: HostId,
+    pub(crate) is_request: bool,
+    /// The innermost comes first.
+    pub(crate) frames: Vec<Frame>,
+}
+
+/// A row that a commit changed. The field names are part of the JSON output.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub(crate) struct RowChange {
+    pub(crate) table: String,
+    pub(crate) kind: ChangeKind,
+    /// For an update, only the key and the columns that changed.
+    pub(crate) columns: Vec<ColumnChange>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ChangeKind {
+    Insert,
+    Update,
+    Delete,
+    Truncate,
+}
+
+/// A value is `None` if the row did not exist or the value is not known. SQL's null is `NULL`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub(crate) struct ColumnChange {
+    pub(crate) name: String,
+    pub(crate) is_key: bool,
+    pub(crate) old: Option<String>,
+    pub(crate) new: Option<String>,
+}
+
+impl RowChange {
+    /// Each value as a JSON field, which lets its column's name mark it as secret.
+    pub(super) fn named_values(&mut self) -> impl Iterator<Item = (String, &mut String)> {
+        self.columns.iter_mut().flat_map(|ColumnChange { name, old, new, .. }| {
+            let values = old.iter_mut().chain(new).filter(|it| *it != "NULL");
+            values.map(move |value| {
+                let field = match value.parse::<i64>() {
+                    Ok(number) => serde_json::json!({ &**name: number }),
+                    Err(_) => serde_json::json!({ &**name: value }),
+                };
+                (field.to_string(), value)
+            })
+        })
+    }
+
+    pub(super) fn hide_secrets(&mut self, secrets: &Secrets) {
+        for (mut field, value) in self.named_values() {
+            secrets.hide(&mut field);
+            secrets.hide(value);
+            if field.replace('"', "").ends_with(&format!(":{HIDDEN}}}")) {
+                *value = HIDDEN.into();
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Lays out rows as lines of text, with their steps on the left and their source on the right.
+
+use splitbrain_check::show::visible::{shown, width};
+
+use super::rows::{Row, RowKind};
+use crate::time::MS;
+
+const PARTIES_MAX: usize = 30;
+/// A narrower timeline with source lines only shows its times if it lasts at least `BRIEF`.
+const WIDE: usize = 100;
+const BRIEF: u64 = 200 * MS;
+
+pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
+    let span = rows.last().zip(rows.first()).map_or(0, |(last, first)| last.at - first.at);
+    let has_times = columns >= WIDE
+        || span >= BRIEF
+        || rows.iter().all(|it| it.frame.is_none() || it.step.is_none());
+    let steps = column(rows, |row| row.step.map(|it| it.to_string()));
+    let times = column(rows, |row| has_times.then(|| format!("{}ms", row.at / MS)));
+    let has_labels = rows.iter().any(|it| it.label.is_some());
+    let line = |(at, row): (usize, &Row)| {
+        let parties = match row.kind {
+            RowKind::Fault => "✗".into(),
+            RowKind::Deploy => "▸".into(),
+            _ => shown(&row.parties, PARTIES_MAX) + " ",
+        };
+        let label = match row.label {
+            Some(letter) => format!("{letter} "),
+            None if has_labels && matches!(row.kind, RowKind::Call | RowKind::Log) => "  ".into(),
+            None => String::new(),
+        };
+        let head = format!("{}{} {label}{parties} ", steps[at], times[at]);
+        let source = source(row, rows, columns / 4).unwrap_or_default();
+        let room = columns.saturating_sub(width(&head) + width(&source));
+        let words = row.words(room);
+        let padding = if source.is_empty() { 0 } else { room.saturating_sub(width(&words)) };
+        (row.kind, head + &words + &" ".repeat(padding) + &source)
+    };
+    rows.iter().enumerate().map(line).collect()
+}
+
+/// Right-aligned cells, each with a space before it. An empty column takes no room.
+fn column(rows: &[Row], cell: impl Fn(&Row) -> Option<String>) -> Vec<String> {
+    let cells = Vec::from_iter(rows.iter().map(cell));
+    let width = cells.iter().flatten().map(|it| it.len() + 1).max().unwrap_or(0);
+    cells.into_iter().map(|it| format!("{:>width$}", it.unwrap_or_default())).collect()
+}
+
+/// The file's name and the line, with as many directories as tell it from the other rows' files.
+fn source(row: &Row, rows: &[Row], room: usize) -> Option<String> {
+    let frame = row.frame.as_ref()?;
+    let others = || rows.iter().flat_map(|it| &it.frame).filter(|it| it.file != frame.file);
+    let mut tails = frame.file.rmatch_indices('/').map(|it| &frame.file[it.0 + 1..]);
+    let name = tails.find(|tail| others().all(|it| !it.file.ends_with(tail)));
+    Some(format!(" {}:{}", shown(name.unwrap_or(&frame.file), room), frame.line))
+}

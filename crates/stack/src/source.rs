@@ -1,0 +1,138 @@
+//! Chooses the line of code to show for a call, and quotes it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+use splitbrain_check::show::visible::shown;
+
+use crate::config::System;
+use crate::ids::CallId;
+use crate::protocol::CallClass;
+use crate::record::{Call, CallKind, Frame, Record};
+use crate::secrets::Secrets;
+
+/// Anything larger has been generated.
+const FILE_BYTES_MAX: u64 = 4 << 20;
+const LINE_BYTES_MAX: usize = 2_000;
+
+pub(crate) struct Sources<'a> {
+    system: &'a System,
+    record: &'a Record,
+    /// The lines that only pass on what their callers ask for.
+    wrappers: BTreeSet<&'a Frame>,
+}
+
+impl<'a> Sources<'a> {
+    pub(crate) fn new(system: &'a System, record: &'a Record) -> Self {
+        let mut wrappers = transaction_helpers(record);
+        wrappers.extend(query_helpers(record));
+        Self { system, record, wrappers }
+    }
+
+    /// The line that made a call, followed by its callers.
+    pub(crate) fn stack_of(&self, call: CallId) -> &'a [Frame] {
+        let frames = &self.record.calls[call].frames;
+        &frames[frames.iter().position(|it| !self.wrappers.contains(it)).unwrap_or(0)..]
+    }
+
+    pub(crate) fn frame_of(&self, call: CallId) -> Option<&'a Frame> {
+        self.stack_of(call).first()
+    }
+
+    /// The redacted lines around a frame, with their numbers. Empty if the file cannot be read.
+    pub(crate) fn excerpt(&self, frame: &Frame, before: u32, after: u32) -> Vec<(u32, String)> {
+        let is_readable =
+            frame.path.metadata().is_ok_and(|it| it.is_file() && it.len() <= FILE_BYTES_MAX);
+        let bytes = is_readable.then(|| std::fs::read(&frame.path).ok()).flatten();
+        let mut secrets = self.record.secrets.clone();
+        secrets.extend(&self.system.secrets);
+        let range = frame.line.saturating_sub(before)..=frame.line.saturating_add(after);
+        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
+        let lines = lines.filter(|it| range.contains(&it.0) && it.1.len() <= LINE_BYTES_MAX);
+        lines.map(|(number, line)| (number, redacted(&secrets, line))).collect()
+    }
+}
+
+/// The lines that make entirely different calls depending on who calls them.
+fn query_helpers(record: &Record) -> impl Iterator<Item = &Frame> {
+    let mut all = BTreeMap::<&Frame, BTreeMap<&Frame, BTreeSet<&CallKind>>>::new();
+    for call in record.calls.iter().filter(|it| !is_control(it)) {
+        for (frame, caller) in call.frames.iter().zip(call.frames.iter().skip(1)) {
+            all.entry(frame).or_default().entry(caller).or_default().insert(&call.kind);
+        }
+    }
+    all.retain(|_, kinds| kinds.values().any(|one| kinds.values().any(|it| one.is_disjoint(it))));
+    all.into_keys()
+}
+
+/// The lines of the functions that only begin and end transactions for their callers.
+fn transaction_helpers(record: &Record) -> BTreeSet<&Frame> {
+    let innermost = |wanted| {
+        let calls = record.calls.iter().filter(move |it| is_control(it) == wanted);
+        calls.filter_map(|it| it.frames.first())
+    };
+    let workers = BTreeSet::from_iter(innermost(false).map(|it| (&it.file, &it.function)));
+    // A handler may also commit by itself, but then it is not called from where the work is.
+    let is_called_for_work = |helper: &Frame, caller: &Frame| {
+        let mut stacks = record.calls.iter().filter(|it| !is_control(it)).map(|it| &it.frames);
+        helper.file != caller.file
+            && stacks.any(|stack| {
+                let mut inner = stack.iter().take_while(|it| it.function != helper.function);
+                inner.any(|it| it.file == caller.file)
+            })
+    };
+    let pairs = record.calls.iter().filter(|it| is_control(it));
+    let pairs = BTreeSet::from_iter(pairs.filter_map(|it| it.frames.first().zip(it.frames.get(1))));
+    let helpers = pairs.into_iter().filter(|(helper, caller)| {
+        !workers.contains(&(&helper.file, &helper.function)) && is_called_for_work(helper, caller)
+    });
+    helpers.map(|it| it.0).collect()
+}
+
+pub(crate) fn is_control(call: &Call) -> bool {
+    call.class <= CallClass::Control || call.kind.signature.commit.is_some()
+}
+
+/// Code can also contain secrets that the run never sent, as literals.
+fn redacted(secrets: &Secrets, line: &str) -> String {
+    static LITERAL: LazyLock<Regex> = LazyLock::new(|| {
+        let name = r#"(?:(\w+)["']?\]?\s*(?::\s*&?\w+\s*)?(?:[:,]|[!=]=*|\|\||\?\?)\s*[br]?)?"#;
+        Regex::new(&format!(r#"{name}["'`]([^"'`\s{{}}]+)["'`]"#)).expect("the pattern is valid")
+    });
+    let (mut text, mut literals) = (line.replace('\t', "    "), Secrets::default());
+    for found in LITERAL.captures_iter(line) {
+        // A plain `key` is far more often that of a cache entry.
+        let name = found.get(1).map(|it| it.as_str()).filter(|it| *it != "key");
+        literals.add_variable(name.unwrap_or(""), &found[2]);
+    }
+    literals.hide(&mut text);
+    secrets.hide(&mut text);
+    let code = text.trim_start_matches(' ');
+    " ".repeat(text.len() - code.len()) + &shown(code, LINE_BYTES_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn literal_secrets_are_redacted_and_other_code_is_kept() {
+        for line in [
+            "connect(password='hunter22')",
+            "STRIPE_KEY = 'hunter22'",
+            "const SIGNING_KEY: &str = \"hunter22\";",
+            "os.environ.get('API_TOKEN', 'hunter22')",
+            "const key = process.env.SECRET ?? 'hunter22';",
+            "pay('sk_hunter22aaaaaaaaaaaaaaaaaaaa')",
+            "connect('postgres://app:hunter22@db/shop')",
+        ] {
+            assert!(!redacted(&Secrets::default(), line).contains("hunter22"), "{line}");
+        }
+        for line in ["  key = 'prices:current'", "    db.query('select 1', [order.id]);"] {
+            assert_eq!(redacted(&Secrets::default(), line), line);
+        }
+        assert!(!redacted(&Secrets::default(), "# \x1b[2J").contains('\x1b'));
+    }
+}
