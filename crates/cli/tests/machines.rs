@@ -34,6 +34,8 @@ mod network;
 mod races;
 #[path = "machines/record.rs"]
 mod record;
+#[path = "machines/row_changes.rs"]
+mod row_changes;
 #[path = "machines/search.rs"]
 mod search;
 #[path = "machines/servers.rs"]

@@ -205,7 +205,7 @@ impl<W: Workload> Machines<W> {
                  Write to $SPLITBRAIN_DISK instead",
                 shown(path.as_os_str().as_encoded_bytes())
             )),
-            Effect::Listens(_) | Effect::ThreadIo { .. } => {}
+            Effect::TimeSlice { .. } | Effect::Listens(_) | Effect::ThreadIo { .. } => {}
         }
         Ok(())
     }

@@ -21,6 +21,7 @@ mod probes;
 mod scheduler;
 mod stdio;
 mod syscall;
+mod time_slices;
 mod timers;
 mod tracee;
 

@@ -49,6 +49,8 @@ pub struct Setup {
     pub forwards: Vec<(u16, std::net::SocketAddrV4)>,
     /// Whether to delay threads at random.
     pub stalls: bool,
+    /// Whether to report [`Effect::TimeSlice`].
+    pub reports_time_slices: bool,
     /// Strings that may contain paths under the host's `/tmp`, which must stay visible.
     pub paths: Vec<OsString>,
     /// See [`REVISION`].
@@ -168,6 +170,13 @@ pub enum Effect {
         peer: u16,
         number: u32,
         is_client: bool,
+    },
+    /// Only this thread ran during this microsecond of the machine's Unix time.
+    TimeSlice {
+        thread: i32,
+        time_us: u64,
+        /// Whether a program may have written data that no segment has carried yet.
+        has_unsent_data: bool,
     },
     /// A program started listening on this port.
     Listens(u16),

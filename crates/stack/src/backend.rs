@@ -16,10 +16,11 @@ mod real;
 pub(crate) mod scripted;
 mod simulated;
 mod sockets;
+mod standalone;
 
 pub(crate) use disk_cache::{DiskCache, file_version};
 pub(crate) use disks::Disks;
-pub(crate) use interface::{Backend, Event, Launch, Packet, RawRequest, Signal};
+pub(crate) use interface::{Backend, Event, Launch, Packet, RawRequest, Signal, TimeSlice};
 pub(crate) use observations::Observations;
 pub(crate) use ports::PortMap;
 pub(crate) use real::Real;

@@ -49,6 +49,7 @@ mod replay;
 mod replay_command;
 mod report;
 mod rollbacks;
+mod row_changes;
 mod run;
 mod runner;
 mod scenario;
@@ -74,4 +75,5 @@ pub use init::{
 pub use options::{Budget, Options, Races};
 pub use protocol::decode_any;
 pub use replay_command::{replay, replay_report};
+pub use row_changes::decode_row_changes;
 pub use scenario::run_scenario;

@@ -28,6 +28,7 @@ pub(crate) use decoder::{
     TransactionStep,
 };
 use decoder::{DecodeError, Decoder};
+pub(crate) use postgres::display_text as display_postgres_text;
 pub(crate) use signature::{Resource, Signature};
 pub(crate) use smtp::PROTOCOL as SMTP;
 

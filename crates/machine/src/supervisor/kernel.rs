@@ -18,6 +18,7 @@ use crate::wire::Setup;
 pub(super) struct Kernel {
     pub(super) behavior: Behavior,
     pub(super) clock: Clock,
+    pub(super) reports_time_slices: bool,
     pub(super) threads: Threads,
     pub(super) stdio: Stdio,
     pub(super) network: Network,
@@ -50,6 +51,7 @@ impl Kernel {
         Ok(Self {
             behavior,
             clock: Clock::new(setup.date()),
+            reports_time_slices: setup.reports_time_slices,
             threads: Threads::new(watcher.transpose()?),
             stdio: Stdio::default(),
             network: Network::new(setup)?,

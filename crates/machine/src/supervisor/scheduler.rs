@@ -14,6 +14,7 @@ use super::abi::size;
 use super::clock::{MICROSECOND, MILLISECOND};
 use super::kernel::Kernel;
 use super::syscall::{self, Log, Outcome, Syscall};
+use super::time_slices::TimeSlice;
 use super::tracee::{State, Stop, Thread, Tid};
 
 const SYSCALL_TIME: u64 = MICROSECOND;
@@ -43,6 +44,7 @@ impl Scheduler {
     /// Runs until all threads block, or the machine is too far ahead of the simulator's time `now`.
     /// Returns when it needs to run again.
     pub(super) fn run(&mut self, kernel: &mut Kernel, now: u64) -> Result<Option<u64>> {
+        TimeSlice::align(kernel);
         let wake = loop {
             if kernel.clock.now >= now + AHEAD_MAX {
                 break Some(kernel.clock.now);
@@ -139,8 +141,10 @@ impl Scheduler {
                 vdso.set(tid, kernel.clock)?;
             }
         }
+        let slice = TimeSlice::begin(kernel, tid)?;
         let observer = self.log.as_mut().map(|log| log.at(now));
         let stop = kernel.threads.resume(tid, now, &mut kernel.entropy, observer)?;
+        slice.map(|it| it.end(kernel)).transpose()?;
         if matches!(stop, Stop::Signal(_)) && kernel.behavior.has_job_control {
             kernel.threads.apply_terminal_stop(tid)?;
         }

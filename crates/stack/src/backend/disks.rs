@@ -66,6 +66,11 @@ impl Disks {
         self.directory.join(format!("initialized-{}", host.0))
     }
 
+    /// The disk that a server starts from in runs that observe it.
+    pub(super) fn observed(&self, host: HostId) -> PathBuf {
+        self.directory.join(format!("observed-{}", host.0))
+    }
+
     /// A new path for a temporary copy of a disk.
     pub(crate) fn snapshot(&self) -> PathBuf {
         static TAKEN: AtomicU32 = AtomicU32::new(0);

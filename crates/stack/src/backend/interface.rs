@@ -57,6 +57,17 @@ pub(crate) trait Backend {
         false
     }
 
+    /// Makes a host report [`TimeSlice`]s, and start from its disk as this command leaves it. The
+    /// command takes no simulated time, and runs share its result. Returns whether it succeeded.
+    fn observe_server(&mut self, _host: HostId, _prepare: Launch) -> bool {
+        false
+    }
+
+    /// What a command prints on a copy of a host's disk. The run does not notice it.
+    fn inspect_disk(&mut self, _host: HostId, _launch: Launch) -> Option<Vec<u8>> {
+        None
+    }
+
     /// A port other than the expected one that a host has listened on, if the backend can tell.
     fn other_port(&self, _host: HostId) -> Option<u16> {
         None
@@ -85,6 +96,16 @@ pub(crate) struct Launch {
     /// Whether its stdin stays open for [`Backend::write_stdin`].
     pub(crate) is_interactive: bool,
     pub(crate) seed: u64,
+}
+
+/// A microsecond in which a server ran only the thread that serves this connection.
+pub(crate) struct TimeSlice {
+    pub(crate) host: HostId,
+    pub(crate) connection: ConnectionId,
+    /// The Unix time on the server's clock.
+    pub(crate) time_us: u64,
+    /// Whether the server may have written data that no packet has carried yet.
+    pub(crate) has_unsent_data: bool,
 }
 
 /// A request that is ready to be sent.
@@ -128,6 +149,7 @@ pub(crate) enum Event {
     },
     /// This thread is about to send a call on the connection, or to read one from it.
     Thread(ConnectionId, Side, i32),
+    TimeSlice(TimeSlice),
     Stdout(HostId, Vec<u8>),
     Stderr(HostId, Vec<u8>),
     Listening(HostId),

@@ -7,15 +7,13 @@ use std::fs;
 use std::path::Path;
 
 use splitbrain_core::Fingerprint;
-use splitbrain_machine::wire::{DEFAULT_DATE, Effect, Input, Order, Program, Setup, What};
-use splitbrain_machine::{Machine, VARIABLES};
+use splitbrain_machine::VARIABLES;
+use splitbrain_machine::wire::{DEFAULT_DATE, Setup};
 
 use super::disk_cache::{DiskCache, file_version};
 use super::interface::Launch;
+use super::standalone;
 use crate::config::System;
-use crate::time::SECOND;
-
-const TIMEOUT: u64 = 60 * SECOND;
 
 /// Fills the new directory `target`. Returns false if the command fails.
 pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Path) -> bool {
@@ -32,8 +30,7 @@ pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Pa
     if cache.as_ref().is_some_and(|cache| cache.restore(key, target)) {
         return true;
     }
-    let save = Order::from(What::Save(target.into()));
-    let is_saved = run(&setup, launch).is_some_and(|mut it| it.ask(&save).effects.is_empty());
+    let is_saved = standalone::run(&setup, launch, 0).is_some_and(|it| it.save(target));
     if !is_saved {
         _ = fs::remove_dir_all(target);
     } else if let Some(cache) = cache {
@@ -50,33 +47,4 @@ fn key(setup: &Setup, server: &Path, launch: &Launch) -> u64 {
     let environment = (&launch.variables, VARIABLES.map(std::env::var_os));
     let simulation = (setup.revision, setup.date(), launch.seed);
     Fingerprint::of(&(files, &launch.command, environment, simulation)).0
-}
-
-/// Returns the machine once the command has succeeded on it.
-fn run(setup: &Setup, launch: Launch) -> Option<Machine> {
-    let Launch { command, variables, directory, stdin, is_interactive, seed } = launch;
-    let mut machine = Machine::new(setup).ok()?;
-    machine.ask(&Order::from(What::Install(Program {
-        command,
-        variables,
-        folder: directory,
-        is_interactive,
-    })));
-    let (mut now, mut synced, mut input) = (0, 0, Input::Boot { seed, stdin });
-    while now < TIMEOUT {
-        let report = machine.ask(&Order { synced, ..What::Run { now, wall: now, input }.into() });
-        (synced, input) = (0, Input::Wake);
-        for effect in report.effects {
-            match effect {
-                Effect::Sync(_) => synced += 1,
-                Effect::Ended(is_success, _) => return is_success.then_some(machine),
-                Effect::Spins(_) | Effect::Unsupported(_) | Effect::Broken(_) => return None,
-                _ => {}
-            }
-        }
-        if synced == 0 {
-            now = report.wake?;
-        }
-    }
-    None
 }

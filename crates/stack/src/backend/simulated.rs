@@ -12,9 +12,9 @@ use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
 use typed_index_collections::TiVec;
 
 use super::disks::Disks;
-use super::interface::{Backend, Event, Launch, Signal};
+use super::interface::{Backend, Event, Launch, Signal, TimeSlice};
 use super::observations::Observations;
-use super::preset_disk;
+use super::{preset_disk, standalone};
 use crate::config::{System, Target};
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::time::MS;
@@ -49,6 +49,9 @@ struct Host {
     acks: Vec<wire::Ack>,
     /// The first port that it listened on, other than the expected one.
     other_port: Option<u16>,
+    is_observed: bool,
+    /// If it is observed, the connection that each thread last read a call from.
+    served: BTreeMap<i32, ConnectionId>,
     is_paused: bool,
     is_disk_full: bool,
     /// How far its wall clock is ahead, in nanoseconds.
@@ -133,12 +136,15 @@ impl<'a> Simulated<'a> {
             stub.hostnames.iter().map(move |it| (self.position(Target::Host(host)), it.clone()))
         });
         let root = self.root.filter(|_| self.system.program(host).preset.is_none());
+        let is_observed = self.hosts[host].is_observed;
+        let files = is_observed.then(|| self.disks.observed(host));
         Setup {
             aliases: aliases.collect(),
             root_certificate: root.map(String::from),
             names: names.chain(balancers).chain(operator).collect(),
             me: self.position(Target::Host(host)),
-            files: self.disks.first(self.system, host).map(|it| it.display().to_string()),
+            reports_time_slices: is_observed,
+            files: files.or(self.disks.first(self.system, host)).map(|it| it.display().to_string()),
             is_server: true,
             forwards: self.forwards(host),
             stalls: self.stalls,
@@ -209,6 +215,7 @@ impl<'a> Simulated<'a> {
         let report = self.ask(host, What::Crash { undone: 0, loss });
         let Host { wake, syncs, is_paused, .. } = &mut self.hosts[host];
         (*wake, *syncs, *is_paused) = Default::default();
+        self.hosts[host].served.clear();
         self.events.extend((report.lost > 0).then_some(Event::WritesLost(host, report.lost)));
         if let Some(Effect::Broken(why)) = report.effects.into_iter().last() {
             self.events.push_back(Event::Failed(host, CALL, why));
@@ -224,11 +231,16 @@ impl<'a> Simulated<'a> {
                 let own = self.position(Target::Host(host));
                 let (caller, side) =
                     if is_client { (own, Side::Caller) } else { (peer, Side::Callee) };
-                let connection = self
-                    .numbers
-                    .get(&(caller, number))
-                    .filter(|_| self.system.program(host).is_service());
-                Event::Thread(*connection?, side, thread)
+                let connection = *self.numbers.get(&(caller, number))?;
+                if self.hosts[host].is_observed && !is_client {
+                    self.hosts[host].served.insert(thread, connection);
+                }
+                let is_service = self.system.program(host).is_service();
+                is_service.then_some(Event::Thread(connection, side, thread))?
+            }
+            Effect::TimeSlice { thread, time_us, has_unsent_data } => {
+                let connection = *self.hosts[host].served.get(&thread)?;
+                Event::TimeSlice(TimeSlice { host, connection, time_us, has_unsent_data })
             }
             Effect::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
             Effect::Listens(port) => {
@@ -405,6 +417,29 @@ impl Backend for Simulated<'_> {
         Behavior::of(self.system.revision).caches_preset_disks
             && self.hosts[host].machine.is_none()
             && preset_disk::create(self.system, server, launch, &self.disks.initialized(host))
+    }
+
+    fn observe_server(&mut self, host: HostId, prepare: Launch) -> bool {
+        let (disk, draft) = (self.disks.observed(host), self.disks.snapshot());
+        let setup = Setup { stalls: false, ..self.setup(host, &prepare) };
+        if !disk.exists()
+            && standalone::run(&setup, prepare, self.disks.age).is_some_and(|it| it.save(&draft))
+        {
+            // This fails if another run has just made the same disk.
+            _ = std::fs::rename(draft, &disk);
+        }
+        self.hosts[host].is_observed = disk.exists();
+        self.hosts[host].is_observed
+    }
+
+    fn inspect_disk(&mut self, host: HostId, launch: Launch) -> Option<Vec<u8>> {
+        let (snapshot, setup) = (self.disks.snapshot(), self.setup(host, &launch));
+        self.try_ask(host, What::Save(snapshot.clone())).ok()?;
+        let files = Some(snapshot.display().to_string());
+        let setup = Setup { files, stalls: false, reports_time_slices: false, ..setup };
+        let finished = standalone::run(&setup, launch, self.disks.age + self.now);
+        _ = std::fs::remove_dir_all(snapshot);
+        Some(finished?.stdout)
     }
 
     fn other_port(&self, host: HostId) -> Option<u16> {

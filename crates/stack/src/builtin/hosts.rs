@@ -325,6 +325,14 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.initialize_disk(host, server, launch)
     }
 
+    fn observe_server(&mut self, host: HostId, prepare: Launch) -> bool {
+        self.inner.observe_server(host, prepare)
+    }
+
+    fn inspect_disk(&mut self, host: HostId, launch: Launch) -> Option<Vec<u8>> {
+        self.inner.inspect_disk(host, launch)
+    }
+
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.inner.other_port(host)
     }

@@ -16,6 +16,7 @@ use bytes::{Buf, BytesMut};
 use pipeline::{Awaited, Pipeline};
 use postgres_protocol::message::backend::{Header, Message};
 use reply::{Portal, Prepared};
+pub(crate) use values::display_text;
 
 use super::decoder::{
     CallClass, Consumed, DecodeError, Decoder, Protocol, ProtocolEvent, Request, c_string,

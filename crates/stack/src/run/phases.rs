@@ -33,6 +33,9 @@ pub(crate) fn run(
     recipe: &Recipe,
 ) -> Result<RunResult, Halt> {
     let mut run = Run::new(environment, recipe, recipe.behavior(), backend);
+    if recipe.observers.rows {
+        run.world.observe_commits();
+    }
     let (mut snapshots, mut trials) = (Vec::new(), Trials::default());
     let outcome = if recipe.races.has_trials() {
         races::run_trials(&mut run).map(|it| trials = it)
@@ -48,6 +51,7 @@ pub(crate) fn run(
         run.clients.suspicions.clear();
     }
     run.checks.failures.iter_mut().for_each(|it| run.failovers.explain(&run.world, it));
+    run.world.attach_row_changes();
     let mut failures = run.checks.failures.into_iter();
     let World { system, hosts, mut record, mut warnings, .. } = run.world;
     let has_exited = |host| !system.program(host).repeats && hosts[host].exit.is_some();

@@ -1,6 +1,7 @@
 //! The programs of a system, the network between them, and the record of what they do.
 
 mod calls;
+mod commits;
 mod hosts;
 mod launch;
 mod network;
@@ -16,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use calls::CallTracker;
+use commits::CallsByTime;
 pub(super) use hosts::{Exit, key};
 use hosts::{Host, Hosts};
 use network::Network;
@@ -54,6 +56,7 @@ pub(super) struct World<'a> {
     pub(super) output: TiVec<HostId, Output>,
     pub(super) record: Record,
     pub(super) warnings: BTreeMap<Warning, String>,
+    calls_by_time: CallsByTime,
     halt: Option<Halt>,
     /// Each timer applies only while its host has the boot count that is stored with it.
     timers: BTreeSet<(u64, ProcessTimer, HostId, u64)>,
@@ -124,6 +127,7 @@ impl<'a> World<'a> {
             output: system.hosts.iter().map(|_| Output::default()).collect(),
             record,
             warnings: BTreeMap::new(),
+            calls_by_time: CallsByTime::new(),
             halt: None,
             timers: BTreeSet::new(),
             client_output: Vec::new(),
@@ -183,6 +187,7 @@ impl<'a> World<'a> {
             // These must not add steps to the event loop, because that could change a saved run.
             match self.backend.wait(arrival.map_or(deadline, |it| it.0)) {
                 Some(event @ Event::Thread(..)) => _ = self.handle(event),
+                Some(Event::TimeSlice(slice)) => self.on_time_slice(&slice),
                 event => break event,
             }
         };
@@ -212,6 +217,7 @@ impl<'a> World<'a> {
             Event::Thread(connection, side, thread) => {
                 self.calls.on_thread((connection, side), thread);
             }
+            Event::TimeSlice(slice) => self.on_time_slice(&slice),
             Event::Expected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Success),
             Event::Rejected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Rejected),
             Event::Unexpected { host, message, may_be_fault } => {

@@ -110,6 +110,11 @@ impl Network {
         self.by_route.range(first..).next().is_some_and(|(route, _)| route.peer == self.machine)
     }
 
+    /// Whether a flush may have left data behind.
+    pub(crate) fn may_have_unsent_data(&self) -> bool {
+        self.endpoints.values().any(|it| it.tcp.send_capacity() == 0)
+    }
+
     pub(crate) fn needs_flush(&self) -> Result<bool> {
         Ok(!readiness(&self.epoll, PollFlags::IN)?.is_empty())
     }

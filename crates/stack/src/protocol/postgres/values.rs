@@ -33,6 +33,12 @@ pub(super) fn display(bytes: &[u8], oid: u32, format: u16) -> String {
     if format == 1 { binary(Some(bytes), oid, 0) } else { text_of(bytes) }
 }
 
+/// Displays a value that is in the text format, which writes a `bytea` in hex.
+pub(crate) fn display_text(text: &str, is_bytea: bool) -> String {
+    let byte = |at: usize| u8::from_str_radix(text.get(2 * at..2 * at + 2)?, 16).ok();
+    if is_bytea { bytea(&Vec::from_iter((1..).map_while(byte))) } else { text_of(text.as_bytes()) }
+}
+
 fn binary(bytes: Option<&[u8]>, oid: u32, depth: usize) -> String {
     let Some(bytes) = bytes else { return "NULL".into() };
     let text = scalar(bytes, oid).or_else(|| container(bytes, oid, depth + 1));

@@ -136,6 +136,12 @@ impl<'a> CallTracker<'a> {
         self.hosts[host].in_progress.iter().any(|it| record.calls[*it].ended.is_none())
     }
 
+    /// The first call without a response, unless the connection cannot be decoded.
+    pub(super) fn oldest_pending(&self, id: ConnectionId) -> Option<CallId> {
+        let Connection { decoder, pending, .. } = &self.connections[&id];
+        decoder.protocol().and(pending.front()).map(|it| it.1)
+    }
+
     pub(crate) fn pending_count(&self, id: ConnectionId) -> usize {
         self.connections[&id].pending.len()
     }
