@@ -175,11 +175,18 @@ pub(crate) enum Command {
     /// Replay a saved run to inspect it or to test a fix
     #[command(
         after_help = "Examples:\n  splitbrain replay latest\n  splitbrain replay 3 --shrink\n  \
+                            splitbrain replay 1 --at 12 -- psql -c 'table orders'\n  \
+                            splitbrain replay 1 --keep double-charge\n  \
                             splitbrain replay recipe.json\n  \
                             splitbrain replay recordings/n1-1.recording\n  \
                             splitbrain replay shop-billed   an incident; add --help for its options"
     )]
-    Replay(Words<replay::Replay>),
+    Replay {
+        #[command(flatten)]
+        words: Words<replay::Replay>,
+        #[command(flatten)]
+        system: options::replay::SystemReplay,
+    },
     /// Open the guide, the manual or a saved run in a browser
     #[command(after_help = "Examples:\n  splitbrain view             the latest run\n  \
                             splitbrain view 7\n  splitbrain view trace.sbt\n  \

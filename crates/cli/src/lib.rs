@@ -107,6 +107,7 @@ fn parse_and_run(words: &[String], library: &dyn NodeLibrary) -> ExitCode {
         };
     }
     if words.first().is_some_and(|it| it == "replay")
+        && !words.iter().any(|it| it == "--keep" || it == "--at")
         && words.iter().any(|it| course::is_incident(it))
     {
         return exit(course::replay_incident(words));
@@ -221,7 +222,7 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Test(options)) => whole!(test::test(&options), options),
         Some(Command::Check(options)) => histories::check(&options),
         Some(Command::Convert(options)) => histories::convert(&options),
-        Some(Command::Replay(words)) => replay::replay(&words.0, library),
+        Some(Command::Replay { words, system }) => replay::replay(words.0, system, library),
         Some(Command::View(options)) => histories::view(&options),
         Some(Command::Explain { id }) => explain(id.as_deref()),
         Some(Command::Serve(options)) => whole!(serve::serve(&options, library), options),

@@ -7,6 +7,7 @@ pub(crate) mod check;
 pub(crate) mod credentials;
 pub(crate) mod init;
 mod numbers;
+pub(crate) mod replay;
 pub(crate) mod serve;
 pub(crate) mod stack;
 pub(crate) mod table;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use splitbrain_builder::current_name;
 use splitbrain_course::commands as course;
 use splitbrain_formats::kept::{Kept, about_from_verdict, is_of_a_program};
@@ -21,15 +21,43 @@ use splitbrain_sim::Recipe;
 use crate::catalog;
 use crate::node_library::NodeLibrary;
 use crate::nodes::{self, Job};
+use crate::options::replay::SystemReplay;
 use crate::options::stack::is_system_file;
 
 /// Replays a kept run, event by event.
-pub(crate) fn replay(words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
+pub(crate) fn replay(
+    mut words: Vec<String>,
+    mut system: SystemReplay,
+    library: &dyn NodeLibrary,
+) -> Result<u8> {
+    if system.at.is_none() && !system.command.is_empty() {
+        // As in any other command, the operand may follow `--`.
+        let is_run = system.command.len() == 1 && words.last().is_some_and(|it| it == "--");
+        ensure!(
+            is_run,
+            "a command needs a step to run at, as in 'splitbrain replay 1 --at 12 -- psql'"
+        );
+        words.append(&mut system.command);
+    }
+    let words = &words;
     let Command::Replay(options) = Command::parse(words)? else {
         unreachable!("missing node name")
     };
     let (file, folder) = match options.saved()? {
-        Saved::Events(folder) if is_of_a_system(&folder) => return of_a_system(&folder, &options),
+        Saved::Events(folder) if is_of_a_system(&folder) => {
+            return of_a_system(&folder, &options, system);
+        }
+        Saved::Recipe(file, _)
+            if !is_recording(&file)
+                && (file.extension().is_some_and(|it| it == "md") || is_system_recipe(&file)) =>
+        {
+            return of_a_system(&file, &options, system);
+        }
+        _ if system != SystemReplay::default() => {
+            bail!(
+                "--at, --debug, --keep and --watch need a run from 'splitbrain sim system.toml'. To step through this one, use 'splitbrain view'"
+            )
+        }
         Saved::Events(folder) => return retell(&folder, &options),
         Saved::Schedule(file) => {
             let verdict = file.with_file_name("verdict.json");
@@ -37,11 +65,6 @@ pub(crate) fn replay(words: &[String], library: &dyn NodeLibrary) -> Result<u8> 
             return nodes::run(&node, Job::Steps, words, library);
         }
         Saved::Recipe(file, _) if is_recording(&file) => return recording(&file, &options),
-        Saved::Recipe(file, _)
-            if file.extension().is_some_and(|it| it == "md") || is_system_recipe(&file) =>
-        {
-            return of_a_system(&file, &options);
-        }
         Saved::Recipe(file, folder) => (file, folder),
     };
     let mut recipe = read_recipe(&file)?;
@@ -95,28 +118,13 @@ fn is_system_recipe(file: &Path) -> bool {
 }
 
 /// Replays a `system.toml` run from its directory, recipe or bug report.
-fn of_a_system(run: &Path, options: &Replay) -> Result<u8> {
+fn of_a_system(run: &Path, options: &Replay, system: SystemReplay) -> Result<u8> {
     if options.shrink || options.found || options.out.is_some() {
         bail!(
-            "system.toml runs are already shrunk when saved; only --events and --json are \
-             supported"
+            "--shrink, --found and --out do not apply to system.toml runs, which are already shrunk when saved"
         );
     }
-    if run.is_dir() {
-        course::build_service(about_from_verdict(run)?.program.unwrap_or_default().as_ref())?;
-    }
-    whole!(
-        {
-            let interrupt = splitbrain_interrupt::Interrupt::on_signals()?;
-            let replay = if run.is_dir() {
-                splitbrain_stack::replay
-            } else {
-                splitbrain_stack::replay_report
-            };
-            replay(run, options.events, options.json, interrupt.flag())
-        },
-        run
-    )
+    whole!(crate::stack::replay(run, options, system), (run, system))
 }
 
 /// Whether a server has made this file. Its beginning is the same in all versions.

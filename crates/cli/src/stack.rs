@@ -1,4 +1,4 @@
-//! The `init`, `sim`, `chaos` and `campaign` commands for a `system.toml`.
+//! The `init`, `sim`, `chaos`, `replay` and `campaign` commands for a `system.toml`.
 
 use std::path::Path;
 use std::time::Duration;
@@ -6,13 +6,19 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use splitbrain_builder::Program;
 use splitbrain_core::quantity;
+use splitbrain_course::commands::build_service;
 use splitbrain_interrupt::Interrupt;
+use splitbrain_runner::replay::Replay;
 use splitbrain_stack::campaign::{self, Request};
-use splitbrain_stack::{Budget, ClientOptions, ClientSource, Fault, FaultKind, Options, Races};
+use splitbrain_stack::{
+    Budget, ClientOptions, ClientSource, Fault, FaultKind, Options, Races, ReplayAction,
+    ReplayOptions,
+};
 
 use crate::compiled;
 use crate::nodes::QUEUE;
 use crate::options::init::NewClient;
+use crate::options::replay::SystemReplay;
 use crate::options::stack::{Campaign, Common, Stack};
 
 /// The most seeds that `sim` uses without an option.
@@ -44,6 +50,19 @@ pub(crate) fn test(asked: &Stack) -> Result<u8> {
         );
     }
     splitbrain_stack::test(&options(asked)?, Interrupt::on_signals()?.flag())
+}
+
+pub(crate) fn replay(run: &Path, options: &Replay, asked: SystemReplay) -> Result<u8> {
+    let action = match asked {
+        SystemReplay { at: Some(step), command, .. } => ReplayAction::Pause { step, command },
+        SystemReplay { keep: Some(name), .. } => ReplayAction::Keep { name },
+        SystemReplay { debug: true, .. } => ReplayAction::Debug,
+        SystemReplay { watch: true, .. } => ReplayAction::Watch,
+        _ => ReplayAction::Test,
+    };
+    let options =
+        ReplayOptions { action, rows: options.events, json: options.json, build: &build_service };
+    splitbrain_stack::replay(run, &options, Interrupt::on_signals()?.flag())
 }
 
 fn run_campaign(asked: &Campaign) -> Result<u8> {
@@ -118,16 +137,14 @@ fn options(asked: &Stack) -> Result<Options> {
         } => {
             let seeds = runs.as_ref().or(seeds.as_ref()).cloned();
             let time = seeds.is_none().then_some(*time_limit);
+            let seeds = seeds.unwrap_or(*seed..u64::MAX);
             Options {
                 is_real: true,
                 injected: injected(inject)?,
                 restarts: rolling_restart.unwrap_or(0),
                 stretch: *stretch,
                 recovery: *recovery,
-                ..usual(
-                    common,
-                    Budget { seeds: seeds.unwrap_or(*seed..u64::MAX), time, is_default: false },
-                )?
+                ..usual(common, Budget { seeds, time, is_default: false })?
             }
         }
     })

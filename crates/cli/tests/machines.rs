@@ -12,6 +12,8 @@ mod analysis;
 mod bug_report;
 #[path = "machines/caches.rs"]
 mod caches;
+#[path = "machines/calls_file.rs"]
+mod calls_file;
 #[path = "machines/campaign.rs"]
 mod campaign;
 #[path = "machines/clients.rs"]
@@ -30,12 +32,20 @@ mod leaks;
 mod mail;
 #[path = "machines/network.rs"]
 mod network;
+#[path = "machines/node_lines.rs"]
+mod node_lines;
+#[path = "machines/python_lines.rs"]
+mod python_lines;
 #[path = "machines/races.rs"]
 mod races;
 #[path = "machines/record.rs"]
 mod record;
+#[path = "machines/replay.rs"]
+mod replay;
 #[path = "machines/row_changes.rs"]
 mod row_changes;
+#[path = "machines/rust_lines.rs"]
+mod rust_lines;
 #[path = "machines/search.rs"]
 mod search;
 #[path = "machines/servers.rs"]

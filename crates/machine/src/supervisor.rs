@@ -9,6 +9,7 @@
 mod abi;
 mod affinity;
 mod arch;
+mod channel;
 mod clock;
 mod descriptor;
 mod effects;
@@ -38,6 +39,7 @@ use splitbrain_core::{DiskLoss, Rng};
 use crate::wire::{self, Input, Order, Program, Report, Setup, What};
 use crate::{folders, stage};
 pub use affinity::Core;
+use channel::Channel;
 use clock::Suspension;
 use kernel::Kernel;
 use scheduler::Scheduler;
@@ -89,7 +91,9 @@ fn supervise() -> Result<()> {
     let (setup, log_path): (Setup, Option<OsString>) = wire::read(&mut orders)?;
     // The log may be in the host's /tmp, which the machine's own is about to hide.
     let log = log_path.map(|path| Log::create(Path::new(&path))).transpose()?;
-    let (kernel, scheduler) = (Kernel::new(&setup)?, Scheduler::new(setup.stalls, log));
+    let kernel = Kernel::new(&setup)?;
+    let channel = setup.hooks.as_ref().map(Channel::new).transpose()?;
+    let scheduler = Scheduler::new(setup.stalls, log, channel);
     let suspension = Suspension::default();
     let mut supervisor = Supervisor { setup, program: None, kernel, scheduler, suspension };
     wire::write(&mut reports, &Report::default())?;
@@ -108,6 +112,9 @@ impl Supervisor {
         acks.iter().for_each(|ack| self.kernel.network.acknowledge(ack));
         self.kernel.forget_closed_sockets();
         match what {
+            What::Run { now, wall, input: Input::ListWaiting } => {
+                report = self.list_waiting(now, wall)?
+            }
             What::Run { now, wall, input } => report.wake = self.run(now, wall, input)?,
             What::Crash { undone, loss } => report.lost = self.crash(undone, loss)?,
             What::Rot(choice) => fs::flip_bit(choice)?,
@@ -130,6 +137,9 @@ impl Supervisor {
         if let Some(watcher) = &mut self.kernel.threads.file_watcher {
             report.inputs = watcher.take();
         }
+        if self.program.as_ref().is_some_and(|it| it.is_interactive) {
+            report.awaits_input = self.kernel.stdio.is_awaited(&self.kernel.threads);
+        }
         if reports_effects {
             report.effects = self.kernel.effects.take();
         }
@@ -150,14 +160,30 @@ impl Supervisor {
             Input::Segment { from, segment } => {
                 kernel.network.at(kernel.clock).receive(from, segment, &mut kernel.effects)?;
             }
+            Input::CloseStdin => {
+                kernel.stdio.is_input_complete = true;
+                kernel.stdio.write(&[]);
+            }
             Input::Stop => kernel.threads.terminate_all()?,
-            Input::Wake => {}
+            Input::Wake | Input::ListWaiting => {}
         }
         if self.suspension.is_active() {
             return Ok(None);
         }
         let wake = self.scheduler.run(&mut self.kernel, now)?;
         Ok(wake.map(|time| self.suspension.simulator_time(time)))
+    }
+
+    fn list_waiting(&mut self, now: u64, wall: u64) -> Result<Report> {
+        let mut report = Report::default();
+        if let Some(channel) = &mut self.scheduler.channel {
+            report.waiting = channel.waiting_threads(&mut self.kernel)?;
+        }
+        report.wake = self.run(now, wall, Input::ListWaiting)?;
+        if let Some(channel) = &mut self.scheduler.channel {
+            report.waiting.extend(channel.waiting_tasks(&self.kernel));
+        }
+        Ok(report)
     }
 
     fn boot(&mut self, seed: u64, stdin: &[u8]) -> Result<()> {

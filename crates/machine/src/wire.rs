@@ -11,10 +11,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
+use crate::hooks::{Hooks, Observation, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
 
 /// The data directory on a machine's disk.
 pub const DISK: &str = "/tmp/splitbrain-disk";
+/// The most notices of each kind. A program can try any number of addresses and files.
+pub const NOTICES_MAX: usize = 20;
 
 /// The value of `PYTHONPYCACHEPREFIX` for a machine with [`Setup::bytecode`].
 pub const BYTECODE: &str = "/dev/shm/.bytecode";
@@ -65,6 +68,8 @@ pub struct Setup {
     pub bytecode: Option<PathBuf>,
     /// Whether to fill in [`Report::inputs`].
     pub watches_files: bool,
+    /// If this is set, the machine reports [`Effect::Observed`].
+    pub hooks: Option<Hooks>,
 }
 
 /// Replaces [`Setup::command`] for later boots.
@@ -136,6 +141,7 @@ pub enum Input {
         stdin: Vec<u8>,
     },
     Stdin(Vec<u8>),
+    CloseStdin,
     /// Send SIGTERM to all processes.
     Stop,
     Segment {
@@ -143,6 +149,8 @@ pub enum Input {
         segment: Segment,
     },
     Wake,
+    /// Like `Wake`, but also fills in [`Report::waiting`] if the machine has hooks.
+    ListWaiting,
 }
 
 #[derive(Serialize, Deserialize, Default)]
@@ -152,8 +160,13 @@ pub struct Report {
     pub wake: Option<u64>,
     /// The number of writes that a crash lost.
     pub lost: u32,
+    /// Whether an interactive program is blocked in a read of its stdin.
+    pub awaits_input: bool,
     /// The host's files that programs have started to use since the last report.
     pub inputs: Vec<FileInput>,
+    pub waiting: Vec<Waiting>,
+    /// If this is set, the real report follows once the simulator has responded.
+    pub terminal: Option<TerminalRequest>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -178,6 +191,7 @@ pub enum Effect {
         /// Whether a program may have written data that no segment has carried yet.
         has_unsent_data: bool,
     },
+    Observed(Observation),
     /// A program started listening on this port.
     Listens(u16),
     /// This many changes were made to the disk.

@@ -20,8 +20,11 @@ mod standalone;
 
 pub(crate) use disk_cache::{DiskCache, file_version};
 pub(crate) use disks::Disks;
-pub(crate) use interface::{Backend, Event, Launch, Packet, RawRequest, Signal, TimeSlice};
+pub(crate) use interface::{
+    Backend, Event, HookEvent, Launch, Packet, RawRequest, Signal, TimeSlice,
+};
 pub(crate) use observations::Observations;
 pub(crate) use ports::PortMap;
+pub(crate) use project_files::{Listing, list_files};
 pub(crate) use real::Real;
 pub(crate) use simulated::Simulated;

@@ -4,18 +4,19 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use serde_json::json;
 use splitbrain_lab::{Session, write_err, write_out};
 
 use crate::config::{self, System};
-use crate::fault::{Fault, Recipe};
+use crate::fault::Recipe;
 use crate::logs::LogFiles;
 use crate::observers::Observers;
 use crate::options::{Clock, Options};
 use crate::pair::RaceRun;
 use crate::pipeline::Pipeline;
 use crate::progress::StatusLine;
+use crate::regressions::Suite;
 use crate::report::{self, COLUMNS, Junit, Screen, Summary, Verdict, run_number};
 use crate::run::{Halt, SetupResult};
 use crate::runner::{NoSimulation, Runner};
@@ -42,13 +43,21 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     system.recovery =
         options.recovery.map_or(Ok(system.recovery), |it| it.as_nanos().try_into())?;
     let fixed = options.fixed_faults(&system)?;
+    let suite = Suite::load(&system, options)?;
     let (mut runner, mut setup_logs) = (new_runner(&system, options, stop)?, LogFiles::new());
     let status = StatusLine::new(options, session.progress);
     status.set("  running the setup");
     let setup = status.during(&0.into(), &0.into(), || runner.set_up());
     let verdict = setup.and_then(|setup| {
         setup_logs.clone_from(&setup.logs);
-        status.set("  running once without faults");
+        let before = Instant::now();
+        let progress = &|names: &str| status.set(&format!("  running regression tests: {names}"));
+        let regressions = status.during(&0.into(), &0.into(), || {
+            suite.run((&runner, &setup), options.threads, stop, progress)
+        })?;
+        // The time limit and the progress are about the search.
+        let begin = begin + before.elapsed();
+        [&runner.faults, &runner.trials].iter().for_each(|it| it.store(0, Relaxed));
         let pipeline = Pipeline {
             system: &system,
             options,
@@ -65,7 +74,10 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             },
             progress: &|it| status.update(&it, runner.faults.load(Relaxed)),
         };
-        status.during(&runner.faults, &runner.trials, || pipeline.test(fixed, &setup))
+        regressions.followed_by(options.keep_going, || {
+            status.set("  running once without faults");
+            status.during(&runner.faults, &runner.trials, || pipeline.test(fixed, &setup))
+        })
     });
     status.set("");
     let mut verdict = verdict.or_else(|halt| halted(halt, &system, &session))?;
@@ -171,10 +183,4 @@ pub(crate) fn print(verdict: &Verdict<'_>, run: Option<&Path>, session: &Session
         }
     }
     Ok(verdict.validity().exit_status())
-}
-
-pub(crate) fn check_fault_times(file: &Path, faults: &[Fault]) -> Result<()> {
-    let is_valid = faults.iter().all(Fault::is_in_range);
-    ensure!(is_valid, "{}: a fault's duration or delay exceeds 100 hours", file.display());
-    Ok(())
 }

@@ -24,6 +24,8 @@ mod read;
 mod regions;
 mod replication;
 pub(crate) mod secrets;
+mod shell;
+mod source;
 mod stubs;
 mod template;
 #[cfg(test)]
@@ -44,6 +46,7 @@ pub(crate) use presets::Dialect;
 pub(crate) use queries::{Layout, query_program, session_command};
 pub use read::config_error;
 pub(crate) use read::{load, parse, read};
+pub(crate) use shell::{client_scripts, shell_command};
 pub(crate) use template::{Field, Own, Placeholder, Template};
 pub(crate) use topology::{Regions, Replica};
 

@@ -32,6 +32,8 @@ pub(crate) enum Subject {
     Check(CheckId),
     Fault(FaultKind),
     AnyFault,
+    /// The regression test with this name.
+    Regression(String),
 }
 
 /// In order of precedence: evidence can only move an obligation down this list.

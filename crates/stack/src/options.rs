@@ -165,12 +165,19 @@ impl Options {
     }
 
     pub(crate) fn has_race_trials(&self) -> bool {
-        let is_whole_test = self.budget.seeds.start == 0
+        self.races == Races::Only || self.races == Races::Auto && self.is_whole_test()
+    }
+
+    pub(crate) fn has_regression_tests(&self) -> bool {
+        self.is_whole_test() && self.kinds.is_none()
+    }
+
+    fn is_whole_test(&self) -> bool {
+        self.budget.seeds.start == 0
             && self.budget.seeds.end > 1
             && self.kinds.as_ref().is_none_or(Vec::is_empty)
             && !self.short_runs
-            && !self.is_real;
-        self.races == Races::Only || self.races == Races::Auto && is_whole_test
+            && !self.is_real
     }
 
     /// The race trials leave most of a time limit to the faults.

@@ -3,6 +3,7 @@
 //! A shrunk run is only just large enough to fail, so almost any change can make it pass. If it
 //! does pass, the same faults are therefore tried in wider runs.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::listed;
@@ -19,10 +20,13 @@ use crate::pair::{RaceRun, Suspect};
 use crate::races::trial::Trials;
 use crate::report::{Summary, Verdict};
 use crate::run::{Halt, RunResult, SetupResult};
+use crate::saved_run::SavedRun;
 use crate::search::culprits;
 use crate::time::{MS, SECOND};
 
 const AS_SAVED: &str = "as saved";
+const RACE_NOT_TESTED: &str =
+    "the race was not tested, because its requests have changed or now fail";
 const STRETCH: u64 = 4;
 /// No fault is stretched beyond the longest outage of the search.
 const FAULT_MAX: u64 = 150 * SECOND;
@@ -53,25 +57,48 @@ pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
     }
 }
 
-/// `exact` is the replay of the saved recipe, which has passed.
-pub(crate) fn widen<'a>(
+/// The verdict on the current code. `exact` is the replay of the saved recipe.
+pub(crate) fn test_fix<'a>(
+    system: &'a System,
+    lab: Lab<'_>,
+    setup: &SetupResult,
+    saved: &SavedRun,
+    exact: RunResult,
+) -> Result<Verdict<'a>, Halt> {
+    if exact.failure.is_some() || !saved.tests_fix() {
+        return Ok(Summary::of_replay(system, exact));
+    }
+    let missing = RefCell::new(saved.needs.requests.clone());
+    if let RaceRun::Observed(request) = &saved.recipe.races {
+        missing.borrow_mut().insert(request.clone());
+    }
+    let tick_off = |result: &RunResult| {
+        for call in result.record.calls.iter().filter(|it| it.parent.is_none()) {
+            missing.borrow_mut().remove(&call.kind.signature.to_string());
+        }
+    };
+    tick_off(&exact);
+    let execute = &|it: &Recipe, experiment| (lab.execute)(it, experiment).inspect(tick_off);
+    let mut verdict = widen(system, Lab { execute, ..lab }, setup, exact)?;
+    let check =
+        saved.needs.check.iter().filter(|name| system.checks.iter().all(|it| it.name != **name));
+    let requests = missing.take().into_iter().map(|it| format!("the clients no longer send {it}"));
+    for why in check.map(|it| format!("the check {it} no longer exists")).chain(requests) {
+        verdict.obligations.doubt(Subject::Test, why.clone());
+        verdict.stale = Some(why);
+    }
+    Ok(verdict)
+}
+
+/// `exact` has passed.
+fn widen<'a>(
     system: &'a System,
     lab: Lab<'_>,
     setup: &SetupResult,
     exact: RunResult,
 ) -> Result<Verdict<'a>, Halt> {
     let (saved, mut summary) = (&exact.recipe, Summary::new(system, false, setup));
-    // The latest version redacts more, which must not rename the calls that the faults target.
-    let is_renamed = saved.faults.iter().any(|fault| {
-        let mut name = fault.location().to_owned();
-        system.secrets.hide(&mut name);
-        name != fault.location()
-    });
-    let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
-    wide.request_limits.clear();
-    (wide.races, wide.observers) = (RaceRun::None, Observers::NONE);
-    // The search looked past these findings, but a fix may cause them anew.
-    wide.muted.clear();
+    let mut wide = without_limits(system, saved);
     let calm = run(lab, Recipe { seed: 0, stalls: false, ..wide.without_faults() })?;
     if calm.failure.is_some() {
         return Ok(failed(system, calm, "without faults"));
@@ -113,10 +140,36 @@ pub(crate) fn widen<'a>(
     let mut verdict = summary.replay_verdict(saved);
     if !has_fired && doubtful.is_none() {
         verdict.obligations.doubt(Subject::AnyFault, Summary::NOT_INJECTED.into());
+        verdict.stale = Some(missing_fault(&exact));
     }
     verdict.rows.insert(0, ("replayed", listed(&tried)));
     verdict.attach(doubtful.unwrap_or(exact));
     Ok(verdict)
+}
+
+fn without_limits(system: &System, saved: &Recipe) -> Recipe {
+    // The latest version redacts more, which must not rename the calls that the faults target.
+    let is_renamed = saved.faults.iter().any(|fault| {
+        let mut name = fault.location().to_owned();
+        system.secrets.hide(&mut name);
+        name != fault.location()
+    });
+    let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
+    wide.request_limits.clear();
+    (wide.races, wide.observers) = (RaceRun::None, Observers::NONE);
+    // The search looked past these findings, but a fix may cause them anew.
+    wide.muted.clear();
+    wide
+}
+
+/// Says which of the saved faults did not fire.
+fn missing_fault(exact: &RunResult) -> String {
+    let saved = &exact.recipe;
+    let lost =
+        saved.faults().find(|it| saved.fired.contains(&it.0) && !exact.fired.contains(&it.0));
+    let why = lost
+        .map(|(_, it)| format!("its {} at {} no longer happens", it.kind.name(), it.location()));
+    why.unwrap_or(Summary::NOT_INJECTED.into())
 }
 
 /// A fix may only have moved a race to another pair, so all trials run again.
@@ -147,6 +200,9 @@ fn retest_races<'a>(
     let mut verdict = summary.replay_verdict(&exact.recipe);
     verdict.not_tested.splice(0..0, gaps);
     verdict.set_races(found);
+    if exact.recipe.races.has_trials() && exact.trials.pairs == 0 {
+        verdict.stale = Some(RACE_NOT_TESTED.into());
+    }
     doubt.into_iter().for_each(|it| verdict.obligations.doubt(Subject::Races, it));
     verdict.rows.insert(
         0,
@@ -176,8 +232,7 @@ fn doubt_about_fix(exact: &RunResult, all: &Trials) -> Option<String> {
         }
         is_tested &= now.pairs > 0 && !now.is_inconclusive;
     }
-    let reason = "the race was not tested, because its requests have changed or now fail; run 'splitbrain sim' again";
-    (!is_tested).then(|| reason.into())
+    (!is_tested).then(|| format!("{RACE_NOT_TESTED}; run 'splitbrain sim' again"))
 }
 
 fn variants(system: &System, saved: &Recipe, wide: &Recipe) -> Vec<(&'static str, Recipe)> {

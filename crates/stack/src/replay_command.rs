@@ -1,7 +1,12 @@
-//! The `replay` command for a `system.toml`.
+//! The `replay` command for a `system.toml`: finds the run, and passes it to one of the actions.
+
+mod debug;
+mod keep;
+mod retest;
+mod shell;
+mod watch;
 
 use std::fs;
-use std::io::IsTerminal;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
@@ -13,42 +18,89 @@ use splitbrain_core::Validity;
 use splitbrain_lab::{Session, runs, write_err, write_out};
 use splitbrain_runner::read_text;
 
-use crate::check::{CHECK, LOST};
-use crate::command::{check_fault_times, halted, print, terminal_width};
-use crate::config;
-use crate::experiments::Lab;
-use crate::fault::Recipe;
-use crate::replay::{repeat, widen};
-use crate::report::{self, RECIPE, STORY, Summary, Verdict};
-use crate::run::{Mode, RunResult};
-use crate::runner::Runner;
+use crate::regressions;
+use crate::report::{self, RECIPE, STORY};
+use crate::saved_run::SavedRun;
+use retest::Replay;
 
-/// Runs the faults of a saved run again, and lists this many rows.
-pub fn replay(directory: &Path, rows: usize, json: bool, stop: &AtomicBool) -> Result<u8> {
+pub struct ReplayOptions<'a> {
+    pub action: ReplayAction,
+    /// The number of rows to list.
+    pub rows: usize,
+    pub json: bool,
+    /// Compiles the programs of a `system.toml`, if that is splitbrain's job.
+    pub build: &'a dyn Fn(&Path) -> Result<()>,
+}
+
+#[derive(PartialEq, Eq)]
+pub enum ReplayAction {
+    Test,
+    /// Without a command, it reads commands from stdin.
+    Pause {
+        step: usize,
+        command: Vec<String>,
+    },
+    Debug,
+    Keep {
+        name: String,
+    },
+    Watch,
+}
+
+/// `run` is the directory of a saved run, a recipe file or a Markdown bug report.
+pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Result<u8> {
+    let saved = match if run.is_dir() { from_directory(run)? } else { Ok(from_file(run)?) } {
+        Ok(saved) => saved,
+        Err(why) => {
+            ensure!(options.action == ReplayAction::Test, "this run cannot be replayed: {why}");
+            return show_saved(run, options.rows, options.json, &why);
+        }
+    };
+    let build = &|| (options.build)(&saved.recipe.file);
+    if options.action != ReplayAction::Watch {
+        build()?;
+    }
+    let session = Session::here(options.json);
+    let replay = Replay { saved: &saved, rows: options.rows, session, stop, begin: Instant::now() };
+    match &options.action {
+        ReplayAction::Test => replay
+            .with_runner(&saved.system()?, |runner, setup| replay.retest(runner, setup, &|| false)),
+        ReplayAction::Pause { step, command } => debug::pause(&replay, *step, command),
+        ReplayAction::Debug => debug::stop_at_breakpoints(&Replay { rows: 0, ..replay }),
+        ReplayAction::Keep { name } => keep::keep(&replay, name),
+        ReplayAction::Watch => watch::watch(Replay { rows: 0, ..replay }, build),
+    }
+}
+
+/// The inner error says why the run can only be shown.
+fn from_directory(directory: &Path) -> Result<Result<SavedRun, String>> {
     let file = directory.join(RECIPE);
     if !file.exists() {
-        return show_saved(directory, rows, json, "it ran in real time");
+        return Ok(Err("it ran in real time".into()));
     }
-    let recipe = parse_recipe(&file, &read_text(&file)?)?;
+    let saved = SavedRun::parse(&file, &read_text(&file)?)?;
     // A run from somebody else must not bring its own commands.
     let runs = [directory, Path::new(runs::RUNS)].map(fs::canonicalize);
     let is_own = |it: &Path| runs.iter().flatten().all(|directory| !it.starts_with(directory));
-    if !fs::canonicalize(&recipe.file).is_ok_and(|it| is_own(&it)) {
-        let name = shown(&recipe.file.display().to_string(), 40);
-        return show_saved(directory, rows, json, &format!("{name} is not here"));
+    if !fs::canonicalize(&saved.recipe.file).is_ok_and(|it| is_own(&it)) {
+        let name = shown(&saved.recipe.file.display().to_string(), 40);
+        return Ok(Err(format!("{name} is not here")));
     }
-    replay_recipe(&recipe, &saved_verdict(directory).unwrap_or_default(), rows, json, stop)
+    Ok(Ok(SavedRun { verdict: saved_verdict(directory).unwrap_or_default(), ..saved }))
 }
 
-/// Like [`replay`], but takes the run from a recipe file or a Markdown bug report.
-pub fn replay_report(file: &Path, rows: usize, json: bool, stop: &AtomicBool) -> Result<u8> {
+fn from_file(file: &Path) -> Result<SavedRun> {
     let (name, text) = (file.display(), read_text(file)?);
     let is_recipe = text.trim_start().starts_with('{');
     let data = if is_recipe { Some(&*text) } else { report::embedded_recipe(&text) };
     let data = data.with_context(|| {
         format!("{name} has no replay data; only bug reports from 'splitbrain sim' can be replayed")
     })?;
-    let mut recipe = parse_recipe(file, data)?;
+    let mut saved = SavedRun::parse(file, data)?;
+    let recipe = &mut saved.recipe;
+    if let Some(config) = regressions::config_of(file) {
+        recipe.file = config;
+    }
     // Someone else's file must not select commands from outside the current directory.
     let is_below =
         |path: &Path, parent| fs::canonicalize(parent).is_ok_and(|it| path.starts_with(it));
@@ -67,84 +119,11 @@ pub fn replay_report(file: &Path, rows: usize, json: bool, stop: &AtomicBool) ->
         let original = shown(&original.display().to_string(), 40);
         write_err(&format!("warning: {original} is not here, so this replay uses ./{config}\n"))?;
     }
-    replay_recipe(&recipe, &Value::Null, rows, json, stop)
-}
-
-/// `saved` is the run's original verdict, if it is known.
-fn replay_recipe(
-    recipe: &Recipe,
-    saved: &Value,
-    rows: usize,
-    json: bool,
-    stop: &AtomicBool,
-) -> Result<u8> {
-    let (begin, session) = (Instant::now(), Session::here(json));
-    let mut system = config::read(&recipe.file)?;
-    (system.date, system.revision) = (recipe.date.or(system.date), recipe.revision);
-    system.replayed_version = Some(recipe.version);
-    let (system, mut runner) = (&system, Runner::new(&system, false, stop)?);
-    let show = |mut verdict: Verdict<'_>| {
-        if let Some(result) = verdict.result.as_ref().filter(|_| !json) {
-            write_out(&(report::listing(system, result, rows, terminal_width()) + "\n"))?;
-        }
-        verdict.time = begin.elapsed();
-        print(&verdict, None, &session)
-    };
-    let tests_fix =
-        saved.is_null() || matches!(saved["verdict"].as_str(), Some("invalid" | "unknown"));
-    let is_watched = !json && std::io::stdout().is_terminal();
-    let outcome = runner.set_up().and_then(|setup| {
-        let mut is_shown = false;
-        if let Some(quick) = is_watched.then(|| fails_as_before(&runner, recipe, saved)).flatten() {
-            is_shown = show(Summary::of_replay(system, quick)).is_ok();
-            _ = write_err(
-                "  Confirming that the check does not pass later. Press Ctrl-C to skip this.\n",
-            );
-        }
-        let execute = &|it: &Recipe, experiment| {
-            runner.run(it, Mode { experiment, ..Mode::default() }, &|| false)
-        };
-        let lab = Lab { system, is_real: false, execute };
-        let exact = repeat(lab, recipe)?;
-        if exact.failure.is_some() || !tests_fix || recipe.ends_with_clients {
-            return Ok((Summary::of_replay(system, exact), is_shown));
-        }
-        if is_watched {
-            _ = write_err("The saved run has no findings. Trying similar runs.\n");
-        }
-        Ok((widen(system, lab, &setup, exact)?, false))
-    });
-    match outcome {
-        Ok((verdict, false)) => show(verdict),
-        Ok((verdict, true)) => Ok(verdict.validity().exit_status()),
-        Err(halt) => Ok(halted(halt, system, &session)?.validity().exit_status()),
-    }
-}
-
-/// A failing check is retried for minutes. This returns a run without those retries, provided that
-/// the check says the same as it did in the saved run.
-fn fails_as_before(runner: &Runner<'_>, recipe: &Recipe, saved: &Value) -> Option<RunResult> {
-    let finding = Some(&saved["findings"][0]).filter(|it| it["id"] == CHECK || it["id"] == LOST)?;
-    let check =
-        runner.system.checks.position(|it| saved["check"] == it.name && it.within.is_none())?;
-    let mode = Mode { check: Some(check), is_quick: true, ..Mode::default() };
-    let result = runner.run(recipe, mode, &|| false).ok().filter(|it| it.failure.is_some())?;
-    finding["sentence"].as_str()?.starts_with(&result.redacted_message()).then_some(result)
+    Ok(saved)
 }
 
 fn saved_verdict(directory: &Path) -> Result<Value> {
     Ok(serde_json::from_str(&read_text(&directory.join("verdict.json"))?)?)
-}
-
-fn parse_recipe(file: &Path, text: &str) -> Result<Recipe> {
-    let name = file.display();
-    let recipe: Recipe = serde_json::from_str(text).with_context(|| name.to_string())?;
-    let is_known = recipe.format == Recipe::FORMAT
-        && (1..=Recipe::VERSION).contains(&recipe.version)
-        && recipe.revision <= splitbrain_machine::wire::REVISION;
-    ensure!(is_known, "{name} was written by a newer version of splitbrain; upgrade to replay it");
-    check_fault_times(file, &recipe.faults)?;
-    Ok(recipe)
 }
 
 /// Shows the saved report of a run that cannot be replayed.

@@ -6,7 +6,9 @@
 
 mod annotations;
 mod bug_report;
+mod calls;
 mod changes;
+mod check_output;
 mod code;
 mod connections;
 mod costs;
@@ -14,6 +16,7 @@ mod deploy;
 mod files;
 mod junit;
 mod layout;
+mod regressions;
 mod rows;
 mod screen;
 mod shorten;
@@ -24,9 +27,10 @@ mod trace;
 mod verdict;
 
 pub(crate) use annotations::annotations;
-pub(crate) use bug_report::embedded_recipe;
+pub(crate) use bug_report::{embedded_recipe, portable_recipe};
 pub(crate) use files::{RECIPE, STORY, listing, new_run, save, save_logs, saved_recipe};
 pub(crate) use junit::Junit;
+pub(crate) use regressions::{Regression, RegressionStatus};
 pub(crate) use screen::{
     COLUMNS, Screen, early_timeline, labelled, replay_label, run_number, timeline_lines,
 };

@@ -18,9 +18,11 @@ mod startup_errors;
 mod tests;
 mod world;
 
-pub(crate) use coordinator::{Environment, Experiment, Mode};
+pub(crate) use coordinator::{Environment, Experiment, Focus, Mode};
 pub(crate) use phases::interactive::{LiveSystem, Reply, interact};
+pub(crate) use phases::pause::{OnPause, PausedSystem, pause};
 pub(crate) use phases::run;
 pub(crate) use phases::setup::{SetupResult, set_up, warm_up_separately};
 pub(crate) use phases::warm_up::programs_to_warm_up;
 pub(crate) use result::{Halt, RunResult, Warning};
+pub(crate) use world::CommandEvent;

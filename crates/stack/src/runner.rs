@@ -1,6 +1,8 @@
 //! Sets up a system once, and then runs recipes on the simulated or the real backend.
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -11,7 +13,7 @@ use crate::backend::{Backend, Disks, Observations, PortMap, Real, Simulated};
 use crate::builtin::{BuiltinHosts, Certificates, ensure_reachable_in_real_time};
 use crate::config::{Installed, System};
 use crate::fault::Recipe;
-use crate::run::{self, Environment, Halt, Mode, RunResult, SetupResult};
+use crate::run::{self, Environment, Focus, Halt, Mode, OnPause, RunResult, SetupResult};
 use crate::setup_cache::{SetupCache, Stage};
 
 /// The error on a machine that cannot simulate programs.
@@ -99,6 +101,27 @@ impl<'a> Runner<'a> {
             result.trials.is_interrupted = self.stop.load(Relaxed);
             Ok(result)
         })
+    }
+
+    /// Runs a recipe up to a step, and returns what `on_pause` returns.
+    pub(crate) fn pause(
+        &self,
+        recipe: &Recipe,
+        focus: Focus,
+        step: usize,
+        on_pause: OnPause<'_>,
+    ) -> Result<u8, Halt> {
+        self.with(
+            recipe.stalls,
+            Mode { focus, ..Mode::default() },
+            &|| false,
+            |environment, backend| run::pause(environment, backend, recipe, step, on_pause),
+        )
+    }
+
+    /// The host's files that simulated programs have changed so far.
+    pub(crate) fn written_files(&self) -> BTreeSet<PathBuf> {
+        self.disks.written_outside.lock().map(|it| it.clone()).unwrap_or_default()
     }
 
     /// Starts the machines without the clients, for a caller that sends its own requests.

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use splitbrain_lab::Session;
 use splitbrain_runner::read_text;
 
-use crate::command::{check_fault_times, halted, new_runner, print, save};
+use crate::command::{halted, new_runner, print, save};
 use crate::config;
 use crate::experiments::{Lab, explain_failures};
 use crate::fault::{Fault, Recipe};
@@ -20,6 +20,7 @@ use crate::logs::LogFiles;
 use crate::options::Options;
 use crate::report::{Summary, telemetry};
 use crate::run::Mode;
+use crate::saved_run::check_fault_times;
 
 #[derive(Deserialize)]
 struct Scenario {

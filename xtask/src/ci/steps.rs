@@ -37,10 +37,12 @@ const RUNTIMES: &str =
     "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|^deploy::a_rename/)";
 const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check|\
                      ^failover::the_demo|^campaign::two_workers|^deploy::a_migration_behind|\
+                     ^replay::a_race|\
                      ^races::(timers|a_lagging|an_early_job|runs_with_faults|limits|webhooks)/)";
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";
+const RUST_LINES: &str = "test(calls_through_rust_drivers_have_lines)";
 const SUGGESTIONS: &str = "test(the_shop_gets_suggestions)";
 /// Leaves out the tests that the core runs for the whole course.
 const EXERCISE: &str = "not test(/no_warnings|given_node|_text|the_table|is_listed/)";
@@ -89,7 +91,8 @@ pub(super) fn levels<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 }
 
 pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    let others = [SHOP, ANALYSIS, RUNTIMES, STACK, DEMO_TYPES, EXPRESS, AXUM, SUGGESTIONS];
+    let others =
+        [SHOP, ANALYSIS, RUNTIMES, STACK, DEMO_TYPES, EXPRESS, AXUM, RUST_LINES, SUGGESTIONS];
     tests(tree, "machines", &format!("not ({})", others.join(" or ")), &[])
 }
 
@@ -261,6 +264,10 @@ pub(super) fn semver<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 pub(super) fn aarch64<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
     let remedy = "The virtual machine's logs are in target/aarch64.";
     vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh", test]), remedy)]
+}
+
+pub(super) fn rust_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", RUST_LINES, &[])
 }
 
 pub(super) fn suggestions<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

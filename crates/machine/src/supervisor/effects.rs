@@ -5,10 +5,7 @@ use std::path::Path;
 
 use rustix::io::Errno;
 
-use crate::wire::Effect;
-
-/// The most notices of each kind. A program can try any number of addresses and files.
-const NOTICES_MAX: usize = 20;
+use crate::wire::{Effect, NOTICES_MAX};
 
 #[derive(Default)]
 pub(super) struct Effects {

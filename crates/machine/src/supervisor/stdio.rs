@@ -9,6 +9,7 @@ use rustix::io::{ioctl_fionbio, ioctl_fionread};
 
 use super::abi::size;
 use super::effects::Effects;
+use super::tracee::{Threads, procfs};
 use crate::wire::Effect;
 
 #[derive(Default)]
@@ -53,6 +54,19 @@ impl Stdio {
             }
         }
         Ok(())
+    }
+
+    /// Whether a thread is blocked in a read of stdin, which has no input left.
+    pub(super) fn is_awaited(&self, threads: &Threads) -> bool {
+        let Some(stdin) = self.stdin.as_ref().filter(|it| ioctl_fionread(it) == Ok(0)) else {
+            return false;
+        };
+        let pipe = std::fs::read_link(procfs::fd_path(stdin)).ok();
+        threads.all.values().any(|thread| {
+            thread.blocked_read().is_some_and(|fd| {
+                std::fs::read_link(format!("/proc/{}/fd/{fd}", thread.tid)).ok() == pipe
+            })
+        })
     }
 
     /// What a launcher printed before it exited.

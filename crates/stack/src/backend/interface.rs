@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use splitbrain_core::DiskLoss;
+use splitbrain_machine::hooks::{Hooks, Origin, Waiting};
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
 
 use crate::config::Target;
@@ -39,6 +40,13 @@ pub(crate) trait Backend {
 
     /// Only a simulated host can be interactive.
     fn write_stdin(&mut self, _: HostId, _: Vec<u8>) {}
+
+    fn close_stdin(&mut self, _: HostId) {}
+
+    /// Whether an interactive host is blocked on its stdin, and all its output has been reported.
+    fn awaits_input(&self, _: HostId) -> bool {
+        false
+    }
 
     /// The next event, if there is one until this time.
     fn wait(&mut self, until: u64) -> Option<Event>;
@@ -78,6 +86,13 @@ pub(crate) trait Backend {
         None
     }
 
+    /// The blocked threads and tasks of a host that has hooks.
+    fn waiting(&mut self, _host: HostId) -> Vec<Waiting> {
+        Vec::new()
+    }
+
+    fn allow_breakpoints(&mut self, _is_allowed: bool) {}
+
     fn caches_bytecode(&self) -> bool {
         false
     }
@@ -96,6 +111,7 @@ pub(crate) struct Launch {
     /// Whether its stdin stays open for [`Backend::write_stdin`].
     pub(crate) is_interactive: bool,
     pub(crate) seed: u64,
+    pub(crate) hooks: Option<Hooks>,
 }
 
 /// A microsecond in which a server ran only the thread that serves this connection.
@@ -150,6 +166,7 @@ pub(crate) enum Event {
     /// This thread is about to send a call on the connection, or to read one from it.
     Thread(ConnectionId, Side, i32),
     TimeSlice(TimeSlice),
+    Hook(HookEvent),
     Stdout(HostId, Vec<u8>),
     Stderr(HostId, Vec<u8>),
     Listening(HostId),
@@ -182,6 +199,16 @@ pub(crate) enum Event {
     },
     /// The backend cannot go on: the id of the finding, and the reason.
     Failed(HostId, &'static str, String),
+}
+
+/// What a host with hooks reports.
+pub(crate) enum HookEvent {
+    /// `request` is the incoming connection on whose behalf the caller is about to write.
+    Write { connection: ConnectionId, origin: Origin, request: Option<ConnectionId> },
+    /// Most of the application is in the installed package with this directory.
+    Application(PathBuf),
+    /// A debugger has asked the user for a command.
+    Prompted,
 }
 
 impl Event {

@@ -26,7 +26,7 @@ const IGNORED: [&str; 9] = [
 ];
 
 /// Each file's modification time and size.
-type Listing = BTreeMap<PathBuf, (SystemTime, u64)>;
+pub(crate) type Listing = BTreeMap<PathBuf, (SystemTime, u64)>;
 
 pub(super) struct ProjectFiles<'a> {
     root: &'a Path,
@@ -39,16 +39,17 @@ pub(super) struct ProjectFiles<'a> {
 
 impl<'a> ProjectFiles<'a> {
     pub(super) fn new(root: &'a Path, disks: &'a Path) -> Self {
-        let (initial, started) = (list(root, disks), SystemTime::now());
+        let (initial, started) = (list_files(root, disks, ENTRIES_MAX), SystemTime::now());
         Self { root, disks, initial, started, reported: BTreeSet::new() }
     }
 
     /// The files that were created, modified or removed. Each is reported once.
     pub(super) fn changes(&mut self) -> Vec<PathBuf> {
         // In a large project, two listings may end at different files.
-        let written = list(self.root, self.disks).into_iter().filter(|(path, now)| {
-            self.initial.get(path).map_or(now.0 >= self.started, |before| before != now)
-        });
+        let written =
+            list_files(self.root, self.disks, ENTRIES_MAX).into_iter().filter(|(path, now)| {
+                self.initial.get(path).map_or(now.0 >= self.started, |before| before != now)
+            });
         let removed = self.initial.keys().filter(|path| !path.exists()).cloned();
         let changed = written.map(|(path, _)| path).chain(removed);
         changed
@@ -57,11 +58,12 @@ impl<'a> ProjectFiles<'a> {
     }
 }
 
-fn list(root: &Path, disks: &Path) -> Listing {
+/// Looks at no more than `limit` entries, and skips the directory `disks`.
+pub(crate) fn list_files(root: &Path, disks: &Path, limit: usize) -> Listing {
     let identity = |file: &fs::Metadata| (file.dev(), file.ino());
     let our_output =
         ["/dev/stdout", "/dev/stderr"].map(|it| Some(identity(&fs::metadata(it).ok()?)));
-    let (mut listing, mut queue, mut left) = (Listing::new(), VecDeque::new(), ENTRIES_MAX);
+    let (mut listing, mut queue, mut left) = (Listing::new(), VecDeque::new(), limit);
     queue.push_back(root.to_owned());
     while let Some(directory) = queue.pop_front().filter(|_| left > 0) {
         for entry in fs::read_dir(directory).into_iter().flatten().flatten().take(left) {

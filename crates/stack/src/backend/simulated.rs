@@ -7,15 +7,17 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, anyhow, bail};
 use splitbrain_core::DiskLoss;
+use splitbrain_machine::hooks::{Observation, TerminalRequest, Waiting};
 use splitbrain_machine::wire::{self, Effect, Input, Kind as Packet, Order, Segment, Setup, What};
 use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
 use typed_index_collections::TiVec;
 
 use super::disks::Disks;
-use super::interface::{Backend, Event, Launch, Signal, TimeSlice};
+use super::interface::{Backend, Event, HookEvent, Launch, Signal, TimeSlice};
 use super::observations::Observations;
 use super::{preset_disk, standalone};
 use crate::config::{System, Target};
+use crate::hooks::Terminal;
 use crate::ids::{ConnectionId, HostId, Side};
 use crate::time::MS;
 
@@ -36,6 +38,7 @@ pub(crate) struct Simulated<'a> {
     connections: TiVec<ConnectionId, Connection>,
     numbers: BTreeMap<(u16, u32), ConnectionId>,
     events: VecDeque<Event>,
+    terminal: Terminal,
     _core: Core,
 }
 
@@ -53,6 +56,7 @@ struct Host {
     /// If it is observed, the connection that each thread last read a call from.
     served: BTreeMap<i32, ConnectionId>,
     is_paused: bool,
+    awaits_input: bool,
     is_disk_full: bool,
     /// How far its wall clock is ahead, in nanoseconds.
     clock_shift: i64,
@@ -89,6 +93,7 @@ impl<'a> Simulated<'a> {
             connections,
             numbers,
             events,
+            terminal: Terminal::default(),
             _core,
         }
     }
@@ -155,6 +160,7 @@ impl<'a> Simulated<'a> {
             layers: self.disks.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
             watches_files: self.observations.is_some(),
+            hooks: launch.hooks.clone(),
             ..Setup::default()
         }
     }
@@ -167,6 +173,12 @@ impl<'a> Simulated<'a> {
         let synced = syncs.drain(..ended).map(|_| 1).sum();
         let order = Order { synced, acks: std::mem::take(acks), what };
         let mut report = machine.as_mut().map(|machine| machine.ask(&order)).unwrap_or_default();
+        while let Some((request, machine)) = report.terminal.take().zip(machine.as_mut()) {
+            if self.terminal.allows_breakpoints && matches!(request, TerminalRequest::ReadLine) {
+                self.events.push_back(Event::Hook(HookEvent::Prompted));
+            }
+            report = machine.ask(&self.terminal.respond(self.system.name(host), request));
+        }
         if let Some(observations) = self.observations {
             observations.lock().unwrap_or_else(PoisonError::into_inner).add(&mut report);
         }
@@ -196,11 +208,20 @@ impl<'a> Simulated<'a> {
     }
 
     fn run(&mut self, host: HostId, input: Input) {
+        let report = self.ask_to_run(host, input);
+        self.apply(host, report);
+    }
+
+    fn ask_to_run(&mut self, host: HostId, input: Input) -> wire::Report {
         let now = self.now;
         // The machine adds the date, which undoes any wrapping.
         let wall = (self.disks.age + now).wrapping_add_signed(self.hosts[host].clock_shift);
-        let report = self.ask(host, What::Run { now, wall, input });
+        self.ask(host, What::Run { now, wall, input })
+    }
+
+    fn apply(&mut self, host: HostId, report: wire::Report) {
         self.hosts[host].wake = report.wake;
+        self.hosts[host].awaits_input = report.awaits_input;
         let has_ended = report.effects.iter().any(|it| matches!(it, Effect::Ended(..)));
         for effect in report.effects {
             let event = self.event(host, effect);
@@ -242,6 +263,14 @@ impl<'a> Simulated<'a> {
                 let connection = *self.hosts[host].served.get(&thread)?;
                 Event::TimeSlice(TimeSlice { host, connection, time_us, has_unsent_data })
             }
+            Effect::Observed(Observation::Write { connection, origin, request }) => {
+                let connection = *self.numbers.get(&connection)?;
+                let request = request.and_then(|it| self.numbers.get(&it).copied());
+                Event::Hook(HookEvent::Write { connection, origin, request })
+            }
+            Effect::Observed(Observation::Application(directory)) => {
+                Event::Hook(HookEvent::Application(directory.into()))
+            }
             Effect::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
             Effect::Listens(port) => {
                 self.hosts[host].other_port.get_or_insert(port);
@@ -249,7 +278,10 @@ impl<'a> Simulated<'a> {
             }
             Effect::Writes(_) => return None,
             Effect::Denied(what) => Event::Denied(host, what),
-            Effect::WroteOutside(path) => Event::WroteOutside(host, path),
+            Effect::WroteOutside(path) => {
+                _ = self.disks.written_outside.lock().map(|mut it| it.insert(path.clone()));
+                Event::WroteOutside(host, path)
+            }
             Effect::Sync(_) => {
                 self.hosts[host].syncs.push_back(self.now + SYNC);
                 return None;
@@ -317,7 +349,7 @@ impl Backend for Simulated<'_> {
             self.hosts[host].machine = Some(machine);
             self.ask(host, What::SetDiskFull(self.hosts[host].is_disk_full));
         }
-        let Launch { command, mut variables, directory, stdin, is_interactive, seed } = launch;
+        let Launch { command, mut variables, directory, stdin, is_interactive, seed, .. } = launch;
         if self.caches_bytecode() {
             // The user's own variables come later, and replace these.
             variables.insert(0, ("PYTHONPYCACHEPREFIX".into(), wire::BYTECODE.into()));
@@ -384,6 +416,14 @@ impl Backend for Simulated<'_> {
         self.run(host, Input::Stdin(bytes));
     }
 
+    fn close_stdin(&mut self, host: HostId) {
+        self.run(host, Input::CloseStdin);
+    }
+
+    fn awaits_input(&self, host: HostId) -> bool {
+        self.hosts[host].awaits_input && self.events.is_empty()
+    }
+
     fn wait(&mut self, until: u64) -> Option<Event> {
         while self.events.is_empty() {
             let running = self.hosts.iter_enumerated().filter(|(_, host)| !host.is_paused);
@@ -448,6 +488,17 @@ impl Backend for Simulated<'_> {
 
     fn dialed_port(&self, connection: ConnectionId) -> Option<u16> {
         Some(self.connections[connection].port)
+    }
+
+    fn waiting(&mut self, host: HostId) -> Vec<Waiting> {
+        let mut report = self.ask_to_run(host, Input::ListWaiting);
+        let waiting = std::mem::take(&mut report.waiting);
+        self.apply(host, report);
+        waiting
+    }
+
+    fn allow_breakpoints(&mut self, is_allowed: bool) {
+        self.terminal.allows_breakpoints = is_allowed;
     }
 
     fn caches_bytecode(&self) -> bool {

@@ -5,13 +5,14 @@ use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use splitbrain_machine::hooks::{Origin, Waiting};
 
 use super::certificates::Certificates;
 use super::client::Client;
 use super::mail_stub::MailServer;
 use super::stub::StubServer;
 use super::tls::{Session, is_handshake};
-use crate::backend::{Backend, Event, Launch, Packet, Signal};
+use crate::backend::{Backend, Event, HookEvent, Launch, Packet, Signal};
 use crate::config::{Builtin, Received, Selector, System, Target};
 use crate::ids::{ConnectionId, HostId, Side};
 
@@ -104,9 +105,12 @@ impl<'a> BuiltinHosts<'a> {
         }
     }
 
-    /// Decrypts what a program sends to a stub. All other events pass through unchanged.
-    fn intercept(&mut self, event: Event) -> Option<Event> {
+    /// Decrypts what a program sends to a stub.
+    fn intercept(&mut self, mut event: Event) -> Option<Event> {
         let Some(certificates) = self.certificates else { return Some(event) };
+        if let Event::Hook(HookEvent::Write { connection, origin, .. }) = &mut event {
+            self.translate(*connection, origin);
+        }
         match &event {
             Event::Connect { connection, from, to: Target::Host(to), .. } => {
                 self.on_connect(*connection, *from, *to);
@@ -128,6 +132,16 @@ impl<'a> BuiltinHosts<'a> {
             _ => {}
         }
         Some(event)
+    }
+
+    /// Makes an origin refer to the decrypted bytes, which are the ones that the run sees.
+    fn translate(&self, id: ConnectionId, origin: &mut Origin) {
+        let is_decrypted = self.sessions.contains_key(&id);
+        if is_decrypted && !origin.is_plaintext {
+            // A stub gets one request at a time, so the latest write is the one that completes it.
+            origin.bytes = 0..u64::MAX;
+        }
+        origin.is_plaintext &= !is_decrypted && !self.undetected.contains_key(&id);
     }
 
     /// A mail server speaks first, so it cannot wait to see whether the caller uses TLS.
@@ -317,6 +331,14 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.write_stdin(host, bytes);
     }
 
+    fn close_stdin(&mut self, host: HostId) {
+        self.inner.close_stdin(host);
+    }
+
+    fn awaits_input(&self, host: HostId) -> bool {
+        self.inner.awaits_input(host)
+    }
+
     fn share_files(&mut self, host: HostId) -> Result<()> {
         self.inner.share_files(host)
     }
@@ -335,6 +357,14 @@ impl Backend for BuiltinHosts<'_> {
 
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.inner.other_port(host)
+    }
+
+    fn waiting(&mut self, host: HostId) -> Vec<Waiting> {
+        self.inner.waiting(host)
+    }
+
+    fn allow_breakpoints(&mut self, is_allowed: bool) {
+        self.inner.allow_breakpoints(is_allowed);
     }
 
     fn caches_bytecode(&self) -> bool {

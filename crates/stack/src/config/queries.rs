@@ -6,7 +6,7 @@ use super::presets::{Dialect, words};
 use super::template::Template;
 use crate::ids::ProgramId;
 
-const FIND_MYSQL: &str = r#"client=$(command -v mariadb || command -v mysql) || {
+pub(super) const FIND_MYSQL: &str = r#"client=$(command -v mariadb || command -v mysql) || {
     echo 'an `sql` check needs the mysql or mariadb client, but neither is installed' >&2; exit 127
 }
 case $("$client" --no-defaults --version) in

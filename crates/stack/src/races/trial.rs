@@ -64,6 +64,8 @@ pub(crate) struct Trial {
     /// The side and call that were held or cut, and when.
     pub(crate) held: Option<(usize, CallId, Range<u64>)>,
     pub(crate) entries: Range<usize>,
+    /// Its position among all trials of the run.
+    pub(crate) number: u64,
 }
 
 /// What all the trials of a run came to.
@@ -78,6 +80,8 @@ pub(crate) struct Trials {
     pub(crate) repeated: Option<BTreeSet<String>>,
     /// For a single pair, see [`Suspect::serial`].
     pub(crate) serial: BTreeMap<String, usize>,
+    /// For a single pair, the number of the trial that the report shows.
+    pub(crate) reported: Option<u64>,
     /// The suspects that Ctrl-C kept from being confirmed.
     pub(crate) unconfirmed: Vec<String>,
     pub(crate) notes: BTreeSet<String>,

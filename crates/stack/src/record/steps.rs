@@ -2,22 +2,27 @@
 
 use std::collections::BTreeMap;
 
-use super::{EntryKind, Record};
+use super::{Entry, EntryKind, Record};
 use crate::config::{Role, System};
 use crate::protocol::CallClass;
 
 impl Record {
     /// The step number of each log entry that has one, starting with 1.
     pub(crate) fn steps(&self, system: &System) -> BTreeMap<usize, usize> {
-        let steps = self.entries.iter().enumerate().filter(|(_, entry)| match entry.kind {
+        let steps = self.entries.iter().enumerate().filter(|it| self.is_step(system, it.1));
+        steps.map(|it| it.0).zip(1..).filter(|_| !self.hides_steps).collect()
+    }
+
+    /// `replay --at` asks this during the run, so it must not depend on later events.
+    pub(crate) fn is_step(&self, system: &System, entry: &Entry) -> bool {
+        match entry.kind {
             EntryKind::RequestReceived(call) => {
                 self.calls[call].class > CallClass::Housekeeping
-                    && system.role(self.calls[self.root(call)].from) != Role::Check
+                    && system.role(self.calls[call].from) != Role::Check
             }
             EntryKind::ResponseSent(call) => self.calls[call].is_client_request(system),
             EntryKind::Fault { .. } | EntryKind::Trial(_) | EntryKind::Deploy(_) => true,
             _ => false,
-        });
-        steps.map(|it| it.0).zip(1..).filter(|_| !self.hides_steps).collect()
+        }
     }
 }

@@ -26,6 +26,7 @@ use crate::config::{Check, Rule, System};
 use crate::fault::Recipe;
 use crate::ids::CallId;
 use crate::run::RunResult;
+use crate::secrets::Secrets;
 use markdown::{block, details, span};
 use versions::Versions;
 
@@ -103,6 +104,32 @@ fn key_events(formatter: &Formatter<'_>, failure: &Failure) -> Vec<Row> {
     rows.extend(extra);
     rows.sort_by_key(|row| row.entry);
     rows
+}
+
+/// A recipe's JSON, without secrets or the path to the project.
+pub(crate) fn portable_recipe(recipe: &Recipe, secrets: &Secrets) -> Value {
+    let file = recipe.file.file_name().unwrap_or_default().into();
+    let mut json = serde_json::to_value(Recipe { file, ..recipe.clone() }).unwrap_or_default();
+    redact_strings(secrets, &mut json);
+    json
+}
+
+fn redact_strings(secrets: &Secrets, json: &mut Value) {
+    match json {
+        Value::String(text) if text != Recipe::FORMAT => secrets.hide(text),
+        Value::Array(items) => items.iter_mut().for_each(|it| redact_strings(secrets, it)),
+        Value::Object(fields) => {
+            for (mut key, mut value) in std::mem::take(fields) {
+                // Keys with spaces are the names of calls. The others are our field names.
+                if key.contains(' ') {
+                    secrets.hide(&mut key);
+                }
+                redact_strings(secrets, &mut value);
+                fields.insert(key, value);
+            }
+        }
+        _ => {}
+    }
 }
 
 /// The JSON of the recipe in a report.
@@ -238,9 +265,7 @@ impl Report<'_> {
 
     fn replay(&self, recipe: &Recipe) -> String {
         let file = recipe.file.file_name().unwrap_or_default();
-        let recipe = Recipe { file: file.into(), ..recipe.clone() };
-        let mut json = serde_json::to_value(recipe).unwrap_or_default();
-        self.redact_strings(&mut json);
+        let json = portable_recipe(recipe, &self.result.record.secrets);
         format!(
             "To replay the run with splitbrain instead, save this report next to {} and the test's \
              programs, and run `splitbrain replay {FILE}` there.\n\n{}",
@@ -261,25 +286,6 @@ impl Report<'_> {
             }
         }
         text
-    }
-
-    fn redact_strings(&self, json: &mut Value) {
-        let secrets = &self.result.record.secrets;
-        match json {
-            Value::String(text) if text != Recipe::FORMAT => secrets.hide(text),
-            Value::Array(items) => items.iter_mut().for_each(|it| self.redact_strings(it)),
-            Value::Object(fields) => {
-                for (mut key, mut value) in std::mem::take(fields) {
-                    // Keys with spaces are the names of calls. The others are our field names.
-                    if key.contains(' ') {
-                        secrets.hide(&mut key);
-                    }
-                    self.redact_strings(&mut value);
-                    fields.insert(key, value);
-                }
-            }
-            _ => {}
-        }
     }
 }
 

@@ -1,4 +1,5 @@
-//! The verdict as a JUnit XML report for CI systems, with one test case per check.
+//! The verdict as a JUnit XML report for CI systems, with one test case per check and
+//! regression test.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,6 +10,7 @@ use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesText, Event};
 use splitbrain_check::show::visible::shown;
 
+use super::regressions::{Regression, RegressionStatus};
 use super::screen::Screen;
 use super::verdict::Verdict;
 use crate::obligations::Subject;
@@ -39,15 +41,32 @@ impl Problem {
     fn new(element: &'static str, message: &str) -> Self {
         Self { element, finding: None, message: printable(message) }
     }
+
+    fn of_regression(test: &Regression) -> Option<Self> {
+        let element = match test.status {
+            RegressionStatus::Passed => return None,
+            RegressionStatus::Failed => "failure",
+            RegressionStatus::Accepted => "skipped",
+            RegressionStatus::Stale | RegressionStatus::Inconclusive => "error",
+        };
+        let problem = Self::new(element, test.doubt().as_ref().unwrap_or(&test.message));
+        Some(Self { finding: test.finding.clone(), ..problem })
+    }
 }
 
 impl Junit {
     pub(crate) fn of_verdict(verdict: &Verdict<'_>, run: Option<&str>) -> Self {
+        let mut reasons = verdict.obligations.reasons();
+        reasons.retain(|why| verdict.regressions.iter().all(|it| it.doubt().as_ref() != Some(why)));
+        let regressions = verdict
+            .regressions
+            .iter()
+            .map(|it| (format!("regression: {}", it.name), Problem::of_regression(it)));
         let checks = verdict.system.checks.iter_enumerated().map(|(id, it)| (Some(id), &*it.name));
         let cases = [(None, BUILT_IN)].into_iter().chain(checks).map(|(check, name)| {
             let own = verdict.failures().find(|it| it.check == check);
             let is_met = verdict.obligations.is_met(&check.map_or(Subject::Test, Subject::Check));
-            let problem = match (own, verdict.obligations.reasons().first()) {
+            let problem = match (own, reasons.first()) {
                 (Some(failure), _) => Some(Problem {
                     finding: Some(failure.id().into()),
                     ..Problem::new("failure", &failure.finding.sentence)
@@ -65,7 +84,7 @@ impl Junit {
             suite: verdict.system.file.display().to_string(),
             time: verdict.time,
             output: Screen { run, ..Screen::plain(verdict) }.text(),
-            cases: cases.collect(),
+            cases: cases.chain(regressions).collect(),
         }
     }
 

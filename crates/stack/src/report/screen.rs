@@ -8,6 +8,7 @@ use splitbrain_lab::{Colour, Style};
 
 use super::code::{Code, KEY_ROWS};
 use super::layout::lines;
+use super::regressions;
 use super::rows::{Formatter, RowKind};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
@@ -201,6 +202,7 @@ impl<'a> Screen<'a> {
         let undecided = obligations.reasons();
         let mut all = Vec::from_iter(undecided.iter().flat_map(|it| self.paragraph(it)));
         all.extend(rows.iter().flat_map(|(label, text)| self.labelled(label, text)));
+        all.extend(self.regressions());
         all.extend(self.warnings());
         if undecided.is_empty() {
             all.extend(not_tested.iter().flat_map(|it| self.labelled("not tested", it)));
@@ -218,6 +220,7 @@ impl<'a> Screen<'a> {
         let others = self.verdict.also_failed.iter().map(|it| title(&it.kind(self.verdict.system)));
         let others = Some(Vec::from_iter(others)).filter(|it| !it.is_empty());
         footer.extend(others.iter().flat_map(|it| self.labelled("also found", &it.join(", "))));
+        footer.extend(self.regressions());
         // A warning about the fault-free run would only repeat the race.
         if failure.id() == RACE_ERROR {
             let shown = self.verdict.warnings.iter().filter(|it| it.0 == Verdict::INTERRUPTED);
@@ -302,6 +305,11 @@ impl<'a> Screen<'a> {
         };
         let stalls = if result.recipe.stalls && original.is_some() { "; needs stalls" } else { "" };
         text + stalls + if self.verdict.differs { "; a second run differed" } else { "" }
+    }
+
+    fn regressions(&self) -> Vec<String> {
+        let overview = regressions::overview(&self.verdict.regressions);
+        overview.map(|it| self.labelled("regressions", &it)).unwrap_or_default()
     }
 
     fn warnings(&self) -> Vec<String> {

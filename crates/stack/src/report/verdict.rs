@@ -9,13 +9,14 @@ use splitbrain_core::Validity;
 
 use super::code::Code;
 use super::deploy::DeployTotals;
+use super::regressions::Regression;
 use super::rows::Formatter;
 use super::timeline::timeline;
 use crate::check::requests::Request;
 use crate::check::{Failure, cause, lost_connections, series};
 use crate::config::{Accepted, System};
 use crate::findings::{Findings, title};
-use crate::obligations::Obligations;
+use crate::obligations::{Obligations, Subject};
 use crate::run::RunResult;
 use crate::search::Coverage;
 use crate::suggest::Suggestion;
@@ -55,6 +56,9 @@ pub(crate) struct Verdict<'a> {
     pub(crate) others: Option<Vec<Self>>,
     /// The remaining races, each with the directory of its saved run.
     pub(crate) races: Vec<(Self, Option<PathBuf>)>,
+    pub(super) regressions: Vec<Regression>,
+    /// In a replay, why the saved run no longer tests what it once did.
+    pub(crate) stale: Option<String>,
 }
 
 /// The smallest run that shows a finding.
@@ -114,6 +118,8 @@ impl<'a> Verdict<'a> {
             is_warning: false,
             others: None,
             races: Vec::new(),
+            regressions: Vec::new(),
+            stale: None,
             suggestions: Vec::new(),
             deploy: DeployTotals::default(),
         }
@@ -160,6 +166,15 @@ impl<'a> Verdict<'a> {
             self.not_tested.extend(muted.map(|it| format!("other causes of {it}")));
         }
         self.findings = findings;
+    }
+
+    pub(crate) fn set_regressions(&mut self, tests: Vec<Regression>) {
+        for test in &tests {
+            if let Some(why) = test.doubt() {
+                self.obligations.require(Subject::Regression(test.name.clone()), why);
+            }
+        }
+        self.regressions = tests;
     }
 
     pub(crate) fn set_races(&mut self, races: Vec<RunResult>) {
@@ -282,6 +297,7 @@ impl<'a> Verdict<'a> {
             "seed": failure.map(|it| it.0.recipe.seed),
             "undecided": self.obligations.reasons(),
             "races": self.races_json(),
+            "regressions": self.regressions,
             "requests": self.requests,
             "remarks": ([&self.rows[..], &self.warnings].concat()),
             "notes": failure.map_or(&[][..], |it| &it.1.notes),

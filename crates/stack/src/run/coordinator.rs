@@ -13,6 +13,7 @@ use crate::behavior::Behavior;
 use crate::check::{CHECK, Failure};
 use crate::config::{Installed, Role, System};
 use crate::fault::{FaultKind, Recipe};
+use crate::hooks::Purpose;
 use crate::ids::{CallId, CheckId, ConnectionId, FaultId, HostId, Side};
 use crate::pair::RaceRun;
 use crate::protocol::Flow;
@@ -46,8 +47,23 @@ pub(crate) struct Mode {
     pub(crate) is_quick: bool,
     /// Whether breakpoints in the programs stop at the user's terminal.
     pub(crate) debugs: bool,
+    pub(crate) focus: Focus,
     pub(crate) experiment: Experiment,
 }
+
+/// The part of a run in which the user can stop it.
+#[derive(Clone, Copy, Default)]
+pub(crate) enum Focus {
+    #[default]
+    Nothing,
+    /// Everything from the start of the clients.
+    Run,
+    /// The race trial with this number.
+    Trial(u64),
+}
+
+/// Is called between the events in the focus, with the position of its first log entry.
+type Watcher<'a> = &'a dyn Fn(&mut World<'_>, usize) -> Result<(), Halt>;
 
 /// A run that only answers a question about one client, and has no checks.
 #[derive(Clone, Copy, Default)]
@@ -77,6 +93,10 @@ pub(super) struct Run<'a> {
     pub(super) checks: Checks<'a>,
     pub(super) holds: Holds,
     pub(super) webhooks: Webhooks<'a>,
+    /// The number of race trials that have started, and the first log entry of the current one.
+    pub(super) trials: u64,
+    pub(super) trial_start: Option<usize>,
+    pub(super) watcher: Option<Watcher<'a>>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -100,7 +120,13 @@ impl<'a> Run<'a> {
         let routes = system.checks.iter().filter_map(|it| it.observes.as_ref());
         // The extra requests of race trials must not count as operations.
         let routes = routes.filter(|_| !recipe.races.has_trials()).collect();
-        let settings = Settings { installed, is_real, seed, behavior, patterns, routes };
+        let finds_lines = recipe.observers.source && !system.source.is_disabled;
+        let hooks = match environment.mode.debugs {
+            _ if is_real => None,
+            true => Some(Purpose::Debugging),
+            false => finds_lines.then_some(Purpose::SourceLines),
+        };
+        let settings = Settings { hooks, installed, is_real, seed, behavior, patterns, routes };
         let (mut clients, mut pacer) =
             (Clients::new(system, recipe), Pacer::new(recipe.never_suspends));
         match environment.mode.experiment {
@@ -122,6 +148,9 @@ impl<'a> Run<'a> {
             checks: Checks::new(system, recipe),
             holds: Holds::new(recipe.races == RaceRun::TakesTurns),
             webhooks: Webhooks::new(recipe),
+            trials: 0,
+            trial_start: None,
+            watcher: None,
         }
     }
 
@@ -133,6 +162,7 @@ impl<'a> Run<'a> {
     ) -> Result<bool, Halt> {
         let deadline = self.world.after(timeout);
         loop {
+            self.follow_focus()?;
             self.world.take_halt()?;
             // A held client cancels the ordinary phases, and the experiment takes over.
             if (self.environment.is_cancelled)() || self.pacer.take_new_hold() {
@@ -203,6 +233,16 @@ impl<'a> Run<'a> {
             _ => {}
         }
         false
+    }
+
+    fn follow_focus(&mut self) -> Result<(), Halt> {
+        let first = match self.environment.mode.focus {
+            Focus::Nothing => return Ok(()),
+            Focus::Run => self.world.record.has_begun.then_some(0),
+            Focus::Trial(number) => self.trial_start.filter(|_| self.trials == number),
+        };
+        self.world.allow_breakpoints(first.is_some());
+        self.watcher.zip(first).map_or(Ok(()), |(watch, first)| watch(&mut self.world, first))
     }
 
     fn step(&mut self, deadline: u64) {

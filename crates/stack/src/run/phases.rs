@@ -4,6 +4,7 @@ mod client_trials;
 mod episodes;
 mod final_checks;
 pub(super) mod interactive;
+pub(super) mod pause;
 mod probe;
 mod races;
 mod recovery;
@@ -32,10 +33,7 @@ pub(crate) fn run(
     backend: &mut dyn Backend,
     recipe: &Recipe,
 ) -> Result<RunResult, Halt> {
-    let mut run = Run::new(environment, recipe, recipe.behavior(), backend);
-    if recipe.observers.rows {
-        run.world.observe_commits();
-    }
+    let mut run = new_run(environment, backend, recipe);
     let (mut snapshots, mut trials) = (Vec::new(), Trials::default());
     let outcome = if recipe.races.has_trials() {
         races::run_trials(&mut run).map(|it| trials = it)
@@ -53,9 +51,10 @@ pub(crate) fn run(
     run.checks.failures.iter_mut().for_each(|it| run.failovers.explain(&run.world, it));
     run.world.attach_row_changes();
     let mut failures = run.checks.failures.into_iter();
-    let World { system, hosts, mut record, mut warnings, .. } = run.world;
+    let World { system, hosts, origins, mut record, mut warnings, .. } = run.world;
     let has_exited = |host| !system.program(host).repeats && hosts[host].exit.is_some();
     record.seal(system);
+    origins.correct_parents(&mut record);
     record.secrets.extend(&system.secrets);
     warnings.values_mut().for_each(|text| record.secrets.hide(text));
     let schedule = run.faults.schedule();
@@ -76,6 +75,18 @@ pub(crate) fn run(
         clients_exited: system.hosts_in(Role::Client).all(has_exited),
         warnings,
     })
+}
+
+fn new_run<'a>(
+    environment: Environment<'a>,
+    backend: &'a mut dyn Backend,
+    recipe: &'a Recipe,
+) -> Run<'a> {
+    let mut run = Run::new(environment, recipe, recipe.behavior(), backend);
+    if recipe.observers.rows {
+        run.world.observe_commits();
+    }
+    run
 }
 
 fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Halt> {

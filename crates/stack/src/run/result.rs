@@ -88,6 +88,10 @@ impl Halt {
     pub(crate) const fn error(message: String) -> Self {
         Self::Error(message, LogFiles::new())
     }
+
+    pub(crate) fn because(error: impl std::fmt::Display) -> Self {
+        Self::error(format!("{error:#}"))
+    }
 }
 
 impl From<Failure> for Halt {

@@ -1,11 +1,13 @@
 //! The programs of a system, the network between them, and the record of what they do.
 
 mod calls;
+mod commands;
 mod commits;
 mod hosts;
 mod launch;
 mod network;
 mod observed;
+mod origins;
 mod output;
 mod printing;
 mod processes;
@@ -17,12 +19,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use calls::CallTracker;
+pub(crate) use commands::CommandEvent;
 use commits::CallsByTime;
 pub(super) use hosts::{Exit, key};
 use hosts::{Host, Hosts};
 use network::Network;
 pub(super) use network::{Endpoint, Impairment, TICK};
 use observed::ObservedOperations;
+use origins::Origins;
 use output::{Output, Stream};
 use processes::ProcessTimer;
 use requests::OwnRequests;
@@ -34,6 +38,7 @@ use super::result::{Halt, Warning};
 use crate::backend::{Backend, Event, RawRequest};
 use crate::behavior::Behavior;
 use crate::config::{Installed, Role, System};
+use crate::hooks::Purpose;
 use crate::http::Route;
 use crate::ids::{HostId, ProgramId};
 use crate::patterns::Patterns;
@@ -50,6 +55,7 @@ pub(super) struct World<'a> {
     pub(super) network: Network,
     pub(super) calls: CallTracker<'a>,
     pub(super) observed: ObservedOperations<'a>,
+    pub(super) origins: Origins<'a>,
     pub(super) requests: OwnRequests,
     /// While this is set, it collects the data on the clients' connections.
     pub(super) transcript: Option<Vec<(Endpoint, Vec<u8>)>>,
@@ -70,6 +76,7 @@ pub(super) struct Settings<'a> {
     pub(super) installed: &'a Installed,
     pub(super) is_real: bool,
     pub(super) seed: u64,
+    pub(super) hooks: Option<Purpose>,
     pub(super) behavior: Behavior,
     pub(super) patterns: &'a Patterns,
     /// The client requests to record as operations, each with the field that holds its ID.
@@ -122,6 +129,7 @@ impl<'a> World<'a> {
             network,
             calls: CallTracker::new(system, settings.patterns, settings.behavior),
             observed: ObservedOperations::new(settings.routes.clone()),
+            origins: Origins::new(system),
             requests: OwnRequests::default(),
             transcript: None,
             output: system.hosts.iter().map(|_| Output::default()).collect(),
@@ -168,6 +176,11 @@ impl<'a> World<'a> {
         self.warnings.entry(warning).or_insert(message);
     }
 
+    /// Until this is switched on, programs continue at their breakpoints.
+    pub(super) fn allow_breakpoints(&mut self, is_allowed: bool) {
+        self.backend.allow_breakpoints(is_allowed);
+    }
+
     /// Asks the event loop to stop. Only the first reason is kept.
     pub(super) fn halt(&mut self, why: impl Into<Halt>) {
         self.halt.get_or_insert(why.into());
@@ -186,7 +199,7 @@ impl<'a> World<'a> {
         let event = loop {
             // These must not add steps to the event loop, because that could change a saved run.
             match self.backend.wait(arrival.map_or(deadline, |it| it.0)) {
-                Some(event @ Event::Thread(..)) => _ = self.handle(event),
+                Some(event @ (Event::Thread(..) | Event::Hook(_))) => _ = self.handle(event),
                 Some(Event::TimeSlice(slice)) => self.on_time_slice(&slice),
                 event => break event,
             }
@@ -218,6 +231,7 @@ impl<'a> World<'a> {
                 self.calls.on_thread((connection, side), thread);
             }
             Event::TimeSlice(slice) => self.on_time_slice(&slice),
+            Event::Hook(event) => self.origins.on_event(&mut self.record, &self.calls, event),
             Event::Expected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Success),
             Event::Rejected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Rejected),
             Event::Unexpected { host, message, may_be_fault } => {

@@ -19,6 +19,8 @@ pub(crate) struct Thread {
     pub(crate) state: State,
     pub(crate) progress: Progress,
     pub(crate) vdso: Option<VdsoClock>,
+    pub(crate) hook: Hook,
+    pub(crate) freeze: Option<Freeze>,
     /// Whether it has just seen a timestamp that may be ahead of its vDSO clock.
     pub(crate) has_seen_time: bool,
     /// How long to stall it at its next call.
@@ -68,6 +70,24 @@ pub(crate) enum JobChange {
     Continued,
 }
 
+/// The hook in a thread's process.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Hook {
+    #[default]
+    None,
+    /// It reports stacks without being asked.
+    Reporting,
+    Python {
+        has_tasks: bool,
+    },
+}
+
+/// The start of a section in which a thread's calls take no time.
+pub(crate) struct Freeze {
+    pub(crate) since: u64,
+    pub(crate) vdso_time: Option<u64>,
+}
+
 /// What a blocked call remembers between attempts.
 #[derive(Default)]
 pub(crate) struct Progress {
@@ -114,6 +134,13 @@ impl Thread {
     /// The number of the last intercepted call.
     pub(crate) fn syscall_number(&self) -> Option<u64> {
         self.registers.as_ref().map(Registers::syscall_number)
+    }
+
+    /// The descriptor that it is waiting to read from, if any.
+    pub(crate) fn blocked_read(&self) -> Option<i32> {
+        let registers = self.registers.as_ref().filter(|_| self.state == State::Blocked)?;
+        let call = Sysno::new(size(registers.syscall_number()))?;
+        matches!(call, Sysno::read | Sysno::readv).then(|| int(registers.args()[0]))
     }
 
     /// The call to handle, if any. If it blocks, the caller must put its progress back.

@@ -129,7 +129,7 @@ impl<'a> Failovers<'a> {
             }
             Some(Step::Promote) => {
                 self.is_promoting = true;
-                let operator = world.system.operator.expect("a file that was read has an operator");
+                let operator = world.operator();
                 world.boot(operator, Some(&new.promotion(world.system, fault.old_primary)));
             }
             None => {

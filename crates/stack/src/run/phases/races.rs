@@ -25,7 +25,7 @@ use crate::config::Role;
 use crate::ids::CallId;
 use crate::pair::{Pair, PairKind, RaceRun, Start, Suspect};
 use crate::races::facts::FactKind;
-use crate::races::trial::{A, Trials};
+use crate::races::trial::{A, B, Trials};
 use crate::races::{explain, plan};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -53,10 +53,8 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
 
 /// Tries every schedule of one pair, and keeps only the failing trial in the log.
 fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt> {
-    let Suspect { pair, requests, schedule, .. } = suspect;
-    if pair.steps.iter().any(|it| *it >= driver.steps.len()) || driver.names(pair) != *requests {
-        return Ok(());
-    }
+    let Suspect { requests, schedule, .. } = suspect;
+    let Some(pair) = &locate(driver, suspect) else { return Ok(()) };
     let Some(mut test) = PairTest::new(driver, pair)? else { return Ok(()) };
     driver.totals.pairs += 1;
     driver.totals.serial = test.serial_symptoms(driver)?;
@@ -64,6 +62,7 @@ fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt>
     let Some((Found { trial, difference, .. }, check)) = test.run_with_checks(driver)? else {
         return Ok(());
     };
+    driver.totals.reported = Some(trial.number);
     let is_extra = |table: &str| difference.surplus.contains(&(FactKind::Inserted, table.into()));
     driver.totals.serial.retain(|it, _| it.strip_prefix(ROWS_IN).is_none_or(is_extra));
     let is_affected = |table: &str| difference.subjects.iter().any(|it| it.1 == table);
@@ -86,6 +85,23 @@ fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt>
     record.operations.clear();
     driver.run.checks.failures.push(failure);
     Ok(())
+}
+
+/// The suspect's pair, which moves whenever an earlier request is added to a client or removed.
+fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> Option<Pair> {
+    let find = |side: usize| {
+        let named = (0..driver.steps.len()).filter(|it| driver.steps[*it].name == requests[side]);
+        match Vec::from_iter(named)[..] {
+            [only] => Some(only),
+            ref all => all.contains(&pair.steps[side]).then_some(pair.steps[side]),
+        }
+    };
+    let steps = [find(A)?, find(B)?];
+    let is_possible = steps == pair.steps
+        || steps[A].cmp(&steps[B]) == pair.steps[A].cmp(&pair.steps[B])
+            && (pair.kind.has_two_users()
+                || driver.steps[steps[A]].client == driver.steps[steps[B]].client);
+    is_possible.then(|| Pair { steps, ..pair.clone() })
 }
 
 #[derive(Default)]

@@ -27,6 +27,8 @@ pub(crate) struct Output {
     in_timeline: usize,
     /// The whole stdout of a check.
     pub(crate) stdout: Vec<u8>,
+    /// If this is set, it gets all output, and none is logged.
+    pub(super) captured: Option<VecDeque<(Stream, Vec<u8>)>>,
 }
 
 impl Output {

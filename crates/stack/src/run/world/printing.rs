@@ -26,6 +26,9 @@ impl World<'_> {
     }
 
     pub(super) fn on_output(&mut self, host: HostId, stream: Stream, bytes: &[u8]) {
+        if let Some(captured) = &mut self.output[host].captured {
+            return captured.push_back((stream, bytes.into()));
+        }
         let role = self.system.role(host);
         if (role, stream) == (Role::Check, Stream::Stdout) {
             self.output[host].stdout.extend_from_slice(bytes);

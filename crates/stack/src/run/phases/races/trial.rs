@@ -92,12 +92,16 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         self.before = self.driver.database.snapshot(self.driver.run, false)?;
         let record = &self.driver.run.world.record;
         (self.first_call, self.trial.entries.start) = (record.calls.len(), record.entries.len());
+        self.driver.run.trials += 1;
+        self.driver.run.trial_start = Some(self.trial.entries.start);
+        self.trial.number = self.driver.run.trials;
         self.follow(schedule)?;
         self.release();
         self.driver.settle(&self.pair.steps)?;
         self.attribute_calls();
         self.trial.facts.extend(self.driver.facts(&self.before, self.first_call, false)?);
         self.read()?;
+        self.driver.run.trial_start = None;
         self.trial.entries.end = self.driver.run.world.record.entries.len();
         Ok(self)
     }

@@ -1,0 +1,64 @@
+//! Runs the user's shell commands on the operator's host.
+//!
+//! Nothing here lets time pass, so the caller decides what the other hosts do in the meantime.
+
+use nix::sys::signal::Signal;
+use splitbrain_core::DiskLoss;
+
+use super::World;
+use super::output::Stream;
+use crate::config::shell_command;
+use crate::ids::HostId;
+
+pub(crate) enum CommandEvent {
+    Output {
+        bytes: Vec<u8>,
+        is_error: bool,
+    },
+    /// It is blocked until [`World::send_input`] is called.
+    AwaitsInput,
+    Exited(u8),
+}
+
+impl World<'_> {
+    pub(crate) fn operator(&self) -> HostId {
+        self.system.operator.expect("a file that was read has an operator")
+    }
+
+    /// Replaces whatever the operator is running. `is_for_terminal` selects readable output.
+    pub(crate) fn start_command(&mut self, line: &str, is_for_terminal: bool) {
+        let host = self.operator();
+        if self.hosts[host].is_running {
+            self.kill(host, DiskLoss::KeepAll);
+        }
+        self.hosts[host].is_interactive = true;
+        self.boot(host, Some(&shell_command(self.system, line, is_for_terminal)));
+        self.output[host].captured = Some([].into());
+    }
+
+    /// Returns `None` if the command needs more time.
+    pub(crate) fn poll_command(&mut self) -> Option<CommandEvent> {
+        let host = self.operator();
+        if let Some((stream, bytes)) = self.output[host].captured.as_mut()?.pop_front() {
+            return Some(CommandEvent::Output { bytes, is_error: stream == Stream::Stderr });
+        }
+        match &self.hosts[host].exit {
+            Some(exit) => Some(CommandEvent::Exited(exit_code(&exit.status))),
+            None => self.backend.awaits_input(host).then_some(CommandEvent::AwaitsInput),
+        }
+    }
+
+    /// `None` ends the command's input.
+    pub(crate) fn send_input(&mut self, input: Option<Vec<u8>>) {
+        match input {
+            Some(bytes) => self.backend.write_stdin(self.operator(), bytes),
+            None => self.backend.close_stdin(self.operator()),
+        }
+    }
+}
+
+/// What a shell would report for `status 3` or `the signal SIGKILL`.
+fn exit_code(status: &str) -> u8 {
+    let word = status.rsplit(' ').next().unwrap_or("");
+    word.parse().or_else(|_| word.parse::<Signal>().map(|it| 128 + it as u8)).unwrap_or(1)
+}
