@@ -33,8 +33,8 @@ const SHOP: &str = "test(/^track::/)";
 const SHOP_EXERCISE: &str = "test(/^track::(skeletons_fail|wrong_|incidents_accept|the_failure)/)";
 const ANALYSIS: &str = "test(/^analysis::/)";
 const HTTP_PROXY: &str = "test(/^lab_proxy::/)";
-const RUNTIMES: &str =
-    "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|^deploy::a_rename/)";
+const RUNTIMES: &str = "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|\
+                        ^deploy::a_rename|^node_lines::drivers/)";
 const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check|\
                      ^failover::the_demo|^campaign::two_workers|^deploy::a_migration_behind|\
                      ^replay::a_race|\

@@ -1,0 +1,54 @@
+// The descriptor that leads to splitbrain. Using it takes no simulated time.
+
+"use strict";
+
+const { readSync, writeSync } = require("node:fs");
+
+const DESCRIPTOR = 1999999;
+const LINE_BYTES_MAX = 1 << 16;
+
+let isFrozen = false;
+
+/** @param {{ type: string, [field: string]: unknown }} message */
+function send(message) {
+  writeSync(DESCRIPTOR, `${JSON.stringify(message)}\n`);
+}
+
+/**
+ * Runs `work` while the simulated clock stands still.
+ * @template T
+ * @param {() => T} work
+ */
+function frozen(work) {
+  if (isFrozen) return work();
+  send({ type: "freeze" });
+  isFrozen = true;
+  try {
+    return work();
+  } finally {
+    isFrozen = false;
+    send({ type: "thaw" });
+  }
+}
+
+/** The next line that the user types, or nothing at the end of the input. */
+function readLine() {
+  const buffer = Buffer.alloc(LINE_BYTES_MAX);
+  const length = readSync(DESCRIPTOR, buffer);
+  return length ? buffer.toString("utf8", 0, length).trim() : undefined;
+}
+
+/**
+ * Ignores errors, because an observer must never make the program fail.
+ * @template T
+ * @param {() => T} work
+ */
+function attempt(work) {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}
+
+module.exports = { attempt, frozen, readLine, send };

@@ -1,0 +1,127 @@
+// Translates positions in running code to lines in source files.
+
+"use strict";
+
+const { readFileSync } = require("node:fs");
+const { SourceMap, findSourceMap } = require("node:module");
+const { dirname, resolve } = require("node:path");
+const { fileURLToPath } = require("node:url");
+const { attempt } = require("./channel.cjs");
+const { codeOf } = require("./inspector.cjs");
+const { NODE, PROJECT, UNKNOWN, ownerOf } = require("./packages.cjs");
+
+/** @typedef {{ owner: string, file: string, line: number }} Place */
+/** @typedef {(line: number, column: number) => Place} Locator Both count from 1. */
+
+const NOWHERE = { owner: UNKNOWN, file: "", line: 0 };
+const BUNDLE_MARK = /^[ \t]*\/\/(#region)? \S*node_modules\/\S*$|__webpack_require__/m;
+const MINIFIED_LINE_LENGTH = 2000;
+
+/** @type {Map<string, Locator>} */
+const locators = new Map();
+/** @type {Map<string, string[]>} */
+const files = new Map();
+
+/**
+ * @param {string} script Its path or URL.
+ * @param {() => string} hash Returns the SHA-256 of its code.
+ */
+function locatorOf(script, hash) {
+  const locator = locators.get(script) ?? attempt(() => load(script, hash)) ?? (() => NOWHERE);
+  locators.set(script, locator);
+  return locator;
+}
+
+/**
+ * Empty if the file cannot be read.
+ * @param {string} file
+ */
+function linesOf(file) {
+  const lines = files.get(file) ?? attempt(() => split(readFileSync(file, "utf8"))) ?? [];
+  files.set(file, lines);
+  return lines;
+}
+
+/**
+ * @param {string} script
+ * @param {() => string} hash
+ * @returns {Locator | undefined}
+ */
+function load(script, hash) {
+  if (/^(node:|wasm:|$)/.test(script)) return (line) => ({ owner: NODE, file: script, line });
+  const file = pathOf(script, "/");
+  const owner = ownerOf(file);
+  /** @type {Locator} */
+  const unmapped = (line) => ({ owner, file, line });
+  if (owner !== PROJECT) return unmapped;
+  // Node.js only has the map if the program enabled source maps. Enabling them here would change
+  // the program's own stack traces.
+  const known = findSourceMap(script);
+  if (known) return mapped(known, dirname(file));
+  // A loader such as ts-node compiles in memory.
+  const text = readFileSync(file, "utf8");
+  const isUnchanged =
+    require("node:crypto").createHash("sha256").update(text).digest("hex") === hash();
+  const code = isUnchanged ? text : codeOf(hash());
+  const url = [...code.matchAll(/^\/\/# sourceMappingURL=(.+)/gm)].at(-1)?.[1];
+  if (url) return loadMap(url.trim(), dirname(file));
+  // Without a map, a bundle's libraries cannot be told from the user's code.
+  const lines = split(code);
+  if (BUNDLE_MARK.test(code) || lines.some(isMinified)) return undefined;
+  // Node.js runs TypeScript by replacing the types with spaces.
+  return split(text).every((it, at) => it.length === lines[at]?.length) ? unmapped : undefined;
+}
+
+/** @param {string} line */
+function isMinified(line) {
+  return line.length > MINIFIED_LINE_LENGTH && /[;{}]return\b/.test(line);
+}
+
+/**
+ * @param {string} url
+ * @param {string} directory
+ */
+function loadMap(url, directory) {
+  const file = url.startsWith("data:") ? undefined : pathOf(decodeURI(url), directory);
+  const bytes = file ? readFileSync(file) : Buffer.from(url.slice(url.indexOf(",") + 1), "base64");
+  const payload = JSON.parse(bytes.toString());
+  const base = pathOf(payload.sourceRoot ?? "", file ? dirname(file) : directory);
+  return mapped(new SourceMap(payload), base);
+}
+
+/**
+ * @param {SourceMap} map
+ * @param {string} directory
+ * @returns {Locator}
+ */
+function mapped(map, directory) {
+  const { sources, sourcesContent } = map.payload;
+  return (line, column) => {
+    const entry = map.findEntry(line - 1, column - 1);
+    // The helpers that a compiler adds have no entries of their own.
+    if (!("generatedLine" in entry) || entry.generatedLine !== line - 1) return NOWHERE;
+    if (!entry.originalSource) return NOWHERE;
+    const file = pathOf(entry.originalSource, directory);
+    const place = { owner: ownerOf(file), file, line: entry.originalLine + 1 };
+    if (place.owner !== PROJECT) return place;
+    const current = linesOf(file)[entry.originalLine];
+    const compiled = sourcesContent?.[sources.indexOf(entry.originalSource)];
+    const isStale = compiled && split(compiled)[entry.originalLine] !== current;
+    return current === undefined || isStale ? NOWHERE : place;
+  };
+}
+
+/**
+ * @param {string} name
+ * @param {string} directory
+ */
+function pathOf(name, directory) {
+  return name.startsWith("file:") ? fileURLToPath(name) : resolve(directory, name);
+}
+
+/** @param {string} text */
+function split(text) {
+  return text.replace(/^\ufeff/, "").split(/\r?\n/);
+}
+
+module.exports = { linesOf, locatorOf };
