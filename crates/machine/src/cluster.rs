@@ -205,7 +205,10 @@ impl<W: Workload> Machines<W> {
                  Write to $SPLITBRAIN_DISK instead",
                 shown(path.as_os_str().as_encoded_bytes())
             )),
-            Effect::TimeSlice { .. } | Effect::Listens(_) | Effect::ThreadIo { .. } => {}
+            Effect::TimeSlice { .. }
+            | Effect::Listens(_)
+            | Effect::ThreadIo { .. }
+            | Effect::Observed(_) => {}
         }
         Ok(())
     }

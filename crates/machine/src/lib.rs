@@ -21,6 +21,7 @@
 mod behavior;
 mod cluster;
 pub mod folders;
+pub mod hooks;
 pub mod inputs;
 mod machine;
 mod preflight;

@@ -70,6 +70,10 @@ pub(crate) struct ConnectionDecoder {
     buffers: [Vec<u8>; 2],
     /// The number of requests without a response.
     pending: usize,
+    /// The number of bytes from each side.
+    totals: [u64; 2],
+    /// For each event of the last `feed`, the offset of the byte that completed it.
+    pub(crate) last_bytes: Vec<u64>,
 }
 
 impl ConnectionDecoder {
@@ -90,6 +94,9 @@ impl ConnectionDecoder {
             self.select(from, bytes);
         }
         let mut events = Vec::new();
+        let first_byte = self.totals[from];
+        self.totals[from] += bytes.len() as u64;
+        self.last_bytes.clear();
         let decoded = self.decode(from, bytes, &mut events);
         for event in &events {
             match event {
@@ -102,8 +109,17 @@ impl ConnectionDecoder {
         }
         if decoded.is_err() {
             let is_upgraded = self.decoder.as_ref().map_or(self.is_upgraded, |it| it.is_upgraded());
-            *self = Self { is_opaque: true, is_upgraded, pending: self.pending, ..Self::default() };
+            let Self { pending, totals, last_bytes, .. } = std::mem::take(self);
+            *self = Self {
+                is_opaque: true,
+                is_upgraded,
+                pending,
+                totals,
+                last_bytes,
+                ..Self::default()
+            };
             events.extend(self.opaque(from, bytes.len()));
+            self.last_bytes.resize(events.len(), first_byte);
         }
         events
     }
@@ -139,6 +155,8 @@ impl ConnectionDecoder {
                 Side::Caller => decoder.request(&buffer[offset..], events)?,
                 Side::Callee => decoder.response(&buffer[offset..], events)?,
             };
+            let rest = buffer.len().saturating_sub(offset + consumed.max(1));
+            self.last_bytes.resize(events.len(), self.totals[from] - rest as u64 - 1);
             if consumed == 0 {
                 break;
             }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-pub(crate) use details::{ChangeKind, ColumnChange, Frame, RowChange, Waiter};
+pub(crate) use details::{ChangeKind, ColumnChange, Frame, RowChange, Waiter, hide_column};
 pub(crate) use entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
     TrialEvent,
@@ -53,6 +53,8 @@ pub(crate) struct Record {
     pub(crate) deploy: Vec<StepReport>,
     /// Where the programs were waiting when a hang was detected.
     pub(crate) waiting: Vec<Waiter>,
+    /// How often a debugger has prompted the user.
+    pub(crate) breakpoints: u64,
     /// Whether its steps have no numbers, because `replay --at` would stop in a different run.
     pub(crate) hides_steps: bool,
     /// Runs that are identical up to their checks have the same digest.

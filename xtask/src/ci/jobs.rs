@@ -35,7 +35,7 @@ const CORE: [(&str, Steps); 8] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 25] = [
+const QUEUED: [(&str, Steps, &str); 27] = [
     ("stack", steps::stack, "crates/machine/ crates/stack/ crates/cli/tests/machines"),
     ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
     (
@@ -93,6 +93,13 @@ const QUEUED: [(&str, Steps, &str); 25] = [
     ("dist", steps::dist, "action.yml tools/action/ crates/viewer/src/prebuilt xtask/src/dist"),
     ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
     ("semver", steps::semver, "crates/ xtask/src/semver"),
+    (
+        "python-lines",
+        steps::python_lines,
+        "crates/machine/src/supervisor/channel crates/stack/src/hooks \
+         crates/cli/tests/machines/python_lines",
+    ),
+    ("rust-lines", steps::rust_lines, "crates/machine/src/supervisor/tracee/native"),
     ("suggestions", steps::suggestions, "demos/shop/express/ crates/stack/src/suggest"),
     ("timelines", steps::timelines, "crates/lab/ tools/trials/"),
     ("openraft", steps::openraft, "libraries/ xtask/src/libraries"),

@@ -42,6 +42,7 @@ const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";
+const PYTHON_LINES: &str = "test(/^python_lines::(frameworks|a_hang|a_library|the_hook)/)";
 const RUST_LINES: &str = "test(calls_through_rust_drivers_have_lines)";
 const SUGGESTIONS: &str = "test(the_shop_gets_suggestions)";
 /// Leaves out the tests that the core runs for the whole course.
@@ -91,8 +92,18 @@ pub(super) fn levels<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 }
 
 pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    let others =
-        [SHOP, ANALYSIS, RUNTIMES, STACK, DEMO_TYPES, EXPRESS, AXUM, RUST_LINES, SUGGESTIONS];
+    let others = [
+        SHOP,
+        ANALYSIS,
+        RUNTIMES,
+        STACK,
+        DEMO_TYPES,
+        EXPRESS,
+        AXUM,
+        PYTHON_LINES,
+        RUST_LINES,
+        SUGGESTIONS,
+    ];
     tests(tree, "machines", &format!("not ({})", others.join(" or ")), &[])
 }
 
@@ -264,6 +275,10 @@ pub(super) fn semver<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 pub(super) fn aarch64<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
     let remedy = "The virtual machine's logs are in target/aarch64.";
     vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh", test]), remedy)]
+}
+
+pub(super) fn python_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", PYTHON_LINES, &[])
 }
 
 pub(super) fn rust_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

@@ -11,6 +11,7 @@ use anyhow::Result;
 use splitbrain_core::Rng;
 
 use super::abi::size;
+use super::channel::Channel;
 use super::clock::{MICROSECOND, MILLISECOND};
 use super::kernel::Kernel;
 use super::syscall::{self, Log, Outcome, Syscall};
@@ -29,11 +30,12 @@ pub(super) struct Scheduler {
     rng: Rng,
     injects_stalls: bool,
     log: Option<Log>,
+    pub(super) channel: Option<Channel>,
 }
 
 impl Scheduler {
-    pub(super) fn new(injects_stalls: bool, log: Option<Log>) -> Self {
-        Self { rng: Rng::new(0), injects_stalls, log }
+    pub(super) fn new(injects_stalls: bool, log: Option<Log>, channel: Option<Channel>) -> Self {
+        Self { rng: Rng::new(0), injects_stalls, log, channel }
     }
 
     pub(super) fn boot(&mut self, seed: u64, now: u64) {
@@ -103,6 +105,9 @@ impl Scheduler {
             return Ok(thread.state == State::Ready);
         };
         self.log(kernel.clock.now, |log| log.intercepted(&call));
+        if let Some(channel) = &mut self.channel {
+            channel.before_call(kernel, &call)?;
+        }
         let outcome = syscall::dispatch(kernel, &mut call)?;
         let now = kernel.clock.now;
         let thread = kernel.threads.all.get_mut(&tid);
@@ -142,8 +147,7 @@ impl Scheduler {
             }
         }
         let slice = TimeSlice::begin(kernel, tid)?;
-        let observer = self.log.as_mut().map(|log| log.at(now));
-        let stop = kernel.threads.resume(tid, now, &mut kernel.entropy, observer)?;
+        let stop = self.resume(kernel, tid)?;
         slice.map(|it| it.end(kernel)).transpose()?;
         if matches!(stop, Stop::Signal(_)) && kernel.behavior.has_job_control {
             kernel.threads.apply_terminal_stop(tid)?;
@@ -166,6 +170,22 @@ impl Scheduler {
             Stop::Syscall | Stop::Other => {}
         }
         Ok(matches!(thread.state, State::Ready | State::AtSyscall) && !thread.is_stopped)
+    }
+
+    /// Runs a thread through the free calls of its hook, to the next stop that counts.
+    fn resume(&mut self, kernel: &mut Kernel, tid: Tid) -> Result<Stop> {
+        loop {
+            let now = kernel.clock.now;
+            let observer = self.log.as_mut().map(|log| log.at(now));
+            let stop = kernel.threads.resume(tid, now, &mut kernel.entropy, observer)?;
+            let (Stop::Syscall, Some(channel)) = (stop, &mut self.channel) else { return Ok(stop) };
+            if !channel.intercept(kernel, tid)? {
+                return Ok(stop);
+            }
+            if !self.make_ready(kernel, tid)? {
+                return Ok(Stop::Other);
+            }
+        }
     }
 
     fn should_stall(&mut self, thread: &Thread) -> bool {

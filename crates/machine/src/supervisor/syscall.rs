@@ -41,6 +41,7 @@ use handler::Error;
 pub(super) use handler::Outcome;
 pub(super) use log::Log;
 pub(super) use table::lookup;
+pub(super) use write::{bytes_to_write, tcp_write};
 
 /// Makes one attempt at an intercepted call.
 pub(super) fn dispatch(kernel: &mut Kernel, call: &mut Call) -> anyhow::Result<Outcome> {

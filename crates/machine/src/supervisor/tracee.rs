@@ -5,6 +5,7 @@
 mod error;
 mod file_watcher;
 mod memory;
+mod native;
 pub(super) mod procfs;
 pub(super) mod ptrace;
 mod thread;
@@ -15,7 +16,8 @@ mod watchdog;
 pub(super) use error::{Error, IfMapped};
 pub(super) use file_watcher::FileWatcher;
 pub(super) use memory::Memory;
-pub(super) use thread::{Call, JobChange, State, Thread};
+pub(super) use native::Native;
+pub(super) use thread::{Call, Freeze, Hook, JobChange, State, Thread};
 pub(super) use threads::{Observer, Stop, Threads};
 
 /// A thread ID in the machine's PID namespace. A process has the ID of its main thread.

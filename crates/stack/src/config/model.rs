@@ -14,6 +14,7 @@ use super::context::Context;
 use super::login::Login;
 use super::presets::Preset;
 use super::races::Races;
+use super::source::Source;
 use super::template::{Field, Own, Placeholder, Template};
 use super::topology::{Regions, Replication};
 use crate::fault::{FaultKind, FindingKind};
@@ -67,6 +68,7 @@ pub(crate) struct System {
     /// The top-level `directory`, `path` and `env-file`, which programs inherit.
     pub(crate) context: Context,
     pub(crate) env: Vec<(String, Template)>,
+    pub(crate) source: Source,
     /// The secrets in the file and its env files.
     pub(crate) secrets: Secrets,
 }

@@ -14,6 +14,7 @@ use super::model::{Command, Program, Role, System};
 use super::presets::{PRESETS, Preset};
 use super::programs::{add, add_command, plain};
 use super::races::Races;
+use super::source::Source;
 use super::template::{OWN, Own, Placeholder};
 use super::{accepted, checks, clients, deploy, operator, regions, replication, secrets, stubs};
 use crate::fault::FaultKind;
@@ -96,7 +97,7 @@ fn system(file: Fields<'_>) -> Parsed<System> {
         "the file",
         &[
             "machines", "env", "stubs", "setup", "clients", "checks", "deploy", "accepted",
-            "regions", "races", "test",
+            "regions", "races", "test", "source",
         ],
     )?;
     let test = file.table("test")?;
@@ -163,6 +164,7 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         revision: splitbrain_machine::wire::REVISION,
         env: file.read("env", Entry::variables)?.unwrap_or_default(),
         context: Context::read(file)?,
+        source: file.read("source", Source::read)?.unwrap_or_default(),
         ..System::default()
     })
 }

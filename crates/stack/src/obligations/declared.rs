@@ -44,6 +44,7 @@ impl Obligations {
             context: _,
             env: _,
             secrets: _,
+            source: _,
         } = system;
         let mut all = Self::default();
         all.require(Subject::Baseline, "the fault-free run did not finish".into());

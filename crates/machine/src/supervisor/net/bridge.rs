@@ -19,11 +19,13 @@ use crate::supervisor::descriptor::readiness;
 pub(super) struct Bridge {
     pub(super) fd: OwnedFd,
     padding: usize,
+    /// How many of the program's bytes have been passed to TCP.
+    transmitted: u64,
 }
 
 impl Bridge {
     pub(super) const fn accepted(fd: OwnedFd) -> Self {
-        Self { fd, padding: 0 }
+        Self { fd, padding: 0, transmitted: 0 }
     }
 
     pub(super) fn connecting(fd: OwnedFd, program_end: &OwnedFd) -> Result<Self> {
@@ -31,7 +33,13 @@ impl Bridge {
         while readiness(program_end, PollFlags::OUT)?.contains(PollFlags::OUT) {
             padding += net::send(program_end, &[0; SEGMENT_MAX], SendFlags::DONTWAIT)?; // rule 1
         }
-        Ok(Self { fd, padding })
+        Ok(Self { fd, padding, transmitted: 0 })
+    }
+
+    /// How many bytes the program has written so far.
+    pub(super) fn written(&self) -> Result<u64> {
+        let queued = rustix::io::ioctl_fionread(&self.fd)?;
+        Ok(self.transmitted + queued.saturating_sub(self.padding as u64))
     }
 
     /// Moves as much data as fits, in both directions.
@@ -58,7 +66,10 @@ impl Bridge {
             match net::recv(&self.fd, &mut buffer[..capacity], RecvFlags::empty()) {
                 Ok((_, 0)) if socket.aborts_on_close() => return Err(Errno::CONNABORTED),
                 Ok((_, 0)) => tcp.shutdown(),
-                Ok(((bytes, _), _)) => tcp.send(bytes),
+                Ok(((bytes, _), _)) => {
+                    self.transmitted += bytes.len() as u64;
+                    tcp.send(bytes);
+                }
                 Err(Errno::AGAIN) => break,
                 Err(error) => return Err(error),
             }

@@ -19,6 +19,7 @@ use super::table::SocketTable;
 use super::tcp::{Connection, Failure, State};
 use super::unix;
 use crate::behavior::Behavior;
+use crate::hooks::ConnectionKey;
 use crate::supervisor::abi::int;
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::{Descriptor, readiness};
@@ -185,6 +186,27 @@ impl Network {
         }
     }
 
+    /// For a connection that was opened to another machine, the offset of the next byte to write.
+    pub(crate) fn write_position(&self, id: SocketId) -> Option<(ConnectionKey, u64)> {
+        let Endpoint { route, bridge, .. } = self.endpoints.get(&id)?;
+        let is_outgoing = route.is_client && route.peer != self.machine;
+        is_outgoing.then_some((self.machine, route.number)).zip(bridge.written().ok())
+    }
+
+    /// The outgoing connection with this local port.
+    pub(crate) fn outgoing_from(&self, port: u16) -> Option<ConnectionKey> {
+        let mut all = self.by_route.iter().filter(|(route, _)| route.is_client);
+        let (route, _) = all.rfind(|(_, id)| self.sockets[**id].local.port() == port)?;
+        Some((self.machine, route.number))
+    }
+
+    pub(crate) fn incoming_from(&self, client: SocketAddr) -> Option<ConnectionKey> {
+        let mut all = self.by_route.iter().filter(|(route, _)| !route.is_client);
+        let (route, _) =
+            all.rfind(|(_, id)| self.sockets[**id].peer.map(SocketAddr::V4) == Some(client))?;
+        Some((route.peer, route.number))
+    }
+
     pub(crate) fn socket(&mut self, id: SocketId) -> &mut Socket {
         &mut self.sockets[id]
     }
@@ -300,7 +322,7 @@ impl Network {
         self.sockets.sweep(open, |id| self.endpoints.contains_key(&id));
     }
 
-    fn drain_outbox(&mut self, effects: &mut Effects) -> Result<()> {
+    pub(crate) fn drain_outbox(&mut self, effects: &mut Effects) -> Result<()> {
         while let Some((to, segment)) = self.outbox.pop_front() {
             if to == self.machine {
                 self.on_segment(to, segment)?;

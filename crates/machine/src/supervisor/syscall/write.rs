@@ -4,6 +4,7 @@ use nix::libc;
 use rustix::event::PollFlags;
 use rustix::io::{Errno, ioctl_fionbio};
 use rustix::net::sockopt::Timeout;
+use syscalls::Sysno;
 
 use super::blocking::{is_interrupted, note_partial_transfer};
 use super::handler::{Error, Outcome, Result, descriptor};
@@ -11,7 +12,7 @@ use super::{files, services, sockets};
 use crate::supervisor::abi::{Iovec, MSG_LEN, Msghdr, int, size};
 use crate::supervisor::descriptor::{Descriptor, readiness};
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::net::Service;
+use crate::supervisor::net::{Service, SocketId};
 use crate::supervisor::tracee::Call;
 
 /// The most bytes that the supervisor copies at once.
@@ -193,6 +194,18 @@ pub(super) fn sendfile(kernel: &mut Kernel, call: &mut Call) -> Result {
     })
 }
 
+/// If the call writes to a TCP socket, returns that socket and the number of bytes.
+pub(crate) fn tcp_write(kernel: &Kernel, call: &Call) -> Option<(SocketId, u64)> {
+    let source = Source::of(call)?;
+    let socket = kernel.network.find(&descriptor(kernel, call, call.args[0]).ok()?)?;
+    Some((socket, total_length(&source.buffers(call).ok()?)))
+}
+
+/// The first bytes that a call is about to write.
+pub(crate) fn bytes_to_write(call: &Call, limit: usize) -> Option<Vec<u8>> {
+    gather(call, &Source::of(call)?.buffers(call).ok()?, limit).ok()
+}
+
 fn is_stream(file: &Descriptor) -> bool {
     file.kind().is_socket() || file.kind().is_fifo()
 }
@@ -251,11 +264,15 @@ fn copy_buffers(call: &mut Call, source: Source, file: &Descriptor) -> Result {
 
 /// Gathers the next bytes that have not been written yet.
 fn next_chunk(call: &Call, buffers: &[Iovec]) -> Result<Vec<u8>> {
+    gather(call, buffers, CHUNK)
+}
+
+fn gather(call: &Call, buffers: &[Iovec], limit: usize) -> Result<Vec<u8>> {
     let (mut to_skip, mut chunk) = (call.progress.transferred, Vec::new());
     for Iovec { iov_base, iov_len } in buffers {
         let (skipped, start) = (to_skip.min(size(*iov_len)), chunk.len());
         to_skip -= skipped;
-        chunk.resize(start + (size(*iov_len) - skipped).min(CHUNK - start), 0);
+        chunk.resize(start + (size(*iov_len) - skipped).min(limit - start), 0);
         call.memory.read(iov_base.wrapping_add(skipped as u64), &mut chunk[start..])?;
     }
     Ok(chunk)
@@ -266,6 +283,15 @@ fn total_length(buffers: &[Iovec]) -> u64 {
 }
 
 impl Source {
+    fn of(call: &Call) -> Option<Self> {
+        Some(match Sysno::new(size(call.number))? {
+            Sysno::write | Sysno::sendto => Self::Buffer,
+            Sysno::writev => Self::Vector,
+            Sysno::sendmsg => Self::Message,
+            _ => return None,
+        })
+    }
+
     fn buffers(self, call: &Call) -> Result<Vec<Iovec>> {
         let [_, address, length, ..] = call.args;
         let (vector, count) = match self {

@@ -4,7 +4,9 @@
 //!             therefore never affects a run.
 
 mod job_control;
+mod signal_handler;
 mod spin_loop;
+mod stepping;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::OwnedFd;
@@ -20,6 +22,7 @@ use syscalls::Sysno;
 use super::error::{IfMapped, Result};
 use super::file_watcher::FileWatcher;
 use super::memory::Memory;
+use super::native::Native;
 use super::ptrace::{self, ALL_PROCESSES, Event, PidFd};
 use super::thread::{Call, State, Thread};
 use super::watchdog::{INTERRUPT, Watchdog};
@@ -28,12 +31,15 @@ use crate::supervisor::abi::register;
 use crate::supervisor::arch::{EXEC_RESETS_COUNTER_TRAP, INSTRUCTION_MAX};
 use crate::wire::Effect;
 use spin_loop::Inspection;
+use stepping::TRAP;
 
 pub(crate) struct Threads {
     pub(crate) all: BTreeMap<Tid, Thread>,
     /// Why the program cannot continue, until that is reported to the simulator.
     pub(crate) termination: Option<Effect>,
     pub(crate) file_watcher: Option<FileWatcher>,
+    /// Only present if source lines are being recorded.
+    pub(crate) native: Option<Native>,
     main_process: Tid,
     processes: BTreeMap<Tid, PidFd>,
     /// New threads whose first stop has arrived, but which are not registered yet.
@@ -62,11 +68,12 @@ pub(crate) trait Observer {
 }
 
 impl Threads {
-    pub(crate) fn new(file_watcher: Option<FileWatcher>) -> Self {
+    pub(crate) fn new(file_watcher: Option<FileWatcher>, native: Option<Native>) -> Self {
         Self {
             all: BTreeMap::new(),
             termination: None,
             file_watcher,
+            native,
             main_process: 0,
             processes: BTreeMap::new(),
             unregistered: BTreeSet::new(),
@@ -157,6 +164,12 @@ impl Threads {
             match (self.wait_for(tid)?, &mut observer) {
                 (Some(Event::Syscall), Some(observer)) => observe(tid, *observer)?,
                 (Some(Event::Seccomp), _) if self.watch_files(tid)? => {}
+                (Some(TRAP), _) if self.rewind_breakpoint(pid, tid)? => {
+                    match self.step_instruction(tid)? {
+                        Some(TRAP) => {}
+                        event => break event,
+                    }
+                }
                 (Some(INTERRUPT), _) => match self.inspect(tid, &mut samples)? {
                     Inspection::Spinning => return Ok(Stop::SpinLoop),
                     Inspection::Working => {}
@@ -347,14 +360,19 @@ impl Threads {
         let thread = self.register(pid, pid)?;
         thread.needs_counter_trap = EXEC_RESETS_COUNTER_TRAP;
         thread.vdso = vdso::install(pid, rng).if_mapped()?.flatten();
-        Ok(())
+        self.native.as_mut().map_or(Ok(()), |it| it.on_exec(pid))
     }
 
     fn on_clone(&mut self, tid: Tid, pid: Tid, is_vfork: bool) -> Result<()> {
         let Some(child) = ptrace::event_message(tid)? else { return Ok(()) };
         while !self.unregistered.remove(&child) && self.wait()?.is_some() {}
         let process = if procfs::is_thread_of(pid, child) { pid } else { child };
-        self.register(child, process)?.vdso = self.all.get(&tid).and_then(|parent| parent.vdso);
+        let inherited = self.all.get(&tid).map(|parent| (parent.vdso, parent.hook));
+        let thread = self.register(child, process)?;
+        (thread.vdso, thread.hook) = inherited.unwrap_or_default();
+        if let Some(native) = self.native.as_mut().filter(|_| process != pid) {
+            native.on_fork(pid, child);
+        }
         if is_vfork {
             self.all.entry(tid).and_modify(|parent| parent.state = State::InVfork(child));
         }
@@ -368,6 +386,7 @@ impl Threads {
             return self.wake_joiners(pid);
         }
         self.processes.remove(&pid);
+        self.native.iter_mut().for_each(|it| it.forget(pid));
         let reason = match status.signal().and_then(|number| Signal::try_from(number).ok()) {
             Some(signal) => format!("the signal {signal}"),
             None => format!("status {}", status.code().unwrap_or(0)),
@@ -396,6 +415,7 @@ impl Threads {
     fn register(&mut self, tid: Tid, pid: Tid) -> Result<&mut Thread> {
         if tid == pid {
             self.processes.insert(pid, PidFd::of_process(pid)?);
+            self.native.iter_mut().for_each(|it| it.forget(pid));
         }
         let thread = self.all.entry(tid).or_default();
         *thread = Thread { tid, pid, may_have_signals: true, ..Thread::default() };

@@ -35,6 +35,15 @@ struct AuxEntry {
 }
 
 impl VdsoClock {
+    /// The monotonic time of the last reading.
+    pub(crate) fn time(self, tid: Tid) -> Result<u64> {
+        Memory(tid).load(self.0[0])
+    }
+
+    pub(crate) fn set_time(self, tid: Tid, time: u64) -> Result<()> {
+        Memory(tid).store(self.0[0], &time)
+    }
+
     pub(crate) fn set(self, tid: Tid, clock: Clock) -> Result<()> {
         // No reading may be later than the result of the next system call.
         let start = (clock.monotonic() / READINGS_PER_SYSCALL - 1) * READINGS_PER_SYSCALL;

@@ -46,6 +46,7 @@ pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>
     if let Some(host) = run.world.unready_machine() {
         let (name, reason) = (system.name(host), run.world.output[host].reason());
         let message = format!("after the faults, {name} {}{reason}", not_ready(&run.world, host));
+        run.world.record_waiting();
         return Err(Failure::new(NO_PROGRESS, message).at(host).into());
     }
     if !run.faults.status().any_fired && run.recipe.control_ms.is_none() {
@@ -65,6 +66,9 @@ pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>
         let assessment = assess(run, scope, ready);
         run.pacer.set_gap_max(if assessment.needs_load { 0 } else { gap });
         should_wait = assessment.should_wait;
+        if assessment.failure.is_some() && (assessment.is_outage || !should_wait) {
+            run.world.record_waiting();
+        }
         match assessment.failure {
             Some(failure) if assessment.is_outage => return Err(failure.into()),
             _ if should_wait => {}

@@ -146,6 +146,17 @@ impl<'a> CallTracker<'a> {
         self.connections[&id].pending.len()
     }
 
+    /// The call that a connection's server has not responded to, if there is exactly one.
+    pub(super) fn only_pending(&self, id: ConnectionId) -> Option<CallId> {
+        let pending = &self.connections.get(&id)?.pending;
+        pending.front().filter(|_| pending.len() == 1).map(|it| it.1)
+    }
+
+    /// For each event that was just decoded, the offset of the byte that completed it.
+    pub(super) fn last_bytes(&self, id: ConnectionId) -> &[u64] {
+        &self.connections[&id].decoder.last_bytes
+    }
+
     /// The request that a host is probably working on.
     pub(super) fn current_request(&self, now: u64, host: HostId) -> Option<CallId> {
         let (request, expiry) = self.hosts[host].current?;

@@ -91,6 +91,7 @@ impl Launcher<'_> {
             stdin: Vec::new(),
             is_interactive: false,
             seed: self.key.at(boot),
+            hooks: None,
         }
     }
 

@@ -10,6 +10,7 @@ use super::launch::{Launcher, learn_secrets};
 use super::output::Output;
 use crate::backend::{Packet, Signal};
 use crate::config::{Command, Role};
+use crate::hooks;
 use crate::ids::{HostId, Side};
 use crate::record::{EntryKind, ExitCause, NO_RESPONSE};
 use crate::run::result::Halt;
@@ -58,6 +59,8 @@ impl World<'_> {
         }
         launch.command.extend(self.hosts[host].extra_args.iter().cloned());
         learn_secrets(&mut self.record.secrets, &launch);
+        launch.hooks =
+            self.settings.hooks.and_then(|it| hooks::install(program, it, &mut launch.variables));
         if was_powered_off {
             self.network.reset_half_open(self.now(), &self.hosts, host);
         }
@@ -75,6 +78,20 @@ impl World<'_> {
         let key = key(self.settings.seed, host);
         let launcher = Launcher { system, installed, backend: self.backend, host, key };
         launcher.launch_version(0, 1).command
+    }
+
+    /// Records where the services are waiting, if they have hooks.
+    pub(crate) fn record_waiting(&mut self) {
+        self.record.waiting.clear();
+        for (id, host) in self.hosts.iter_enumerated().filter(|_| self.settings.hooks.is_some()) {
+            if host.is_running
+                && host.paused_until.is_none()
+                && self.system.program(id).is_service()
+            {
+                let all = self.backend.waiting(id);
+                self.record.waiting.extend(all.iter().filter_map(|it| self.origins.waiter(id, it)));
+            }
+        }
     }
 
     pub(crate) fn terminate(&mut self, host: HostId) {

@@ -68,7 +68,7 @@ impl World<'_> {
     /// Records and sends a packet. Returns the calls whose request or response is now in flight.
     pub(crate) fn transmit(&mut self, outgoing: Outgoing) -> Vec<CallId> {
         let Outgoing { from: (id, side), host, packet, is_client_request, events } = outgoing;
-        let calls = self.record_calls(id, events);
+        let calls = self.record_calls((id, side), events);
         if let (Packet::Data(bytes), Role::Client) = (&packet, self.system.role(host)) {
             self.observed.on_sent(&mut self.record, id, bytes, &calls);
         }
@@ -95,7 +95,7 @@ impl World<'_> {
     /// Sends a response on the server's behalf.
     pub(crate) fn respond(&mut self, id: ConnectionId, bytes: Vec<u8>) {
         let events = self.calls.decode((id, Side::Callee), &bytes);
-        let calls = self.record_calls(id, events);
+        let calls = self.record_calls((id, Side::Callee), events);
         self.send((id, Side::Caller), InFlight { calls, ..Packet::Data(bytes).into() });
     }
 
@@ -145,7 +145,16 @@ impl World<'_> {
         Some(calls)
     }
 
-    fn record_calls(&mut self, id: ConnectionId, events: Vec<ProtocolEvent>) -> Vec<CallId> {
-        events.into_iter().filter_map(|it| self.calls.on_sent(&mut self.record, id, it)).collect()
+    /// The events must be the last ones that were decoded on this connection.
+    fn record_calls(&mut self, (id, side): Endpoint, events: Vec<ProtocolEvent>) -> Vec<CallId> {
+        let calls = events.into_iter().enumerate().filter_map(|(index, event)| {
+            let is_request = side == Side::Caller && matches!(event, ProtocolEvent::Request(_));
+            let call = self.calls.on_sent(&mut self.record, id, event)?;
+            if is_request && let Some(&last_byte) = self.calls.last_bytes(id).get(index) {
+                self.origins.on_call(&mut self.record, call, last_byte);
+            }
+            Some(call)
+        });
+        calls.collect()
     }
 }
