@@ -25,15 +25,14 @@ pub(crate) struct Sources<'a> {
 
 impl<'a> Sources<'a> {
     pub(crate) fn new(system: &'a System, record: &'a Record) -> Self {
-        let mut wrappers = transaction_helpers(record);
-        wrappers.extend(query_helpers(record));
+        let mut wrappers = query_helpers(record);
+        wrappers.extend(transaction_helpers(record, &wrappers));
         Self { system, record, wrappers }
     }
 
     /// The line that made a call, followed by its callers.
     pub(crate) fn stack_of(&self, call: CallId) -> &'a [Frame] {
-        let frames = &self.record.calls[call].frames;
-        &frames[frames.iter().position(|it| !self.wrappers.contains(it)).unwrap_or(0)..]
+        without(&self.wrappers, &self.record.calls[call])
     }
 
     pub(crate) fn frame_of(&self, call: CallId) -> Option<&'a Frame> {
@@ -55,23 +54,37 @@ impl<'a> Sources<'a> {
     }
 }
 
+fn without<'a>(wrappers: &BTreeSet<&Frame>, call: &'a Call) -> &'a [Frame] {
+    &call.frames[call.frames.iter().position(|it| !wrappers.contains(it)).unwrap_or(0)..]
+}
+
 /// The lines that make entirely different calls depending on who calls them.
-fn query_helpers(record: &Record) -> impl Iterator<Item = &Frame> {
+fn query_helpers(record: &Record) -> BTreeSet<&Frame> {
     let mut all = BTreeMap::<&Frame, BTreeMap<&Frame, BTreeSet<&CallKind>>>::new();
     for call in record.calls.iter().filter(|it| !is_control(it)) {
         for (frame, caller) in call.frames.iter().zip(call.frames.iter().skip(1)) {
             all.entry(frame).or_default().entry(caller).or_default().insert(&call.kind);
         }
     }
-    all.retain(|_, kinds| kinds.values().any(|one| kinds.values().any(|it| one.is_disjoint(it))));
-    all.into_keys()
+    let mut helpers = BTreeSet::from_iter(all.keys().copied().filter(|frame| {
+        all[frame].values().any(|one| all[frame].values().any(|it| one.is_disjoint(it)))
+    }));
+    // So does a line that makes all the calls of such a helper.
+    while let Some((frame, _)) = all.iter().find(|(frame, callers)| {
+        let mut known = callers.iter().filter(|it| helpers.contains(it.0));
+        !helpers.contains(*frame)
+            && known.any(|(helper, kinds)| all[helper].values().all(|it| it.is_subset(kinds)))
+    }) {
+        helpers.insert(*frame);
+    }
+    helpers
 }
 
 /// The lines of the functions that only begin and end transactions for their callers.
-fn transaction_helpers(record: &Record) -> BTreeSet<&Frame> {
+fn transaction_helpers<'a>(record: &'a Record, inner: &BTreeSet<&Frame>) -> BTreeSet<&'a Frame> {
     let innermost = |wanted| {
         let calls = record.calls.iter().filter(move |it| is_control(it) == wanted);
-        calls.filter_map(|it| it.frames.first())
+        calls.filter_map(|it| without(inner, it).first())
     };
     let workers = BTreeSet::from_iter(innermost(false).map(|it| (&it.file, &it.function)));
     // A handler may also commit by itself, but then it is not called from where the work is.
@@ -83,8 +96,8 @@ fn transaction_helpers(record: &Record) -> BTreeSet<&Frame> {
                 inner.any(|it| it.file == caller.file)
             })
     };
-    let pairs = record.calls.iter().filter(|it| is_control(it));
-    let pairs = BTreeSet::from_iter(pairs.filter_map(|it| it.frames.first().zip(it.frames.get(1))));
+    let pairs = record.calls.iter().filter(|it| is_control(it)).map(|it| without(inner, it));
+    let pairs = BTreeSet::from_iter(pairs.filter_map(|it| it.first().zip(it.get(1))));
     let helpers = pairs.into_iter().filter(|(helper, caller)| {
         !workers.contains(&(&helper.file, &helper.function)) && is_called_for_work(helper, caller)
     });

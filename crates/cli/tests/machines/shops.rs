@@ -105,7 +105,15 @@ fn the_shop_in_rust() {
     let listings = format!("{ROOT}/guide/listings");
     sh(&shop, &format!("rustfmt --check --edition 2024 {listings}/lib.rs; cp {listings}/*.rs src"));
     sh(&shop, &format!("{cargo} clippy --lib --locked -- -D warnings; rm src/lib.rs"));
-    test_shop(&shop, &format!("{cargo} build --examples --locked"));
+    let build = format!("{cargo} build --examples --locked");
+    if is_selected("correct") {
+        sh(&shop, &build);
+        // Calls are attributed to the code that uses the database wrappers.
+        check(&shop, "sim system.toml --seed 0 --observe", 0, &[]);
+        let calls = check(&shop, "replay", 0, &["stock.rs:", "lock.rs:"]);
+        assert!(!calls.contains("db.rs:") && !calls.contains("redis.rs:"), "{calls}");
+    }
+    test_shop(&shop, &build);
 }
 
 #[test]

@@ -11,9 +11,10 @@ use aarch64 as target;
 use x86_64 as target;
 
 pub(super) use target::{
-    BlockSize, ELF_MACHINE, EXEC_RESETS_COUNTER_TRAP, FSTATAT, INSTRUCTION_MAX, LinkCount, POLL,
-    Registers, SECCOMP_ARCH, SIGNAL_TRAMPOLINE, Snapshot, VDSO_GETTIMEOFDAY, VDSO_NAMES,
-    VectorRegisters, fails_when_stepped, trap_cycle_counter,
+    BREAKPOINT, BlockSize, DWARF_RETURN_ADDRESS, DWARF_STACK_POINTER, ELF_MACHINE,
+    EXEC_RESETS_COUNTER_TRAP, FSTATAT, INSTRUCTION_MAX, LinkCount, POLL, Registers, SECCOMP_ARCH,
+    SIGNAL_TRAMPOLINE, Snapshot, VDSO_GETTIMEOFDAY, VDSO_NAMES, VectorRegisters,
+    fails_when_stepped, trap_cycle_counter,
 };
 
 /// The code of `vdso.s`, with the addresses of its two variables filled in.

@@ -11,7 +11,7 @@ use super::namespaces;
 use super::net::{Network, Pacing, Services};
 use super::stdio::Stdio;
 use super::timers::{TimerId, Timers};
-use super::tracee::{FileWatcher, Threads, procfs};
+use super::tracee::{FileWatcher, Native, Threads, procfs};
 use crate::behavior::Behavior;
 use crate::wire::Setup;
 
@@ -52,7 +52,10 @@ impl Kernel {
             behavior,
             clock: Clock::new(setup.date()),
             reports_time_slices: setup.reports_time_slices,
-            threads: Threads::new(watcher.transpose()?),
+            threads: Threads::new(
+                watcher.transpose()?,
+                setup.hooks.is_some().then(Native::default),
+            ),
             stdio: Stdio::default(),
             network: Network::new(setup)?,
             services: Services::new(setup.hosts()),

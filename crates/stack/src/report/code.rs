@@ -22,7 +22,7 @@ const GROUPS_MAX: usize = 2;
 pub(super) struct Code<'a> {
     formatter: &'a Formatter<'a>,
     rows: Vec<Row>,
-    call: Option<CallId>,
+    pub(super) call: Option<CallId>,
     waiting: Vec<Group<'a>>,
 }
 
@@ -158,7 +158,8 @@ fn decisive_call(formatter: &Formatter<'_>, failure: &Failure, rows: &[Row]) -> 
 fn groups<'a>(formatter: &Formatter<'a>, failure: &Failure) -> Vec<Group<'a>> {
     let (system, waiters) = (formatter.system, &formatter.result.record.waiting);
     let has_requests = waiters.iter().any(|it| it.is_request);
-    let stuck = failure.host.map(|it| system.hosts[it].program);
+    let callee = failure.calls.first().map(|it| formatter.result.record.calls[*it].to);
+    let stuck = failure.host.or(callee).map(|it| system.hosts[it].program);
     let mut all = BTreeMap::new();
     for waiter in waiters
         .iter()

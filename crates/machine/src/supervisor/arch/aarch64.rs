@@ -19,6 +19,10 @@ pub(crate) const FSTATAT: Sysno = Sysno::fstatat;
 pub(crate) const POLL: Option<Sysno> = None;
 /// Every instruction has this length.
 pub(crate) const INSTRUCTION_MAX: usize = 4;
+/// The instruction `brk #0`.
+pub(crate) const BREAKPOINT: &[u8] = &[0x00, 0x00, 0x20, 0xd4];
+pub(crate) const DWARF_STACK_POINTER: usize = 31;
+pub(crate) const DWARF_RETURN_ADDRESS: usize = 30;
 
 pub(super) const VDSO_CODE: &[u8] = vdso::CODE;
 /// The vDSO's symbols for `clock_gettime` and `gettimeofday`, and their version.
@@ -91,6 +95,23 @@ impl Registers {
 
     pub(crate) const fn result(&self) -> i64 {
         self.general.regs[0].cast_signed()
+    }
+
+    /// Indexed by the register numbers in unwind tables.
+    pub(crate) fn in_dwarf_order(&self) -> [u64; 32] {
+        let mut registers = [self.general.sp; 32];
+        registers[..DWARF_STACK_POINTER].copy_from_slice(&self.general.regs);
+        registers
+    }
+
+    /// For a function that returns a large value, whose address is passed in `x8`.
+    pub(crate) const fn second_argument(&self) -> u64 {
+        self.general.regs[1]
+    }
+
+    /// A thread already stops before the breakpoint instruction.
+    pub(crate) const fn before_breakpoint(&self) -> Self {
+        *self
     }
 
     /// Replaces the system call that is about to run.

@@ -18,6 +18,10 @@ pub(crate) const FSTATAT: Sysno = Sysno::newfstatat;
 pub(crate) const POLL: Option<Sysno> = Some(Sysno::poll);
 /// The length of the longest instruction that the supervisor emulates.
 pub(crate) const INSTRUCTION_MAX: usize = 3;
+/// The instruction `int3`.
+pub(crate) const BREAKPOINT: &[u8] = &[0xcc];
+pub(crate) const DWARF_STACK_POINTER: usize = 7;
+pub(crate) const DWARF_RETURN_ADDRESS: usize = 16;
 
 pub(super) const VDSO_CODE: &[u8] = vdso::CODE;
 /// The vDSO's symbols for `clock_gettime` and `gettimeofday`, and their version.
@@ -76,6 +80,25 @@ impl Registers {
 
     pub(crate) const fn result(&self) -> i64 {
         self.0.rax.cast_signed()
+    }
+
+    /// Indexed by the register numbers in unwind tables.
+    pub(crate) const fn in_dwarf_order(&self) -> [u64; 17] {
+        let r = &self.0;
+        [
+            r.rax, r.rdx, r.rcx, r.rbx, r.rsi, r.rdi, r.rbp, r.rsp, r.r8, r.r9, r.r10, r.r11,
+            r.r12, r.r13, r.r14, r.r15, r.rip,
+        ]
+    }
+
+    /// For a function that returns a large value, whose address is passed first.
+    pub(crate) const fn second_argument(&self) -> u64 {
+        self.0.rdx
+    }
+
+    /// A thread stops after the breakpoint instruction.
+    pub(crate) const fn before_breakpoint(&self) -> Self {
+        Self(user_regs_struct { rip: self.0.rip - BREAKPOINT.len() as u64, ..self.0 })
     }
 
     /// Replaces the system call that is about to run.

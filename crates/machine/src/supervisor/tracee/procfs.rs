@@ -87,6 +87,25 @@ pub(crate) fn shared_mappings(tid: Tid, range: &Range<u64>) -> Vec<(u64, u64)> {
     read(tid, "maps").lines().filter_map(parse).collect()
 }
 
+/// The addresses, file offset and path of the mapping that contains an address.
+pub(super) fn file_mapping(tid: Tid, address: u64) -> Option<(Range<u64>, u64, PathBuf)> {
+    read(tid, "maps").lines().find_map(|line| {
+        let (range, rest) = line.split_once(' ')?;
+        let ((start, end), offset) = (range.split_once('-')?, rest.split(' ').nth(1)?);
+        let [start, end, offset] = [start, end, offset].map(|it| u64::from_str_radix(it, 16).ok());
+        let range = Some(start?..end?).filter(|it| it.contains(&address))?;
+        Some((range, offset?, line[line.find('/')?..].into()))
+    })
+}
+
+/// The address of the executable's first instruction.
+pub(super) fn entry_point(pid: Tid) -> Option<u64> {
+    let vector = fs::read(format!("/proc/{pid}/auxv")).ok()?;
+    let (pairs, _) = vector.as_chunks::<8>().0.as_chunks::<2>();
+    let mut entries = pairs.iter().map(|it| it.map(u64::from_ne_bytes));
+    entries.find(|it| it[0] == nix::libc::AT_ENTRY).map(|it| it[1])
+}
+
 pub(super) fn mapped_files(tid: Tid) -> BTreeSet<PathBuf> {
     read(tid, "maps").lines().filter_map(|line| Some(line[line.find('/')?..].into())).collect()
 }

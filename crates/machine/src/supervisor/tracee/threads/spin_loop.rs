@@ -7,16 +7,14 @@
 //!             it does not matter in which one it stops. Stop it at the loop's lowest address.
 //!             Stepping is slow, so it waits until two interruptions have found similar registers.
 
-use nix::libc;
-
 use super::Threads;
+use super::stepping::TRAP;
 use crate::supervisor::arch::{INSTRUCTION_MAX, Snapshot, fails_when_stepped};
 use crate::supervisor::tracee::Tid;
 use crate::supervisor::tracee::error::Result;
 use crate::supervisor::tracee::memory::Memory;
 use crate::supervisor::tracee::ptrace::{self, Event};
 use crate::supervisor::tracee::thread::State;
-use crate::supervisor::tracee::watchdog::INTERRUPT;
 
 /// The longest loop that is detected, in instructions.
 const LOOP_MAX: usize = 2_000;
@@ -86,17 +84,12 @@ impl Threads {
     }
 
     fn single_step(&mut self, tid: Tid) -> Result<Step> {
-        loop {
-            ptrace::single_step(tid)?;
-            match self.wait_for(tid)? {
-                Some(INTERRUPT) => {}
-                Some(Event::Seccomp) if self.watch_files(tid)? => {}
-                Some(Event::Signal(libc::SIGTRAP)) => {
-                    let snapshot = ptrace::registers(tid)?.map(|registers| registers.snapshot());
-                    return Ok(snapshot.map_or(Step::Stopped(None), Step::Done));
-                }
-                event => return Ok(Step::Stopped(event)),
+        match self.step_instruction(tid)? {
+            Some(TRAP) => {
+                let snapshot = ptrace::registers(tid)?.map(|registers| registers.snapshot());
+                Ok(snapshot.map_or(Step::Stopped(None), Step::Done))
             }
+            event => Ok(Step::Stopped(event)),
         }
     }
 }
