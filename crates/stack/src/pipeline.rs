@@ -20,6 +20,7 @@ use crate::config::System;
 use crate::experiments::{FollowUps, Lab};
 use crate::fault::{Fault, Probe, Recipe};
 use crate::findings::{Findings, Group, accepted, other_findings};
+use crate::observers::Observers;
 use crate::options::{Clock, Options};
 use crate::patterns::Patterns;
 use crate::report::{Example, Size, Summary, Verdict, early_timeline};
@@ -297,8 +298,20 @@ impl<'s> Pipeline<'_, 's> {
             first.recipe.patterns =
                 Patterns::learn(&Vec::from_iter(first.record.samples(system, 0)));
             first.record.reclassify(system, &first.recipe.patterns);
-            let validation =
-                first.failure.is_none().then(|| baseline::validate(system, &first.record));
+            let validate = |it: &RunResult| {
+                it.failure.is_none().then(|| baseline::validate(system, &it.record))
+            };
+            let mut validation = validate(&first);
+            // A hang ends the test, so all that is left to find out is where it waits.
+            if validation.as_ref().is_some_and(|it| it.hangs) && !self.options.is_real {
+                let recipe = Recipe { observers: Observers::ALL, ..first.recipe.clone() };
+                let observed = (self.execute)(&recipe, Mode::default(), &|| false).ok();
+                if let Some(observed) =
+                    observed.filter(|it| it.failure.is_none() && !it.record.waiting.is_empty())
+                {
+                    (validation, first) = (validate(&observed), observed);
+                }
+            }
             results.samples.add(system, &first);
             results.summary.add_baseline(&first, validation.unwrap_or_default());
             if first.failure.is_none() {

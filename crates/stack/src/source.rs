@@ -1,6 +1,8 @@
 //! Chooses the line of code to show for a call, and quotes it.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
@@ -8,7 +10,7 @@ use splitbrain_check::show::visible::shown;
 
 use crate::config::System;
 use crate::ids::CallId;
-use crate::protocol::CallClass;
+use crate::protocol::{CallClass, Resource};
 use crate::record::{Call, CallKind, Frame, Record};
 use crate::secrets::Secrets;
 
@@ -21,18 +23,22 @@ pub(crate) struct Sources<'a> {
     record: &'a Record,
     /// The lines that only pass on what their callers ask for.
     wrappers: BTreeSet<&'a Frame>,
+    files: RefCell<BTreeMap<PathBuf, Vec<String>>>,
 }
 
 impl<'a> Sources<'a> {
     pub(crate) fn new(system: &'a System, record: &'a Record) -> Self {
         let mut wrappers = query_helpers(record);
         wrappers.extend(transaction_helpers(record, &wrappers));
-        Self { system, record, wrappers }
+        Self { system, record, wrappers, files: RefCell::default() }
     }
 
     /// The line that made a call, followed by its callers.
     pub(crate) fn stack_of(&self, call: CallId) -> &'a [Frame] {
-        without(&self.wrappers, &self.record.calls[call])
+        let call = &self.record.calls[call];
+        let has_text = |it| self.lines(it, 0, 1).iter().any(|line| spells_out(&line.1, call));
+        let author = call.frames.iter().position(has_text);
+        author.map_or_else(|| without(&self.wrappers, call), |it| &call.frames[it..])
     }
 
     pub(crate) fn frame_of(&self, call: CallId) -> Option<&'a Frame> {
@@ -41,17 +47,36 @@ impl<'a> Sources<'a> {
 
     /// The redacted lines around a frame, with their numbers. Empty if the file cannot be read.
     pub(crate) fn excerpt(&self, frame: &Frame, before: u32, after: u32) -> Vec<(u32, String)> {
-        let is_readable =
-            frame.path.metadata().is_ok_and(|it| it.is_file() && it.len() <= FILE_BYTES_MAX);
-        let bytes = is_readable.then(|| std::fs::read(&frame.path).ok()).flatten();
         let mut secrets = self.record.secrets.clone();
         secrets.extend(&self.system.secrets);
-        let range = frame.line.saturating_sub(before)..=frame.line.saturating_add(after);
-        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
-        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
-        let lines = lines.filter(|it| range.contains(&it.0) && it.1.len() <= LINE_BYTES_MAX);
-        lines.map(|(number, line)| (number, redacted(&secrets, line))).collect()
+        let lines = self.lines(frame, before, after).into_iter();
+        lines.map(|(number, line)| (number, redacted(&secrets, &line))).collect()
     }
+
+    fn lines(&self, frame: &Frame, before: u32, after: u32) -> Vec<(u32, String)> {
+        let mut files = self.files.borrow_mut();
+        let all = files.entry(frame.path.clone()).or_insert_with(|| read_lines(&frame.path));
+        let numbers = frame.line.saturating_sub(before).max(1)..=frame.line.saturating_add(after);
+        let lines = numbers.map_while(|it| Some((it, all.get(it as usize - 1)?)));
+        lines.filter(|it| it.1.len() <= LINE_BYTES_MAX).map(|it| (it.0, it.1.clone())).collect()
+    }
+}
+
+fn read_lines(file: &Path) -> Vec<String> {
+    let is_readable = file.metadata().is_ok_and(|it| it.is_file() && it.len() <= FILE_BYTES_MAX);
+    let bytes = is_readable.then(|| std::fs::read(file).ok()).flatten().unwrap_or_default();
+    String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').lines().map(Into::into).collect()
+}
+
+/// Whether a line of code has the start of a call's SQL, or its URL path, in a string.
+fn spells_out(line: &str, call: &Call) -> bool {
+    const SQL_START: usize = 15;
+    let literal = |quote| match &call.resource {
+        Resource::Table(_) => Some(format!("{quote}{}", call.text.get(..SQL_START)?)),
+        Resource::Path(path) if path.len() > 1 => Some(format!("{path}{quote}")),
+        _ => None,
+    };
+    ['"', '\'', '`'].into_iter().filter_map(literal).any(|it| line.contains(&it))
 }
 
 fn without<'a>(wrappers: &BTreeSet<&Frame>, call: &'a Call) -> &'a [Frame] {

@@ -31,6 +31,8 @@ pub(crate) struct Validation {
     /// Why the test cannot continue, followed by the likely causes.
     pub(crate) problems: Vec<String>,
     pub(crate) warnings: Vec<String>,
+    /// Whether some requests never got a response.
+    pub(crate) hangs: bool,
 }
 
 pub(crate) fn validate(system: &System, record: &Record) -> Validation {
@@ -43,8 +45,9 @@ pub(crate) fn validate(system: &System, record: &Record) -> Validation {
     }
     all.retain(Series::is_work);
     let visible = || all.iter().filter(|it| it.source != Source::Service && !it.is_opaque());
-    let problem = visible()
-        .find_map(|it| hang(record, it))
+    let hang = visible().find_map(|it| hang(record, it));
+    let hangs = hang.is_some();
+    let problem = hang
         .or_else(|| visible().find_map(|it| errors(record, it)))
         .or_else(|| too_few_successes(record, &all))
         .or_else(|| visible().find_map(|it| locked_out(record, it)));
@@ -63,7 +66,7 @@ pub(crate) fn validate(system: &System, record: &Record) -> Validation {
     }
     warnings.extend(idle.warnings);
     problems.iter_mut().chain(&mut warnings).for_each(|it| record.secrets.hide(it));
-    Validation { problems, warnings }
+    Validation { problems, warnings, hangs }
 }
 
 /// A description, and an attempt that shows it.
@@ -276,7 +279,8 @@ mod tests {
 
     fn check(calls: &str, expected: &str) {
         let system = system("");
-        let Validation { problems, warnings } = validate(&system, &record(&system, 2_000, calls));
+        let Validation { problems, warnings, .. } =
+            validate(&system, &record(&system, 2_000, calls));
         let warning = warnings.first().map(|_| "only a warning".to_owned());
         assert_says(calls, &problems.into_iter().next().or(warning).unwrap_or_default(), expected);
     }

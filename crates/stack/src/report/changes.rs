@@ -39,7 +39,7 @@ fn describe(change: &RowChange) -> String {
             let is_changed =
                 |it: &&ColumnChange| !it.is_key || it.old.is_some() && it.old != it.new;
             match Vec::from_iter(change.columns.iter().filter(is_changed).map(update)).join(", ") {
-                columns if columns.is_empty() => format!("{row} unchanged"),
+                columns if columns.is_empty() => format!("{row} gets the same values again"),
                 columns => format!("{row}.{columns}"),
             }
         }

@@ -6,11 +6,12 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use splitbrain_check::show::visible::{plural, shown, width};
 
-use super::rows::{Formatter, Row};
+use super::rows::{Formatter, Row, RowKind};
 use super::timeline::timeline;
 use crate::check::Failure;
+use crate::check::race::Pattern;
 use crate::config::Role;
-use crate::ids::CallId;
+use crate::ids::{CallId, HostId};
 use crate::protocol::CallClass;
 use crate::record::{EntryKind, Frame};
 use crate::source::is_control;
@@ -37,7 +38,17 @@ impl<'a> Code<'a> {
     pub(super) fn new(formatter: &'a Formatter<'a>, failure: &Failure) -> Self {
         let rows = timeline(formatter, failure, KEY_ROWS);
         let call = decisive_call(formatter, failure, &rows);
-        Self { formatter, rows, call, waiting: groups(formatter, failure) }
+        let callee = failure.calls.first().map(|it| formatter.result.record.calls[*it].to);
+        Self { formatter, rows, call, waiting: groups(formatter, failure.host.or(callee)) }
+    }
+
+    /// For a run that has no finding, but may have hung without any fault.
+    pub(super) fn of_hang(formatter: &'a Formatter<'a>) -> Self {
+        let mut calls = formatter.result.record.calls.iter();
+        let stuck =
+            calls.rfind(|it| it.is_client_request(formatter.system) && it.response.is_none());
+        let waiting = groups(formatter, stuck.map(|it| it.to));
+        Self { formatter, rows: Vec::new(), call: None, waiting }
     }
 
     /// The one line to look at first.
@@ -50,10 +61,11 @@ impl<'a> Code<'a> {
     }
 
     fn step(&self) -> Option<usize> {
-        self.rows
-            .iter()
-            .filter(|it| it.call.is_some() && it.call == self.call)
-            .find_map(|it| it.step)
+        // A call that never arrives is followed by the step that stops it.
+        let is_own = |it: &Row| it.call.is_some() && it.call == self.call && it.frame.is_some();
+        let row = self.rows.iter().position(is_own)?;
+        let fault = self.rows.get(row + 1).filter(|it| it.kind == RowKind::Fault);
+        self.rows[row].step.or_else(|| fault?.step)
     }
 
     /// The text for a report, which quotes at most `height` lines at the decisive call.
@@ -135,6 +147,12 @@ fn decisive_call(formatter: &Formatter<'_>, failure: &Failure, rows: &[Row]) -> 
         let call = &record.calls[**it];
         calls.contains(it) && is_write(**it) && !is_control(call) && !call.is_client_request(system)
     });
+    // These bugs are at the call that starts the other side too early.
+    let early = [Pattern::JOB_BEFORE_COMMIT, Pattern::EARLY_WEBHOOK];
+    let trigger = failure.race.as_ref().filter(|it| early.contains(&it.pattern)).and_then(|race| {
+        let before = calls.iter().take_while(|it| race.sides.get(it) == Some(&0));
+        before.filter(|it| record.calls[**it].class == CallClass::Write).last()
+    });
     let mentioned = failure.mentioned(system, record);
     calls.iter().copied().max_by_key(|&id| {
         let call = &record.calls[id];
@@ -144,22 +162,23 @@ fn decisive_call(formatter: &Formatter<'_>, failure: &Failure, rows: &[Row]) -> 
         });
         (
             system.role(call.from) != Role::Client,
+            trigger == Some(&id),
             call.is_error() && !call.kind.signature.is_http(),
             contested.is_some_and(|it| record.calls[*it].kind == call.kind),
             is_hit,
             !is_control(call),
             is_write(id),
+            calls.iter().any(|it| !is_write(*it) && record.calls[*it].resource == call.resource),
             mentioned.contains(&id),
         )
     })
 }
 
 /// Idle threads always wait somewhere, so they only count if the finding is about their program.
-fn groups<'a>(formatter: &Formatter<'a>, failure: &Failure) -> Vec<Group<'a>> {
+fn groups<'a>(formatter: &Formatter<'a>, stuck: Option<HostId>) -> Vec<Group<'a>> {
     let (system, waiters) = (formatter.system, &formatter.result.record.waiting);
     let has_requests = waiters.iter().any(|it| it.is_request);
-    let callee = failure.calls.first().map(|it| formatter.result.record.calls[*it].to);
-    let stuck = failure.host.or(callee).map(|it| system.hosts[it].program);
+    let stuck = stuck.map(|it| system.hosts[it].program);
     let mut all = BTreeMap::new();
     for waiter in waiters
         .iter()

@@ -15,9 +15,9 @@ use crate::config::{Role, System};
 use crate::fault::{FaultTarget, Trigger};
 use crate::ids::{CallId, ConnectionId, FaultId};
 use crate::protocol::Flow;
-use crate::record::{EntryKind, Frame, Operation, bare};
+use crate::record::{ChangeKind, EntryKind, Frame, Operation, bare};
 use crate::run::RunResult;
-use crate::source::Sources;
+use crate::source::{Sources, is_control};
 use crate::time::{MS, SECOND, duration};
 
 /// A call or another log entry that a report can show.
@@ -174,6 +174,8 @@ impl<'a> Formatter<'a> {
         let finding = self.result.failure.as_ref().map_or("", |it| &it.finding.sentence);
         let text = match &call.changes[..] {
             [] => text.into(),
+            // The statement already shows this row, and its response may have the new ID.
+            [row] if row.kind == ChangeKind::Insert && !is_control(call) => text.into(),
             changes => changes::summary(changes, finding),
         };
         if is_late { format!("{text}, too late") } else { text }
@@ -238,6 +240,14 @@ impl<'a> Formatter<'a> {
             frame,
             ..self.row(entry, RowKind::Call, parties, text)
         }
+    }
+
+    /// Whether a log entry is an exit that a fault's row already describes.
+    pub(super) fn repeats_fault(&self, at: usize) -> bool {
+        let (entries, exit) = (&self.result.record.entries, &self.result.record.entries[at]);
+        let mut at_once = entries[..at].iter().rev().take_while(|it| it.at == exit.at);
+        matches!(exit.kind, EntryKind::Exited(_))
+            && at_once.any(|it| it.host == exit.host && matches!(it.kind, EntryKind::Fault { .. }))
     }
 
     /// How many faults like this one fired before it, and how many after it.

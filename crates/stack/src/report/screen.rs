@@ -201,6 +201,10 @@ impl<'a> Screen<'a> {
         let Verdict { obligations, rows, not_tested, .. } = self.verdict;
         let undecided = obligations.reasons();
         let mut all = Vec::from_iter(undecided.iter().flat_map(|it| self.paragraph(it)));
+        if let Some(result) = &self.verdict.result {
+            let formatter = Formatter::new(self.verdict.system, result);
+            all.extend(self.code(&Code::of_hang(&formatter).lines(1, self.columns - 2)));
+        }
         all.extend(rows.iter().flat_map(|(label, text)| self.labelled(label, text)));
         all.extend(self.regressions());
         all.extend(self.warnings());
@@ -238,7 +242,7 @@ impl<'a> Screen<'a> {
         let quote = (2..=CODE_LINES)
             .rev()
             .map(quote)
-            .find(|it| it.len() + KEY_ROWS <= room)
+            .find(|it| it.len() + KEY_ROWS <= room + 1)
             .unwrap_or_else(|| quote(1));
         let least = if has_code { KEY_ROWS } else { TIMELINE_MIN };
         let rows = timeline(&formatter, failure, room.saturating_sub(quote.len() + 1).max(least));
@@ -248,10 +252,9 @@ impl<'a> Screen<'a> {
             RowKind::Fault | RowKind::Deploy => self.paint(FAULT, &line),
             RowKind::Log => self.paint(DIM, &line),
         }));
-        all.extend((!rows.is_empty()).then(String::new));
-        all.extend(quote.iter().map(|it| {
-            format!("  {}", self.paint(if it.starts_with(' ') { DIM } else { BOLD }, it))
-        }));
+        let has_room = !has_code || rows.len() + quote.len() <= room;
+        all.extend((has_room && !rows.is_empty()).then(String::new));
+        all.extend(self.code(&quote));
         all.extend(footer);
         all
     }
@@ -272,8 +275,7 @@ impl<'a> Screen<'a> {
                 "test a fix, or pause it with --at STEP"
             };
             all.push(self.command(&format!("replay {run}"), about));
-            let view = || self.command(&format!("view {run}"), "inspect the requests in a browser");
-            all.extend(failure.race.is_none().then(view));
+            all.push(self.command(&format!("view {run}"), "inspect the requests in a browser"));
         }
         all.push(match &failure.race {
             Some(race) => self.command(
@@ -305,6 +307,11 @@ impl<'a> Screen<'a> {
         };
         let stalls = if result.recipe.stalls && original.is_some() { "; needs stalls" } else { "" };
         text + stalls + if self.verdict.differs { "; a second run differed" } else { "" }
+    }
+
+    fn code(&self, lines: &[String]) -> Vec<String> {
+        let colour = |line: &str| if line.starts_with(' ') { DIM } else { BOLD };
+        lines.iter().map(|it| format!("  {}", self.paint(colour(it), it))).collect()
     }
 
     fn regressions(&self) -> Vec<String> {

@@ -83,7 +83,7 @@ struct Occurrences {
 
 impl<'a> Summary<'a> {
     pub(crate) fn new(system: &'a System, is_real: bool, setup: &SetupResult) -> Self {
-        let baseline = Validation { problems: Vec::new(), warnings: setup.warnings.clone() };
+        let baseline = Validation { warnings: setup.warnings.clone(), ..Validation::default() };
         let (coverage, possible_faults, totals) = Default::default();
         let mut evidence = Evidence::default();
         evidence.add_stubs(setup.called_stubs.iter().copied());

@@ -200,7 +200,9 @@ impl Scores<'_> {
         let (calls, mut job) = (self.calls, trail.job_calls.iter().copied());
         let first = job.next();
         let writes = job.rev().filter(|it| calls[*it].class > CallClass::Read);
-        let scores = [[NEAR - 4; 3], [NEAR - 18; 3]].concat();
+        // Without a fault, the requests' own reads and writes are the more likely cause.
+        let best = if self.formatter.result.fired.is_empty() { NEAR - 14 } else { NEAR - 4 };
+        let scores = [[best; 3], [NEAR - 18; 3]].concat();
         for (call, score) in first.into_iter().chain(writes).zip(scores) {
             self.give(Item::Call(call), score);
         }
@@ -334,6 +336,7 @@ impl Scores<'_> {
         match call.class {
             _ if call.parent.is_some() && nearby.any(is_pair) => 11,
             _ if !call.has_succeeded() && call.class > CallClass::Control => 13,
+            _ if !call.changes.is_empty() => 13,
             CallClass::Write | CallClass::UncommittedWrite => 14,
             CallClass::Read | CallClass::Opaque => 18,
             CallClass::Control if self.formatter.connections.contains_key(&call.connection) => 14,

@@ -234,8 +234,11 @@ impl<'a> Verdict<'a> {
     /// Where the failure is in the user's code, and the calls of its timeline.
     fn source_json(&self) -> Option<Value> {
         const ROWS: usize = 24;
-        let (result, failure) = self.failure()?;
+        let result = self.result.as_ref()?;
         let formatter = Formatter::new(self.system, result);
+        let Some(failure) = &result.failure else {
+            return (!result.record.waiting.is_empty()).then(|| Code::of_hang(&formatter).json());
+        };
         let mut seen = BTreeSet::new();
         let calls = timeline(&formatter, failure, ROWS).into_iter().filter_map(|row| {
             let id = row.call.filter(|it| seen.insert(*it))?;

@@ -22,7 +22,7 @@ use super::result::{Halt, RunResult};
 use super::startup_errors::with_logs;
 use super::world::World;
 use crate::backend::Backend;
-use crate::check::{CHECK, Failure};
+use crate::check::{CHECK, Failure, baseline};
 use crate::config::Role;
 use crate::fault::{Probe, Recipe};
 use crate::races::trial::Trials;
@@ -120,6 +120,12 @@ fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Ha
     rollout::reassess(run)?;
     run.phase = Phase::Recovery;
     workload::stop_clients(run)?;
+    if run.recipe.observers.source
+        && run.recipe.faults.is_empty()
+        && baseline::validate(run.system, &run.world.record).hangs
+    {
+        run.world.record_waiting();
+    }
     run.advance(run.system.settle)?;
     recovery::warn_about_silent_workers(run, scope.healed);
     run.world.record.seal(run.system);

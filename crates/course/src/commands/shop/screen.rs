@@ -45,7 +45,7 @@ impl Screen<'_> {
         }
         text.extend((!graded.story.is_empty()).then_some("\n"));
         for line in graded.story.iter().map(|line| shown(line, COLUMNS)) {
-            let is_fault = line.split_whitespace().nth(1) == Some("✗");
+            let is_fault = line.split_whitespace().take(3).any(|it| it == "✗");
             _ = writeln!(text, "{}", if is_fault { self.ink(FAULT, &line) } else { line });
         }
         text
