@@ -18,6 +18,8 @@ mod calls_file;
 mod campaign;
 #[path = "machines/clients.rs"]
 mod clients;
+#[path = "machines/code_report.rs"]
+mod code_report;
 #[path = "machines/deploy.rs"]
 mod deploy;
 #[path = "machines/failover.rs"]

@@ -14,7 +14,7 @@ use splitbrain_formats::run_formats::RunFormat;
 use splitbrain_lab::trace_file::{About, without_bodies};
 
 use crate::server::{Answer, DATA, Request};
-use crate::site::{Site, chart, trace, written};
+use crate::site::{Site, calls, chart, trace, written};
 use crate::{branches, incident, references, rust_test, search, stage};
 
 /// The answer to a request for data.
@@ -98,6 +98,10 @@ fn of_run(site: &Site, name: &str, path: &Path, what: &[&str], query: &str) -> R
             Ok(Answer::scripted("application/json", recipe.context("this run has no recipe")?))
         }
         ["chart"] => Ok(Answer::svg(&chart(path).context("this run has no chart")?.svg())),
+        ["calls"] => {
+            let file = calls(path).context("this run has no calls.json")?;
+            Ok(Answer::scripted("application/json", std::fs::read(file)?))
+        }
         ["dashboard"] => Ok(Answer::json(&incident::dashboard(path)?)),
         ["code"] => Ok(Answer::json(&json!(references::code(site, name, path)))),
         ["requests"] => Ok(Answer::json(&branches::requests(path))),

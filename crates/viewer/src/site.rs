@@ -202,6 +202,13 @@ pub(crate) fn chart(run: &Path) -> Option<Chart> {
     serde_json::from_reader(std::io::BufReader::new(file)).ok()
 }
 
+/// The file with the calls of a `system.toml` run, unless it is a link or too large for a browser.
+pub(crate) fn calls(run: &Path) -> Option<PathBuf> {
+    const BYTES_MAX: u64 = 256 << 20;
+    let file = run.join("calls.json");
+    file.symlink_metadata().is_ok_and(|it| it.is_file() && it.len() <= BYTES_MAX).then_some(file)
+}
+
 /// The file with the events of the run in this folder, or in this file.
 pub(crate) fn trace(path: &Path) -> Result<PathBuf> {
     if path.is_dir() {

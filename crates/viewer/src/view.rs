@@ -17,7 +17,7 @@ use crate::lab::Lab;
 use crate::pages::{self, document};
 use crate::pieces::SCENARIO;
 use crate::server::{self, Answer, PATIENCE, Request, Rules};
-use crate::site::Site;
+use crate::site::{Site, calls};
 use crate::{api, guide, incident, manual, prebuilt, references, web};
 
 /// The options of `splitbrain view`.
@@ -222,15 +222,18 @@ fn front(site: &Site) -> String {
 /// The maximum number of runs in the list.
 const RUNS_TOLD: usize = 50;
 
-/// The page of a run. `NAME/text` is the page without scripts. An incident opens on its
-/// dashboard, and has the usual page at `NAME/diagram`.
+/// The page of a run: an incident's dashboard, the requests of a `system.toml` run, or a diagram.
+/// `NAME/requests` and `NAME/diagram` skip the earlier choices, and `NAME/text` needs no scripts.
 fn run(name: &str, site: &Site) -> Option<Answer> {
-    let (name, is_text) = name.strip_suffix("/text").map_or((name, false), |name| (name, true));
-    let diagram = name.strip_suffix("/diagram").filter(|_| !is_text);
-    let path = site.path(diagram.unwrap_or(name))?;
-    let is_dashboard = diagram.is_none() && incident::file(&path).is_some();
-    let page = web::page(if is_dashboard { "incident/page.html" } else { "run.html" }, site)
-        .filter(|_| !is_text);
+    let (name, view) = name.split_once('/').map_or((name, None), |it| (it.0, Some(it.1)));
+    let path = site.path(name)?;
+    let page = match view {
+        None if incident::file(&path).is_some() => web::page("incident/page.html", site),
+        None | Some("requests") if calls(&path).is_some() => web::page("requests/page.html", site),
+        None | Some("requests" | "diagram") => web::page("run.html", site),
+        Some("text") => None,
+        Some(_) => return None,
+    };
     Some(page.unwrap_or_else(|| {
         Answer::page(&match site.read(&path) {
             Ok(kept) => document(name, &references::linked(&kept, name, site, &path)),

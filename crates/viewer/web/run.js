@@ -7,6 +7,7 @@ import { help, listen } from './keys.js';
 import { isConversation, linked } from './links.js';
 import { loadLinks } from './references.js';
 import { saveMenu } from './save.js';
+import { embedded } from './standalone.js';
 import { State } from './state.js';
 import { statePanel } from './state-panel.js';
 import { strip } from './overview.js';
@@ -32,12 +33,8 @@ const stageOf = name => `/stage.html#piece=run/${name}`;
 
 /** @type {() => Promise<Source>} */
 async function source() {
-  const own = document.getElementById('run-file');
-  if (own) {
-    const { name = '', replay = null } = own.dataset;
-    const file = Uint8Array.from(atob(own.textContent), char => char.charCodeAt(0)).buffer;
-    return { name, replay, file, hasBodies: true, canChange: false };
-  }
+  const own = embedded();
+  if (own) return { ...own, hasBodies: true, canChange: false };
   const { name, replay, counts, can_change: canChange, has_chart: hasChart } =
     await (await get(api())).json();
   const now = new URLSearchParams(location.search).get('now');
@@ -109,8 +106,6 @@ async function show({ name, replay, file, hasBodies, canChange, hasChart }) {
   fill(document.body,
     h('header', null, !isAlone() && h('a', { href: '/' }, 'Runs'), h('h1', null, title),
       h('span', { className: 'quiet facts' }, facts(state)),
-      !isAlone() && isRecording
-        && h('a', { href: `/stage.html?recording#piece=run/${name}` }, 'As a sequence diagram'),
       h('div', { className: 'group' }, find, menu, tool('Theme', 'Theme: light or dark (t)', theme),
         tool('?', 'Keys and help (?)', page.help))),
     h('main', null, !trace.complete && h('p', { className: 'warning' }, cut),

@@ -32,6 +32,8 @@ pub(crate) struct Failure {
     pub(crate) count: Option<String>,
     /// Further facts that point to the cause.
     pub(crate) notes: Vec<String>,
+    /// What its check printed. It is not redacted.
+    pub(crate) output: String,
     pub(crate) unrecovered: Option<Unrecovered>,
     /// Whether a check failed after something did not recover.
     pub(crate) follows_outage: bool,
@@ -63,6 +65,7 @@ impl Failure {
             calls: Vec::new(),
             count: None,
             notes: Vec::new(),
+            output: String::new(),
             unrecovered: None,
             follows_outage: false,
             race: None,

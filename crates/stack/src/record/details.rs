@@ -68,23 +68,30 @@ impl RowChange {
     pub(super) fn named_values(&mut self) -> impl Iterator<Item = (String, &mut String)> {
         self.columns.iter_mut().flat_map(|ColumnChange { name, old, new, .. }| {
             let values = old.iter_mut().chain(new).filter(|it| *it != "NULL");
-            values.map(move |value| {
-                let field = match value.parse::<i64>() {
-                    Ok(number) => serde_json::json!({ &**name: number }),
-                    Err(_) => serde_json::json!({ &**name: value }),
-                };
-                (field.to_string(), value)
-            })
+            values.map(move |value| (json_field(name, value), value))
         })
     }
 
     pub(super) fn hide_secrets(&mut self, secrets: &Secrets) {
-        for (mut field, value) in self.named_values() {
-            secrets.hide(&mut field);
-            secrets.hide(value);
-            if field.replace('"', "").ends_with(&format!(":{HIDDEN}}}")) {
-                *value = HIDDEN.into();
-            }
+        for ColumnChange { name, old, new, .. } in &mut self.columns {
+            old.iter_mut().chain(new).for_each(|it| hide_column(secrets, name, it));
         }
+    }
+}
+
+/// Redacts a column's value, entirely if the column's name marks it as secret.
+pub(crate) fn hide_column(secrets: &Secrets, name: &str, value: &mut String) {
+    let mut field = json_field(name, value);
+    secrets.hide(&mut field);
+    secrets.hide(value);
+    if value != "NULL" && field.replace('"', "").ends_with(&format!(":{HIDDEN}}}")) {
+        *value = HIDDEN.into();
+    }
+}
+
+fn json_field(name: &str, value: &str) -> String {
+    match value.parse::<i64>() {
+        Ok(number) => serde_json::json!({ name: number }).to_string(),
+        Err(_) => serde_json::json!({ name: value }).to_string(),
     }
 }

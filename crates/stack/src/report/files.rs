@@ -11,6 +11,7 @@ use splitbrain_lab::trace_file::{self, About, Timing};
 use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs, write_err};
 
 use super::bug_report;
+use super::calls::{self, CallsFile};
 use super::layout::lines;
 use super::rows::{Formatter, Item};
 use super::screen::{Screen, labelled};
@@ -23,7 +24,6 @@ use crate::config::System;
 use crate::fault::Recipe;
 use crate::logs::LogFiles;
 use crate::protocol::CallClass;
-use crate::record::EntryKind;
 use crate::run::RunResult;
 
 pub(crate) const RECIPE: &str = "system-recipe.json";
@@ -46,17 +46,8 @@ pub(crate) fn listing(
         let call = &result.record.calls[*it];
         call.class > CallClass::Housekeeping || call.is_error() || !call.is_served()
     });
-    // Skip the exits that a fault's row already describes.
-    let others = result.record.entries.iter().enumerate().filter(|(at, it)| match it.kind {
-        EntryKind::Exited(..) => {
-            let mut at_once =
-                result.record.entries[..*at].iter().rev().take_while(|other| other.at == it.at);
-            !at_once
-                .any(|other| other.host == it.host && matches!(other.kind, EntryKind::Fault { .. }))
-        }
-        _ => true,
-    });
-    let rows = formatter.rows(others.map(|it| Item::Entry(it.0)).chain(calls.map(Item::Call)));
+    let others = (0..result.record.entries.len()).filter(|at| !formatter.repeats_fault(*at));
+    let rows = formatter.rows(others.map(Item::Entry).chain(calls.map(Item::Call)));
     let all = lines(&rows[..most.min(rows.len())], columns.unwrap_or(COLUMNS))
         .into_iter()
         .map(|it| it.1 + "\n");
@@ -120,7 +111,10 @@ pub(crate) fn save(directory: &Path, verdict: &Verdict<'_>, result: &RunResult) 
     let (trace, events) = trace(system, &result.record);
     let formatter = Formatter::new(system, result);
     let rows = result.failure.iter().flat_map(|failure| timeline(&formatter, failure, STORY_ROWS));
-    let story = Vec::from_iter(rows.filter_map(|row| {
+    let rows = Vec::from_iter(rows);
+    let calls = serde_json::to_vec(&CallsFile::new(verdict, &formatter, &rows))?;
+    fs::write(directory.join(calls::FILE), calls)?;
+    let story = Vec::from_iter(rows.iter().filter_map(|row| {
         let parties = Some(row.parties.trim())
             .filter(|it| !it.is_empty())
             .map(|it| format!("{}: ", it.trim_end_matches(':')));

@@ -1,4 +1,4 @@
-//! A record as a trace, which the viewer shows.
+//! A record as a trace, for `diagram.svg` and the formats of `splitbrain convert`.
 
 use std::collections::BTreeMap;
 

@@ -38,11 +38,11 @@ after(async () => {
 });
 
 const one = selector => `document.querySelector('${selector}')`;
-const open = () => page.open(`${site.address}/runs/${RUN}`, `!!${one('.trace')}`);
+const open = () => page.open(`${site.address}/runs/${RUN}`, `!!${one('.list .item')}`);
 const click = selector => page.run(`${one(selector)}.click()`);
 const texts = selector =>
   page.run(`[...document.querySelectorAll('${selector}')].map(it => it.textContent)`);
-const traces = () => texts('summary code:first-of-type');
+const traces = () => texts('[aria-level="1"] .text');
 
 test('a complaint and a chart both filter the traces and logs', async () => {
   await open();
@@ -54,7 +54,14 @@ test('a complaint and a chart both filter the traces and logs', async () => {
   assert.deepEqual([await traces(), await texts('.log-line')], [['cancel order-1'], []]);
 });
 
-test('the usual diagram is one link away', async () => {
+test('a trace shows its calls in full', async () => {
+  await open();
+  await click('.alerts .link');
+  await click('[aria-level="2"]');
+  assert.deepEqual(await texts('.selection :is(h2, pre)'), ['db#4', 'cancel order-1', '200']);
+});
+
+test('a run without calls.json reveals its faults in the diagram', async () => {
   await open();
   await page.follow(() => click('header .group a'));
   assert.ok(await page.run(`!!${one('canvas')}`));

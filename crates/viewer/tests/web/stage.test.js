@@ -1,12 +1,11 @@
 /** The stage under `splitbrain view`, where the nodes' own programs make the films. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { browser } from './browser.js';
 import { PROGRAM, RUNS, served } from './served.js';
-import { written } from './write.js';
 
 let page, site;
 before(async () => {
@@ -141,60 +140,6 @@ test('a run without a recipe is a recording, and its texts stay texts', async ()
   await staged();
   assert.match(await text('.actions'), /a recording/);
   assert.equal(await page.run('document.querySelectorAll("main img, main script").length'), 0);
-});
-
-/** A charge whose answer is lost, and a call that is not in the story. */
-function charge(post) {
-  const [db, app, client] = [0, 1, 2];
-  const events = [
-    { event: 'send', lane: client, to: app, message: 0 },
-    { event: 'deliver', lane: app, from: client, message: 0, cause: 0 },
-    { event: 'send', lane: app, to: db, message: 1, cause: 1 },
-    { event: 'deliver', lane: db, from: app, message: 1, cause: 2 },
-    { event: 'send', lane: db, to: app, message: 2, cause: 3 },
-    { event: 'deliver', lane: app, from: db, message: 2, cause: 4 },
-    { event: 'send', lane: app, to: client, message: 3, cause: 5 },
-    { event: 'fault_begin', lane: app, injection: 0, text: 0 },
-    { event: 'drop', lane: app, to: client, message: 3, reason: 0, cause: 6 },
-    { event: 'note', lane: client, text: 1 },
-    { event: 'send', lane: app, to: db, message: 4 },
-  ];
-  const told = { 1: 'POST /cha…', 3: 'app → db: COMMIT ⇒ done', 7: 'the answer is lost', 9: '' };
-  const story = Object.entries(told).map(([id, sentence]) => ({ event: +id, at_ns: 0, sentence }));
-  return written({
-    about: { story },
-    lanes: ['db', 'app', 'shopper'].map((name, at) => ({ name, kind: Number(at === client) })),
-    texts: ['lost', 'timed out'],
-    labels: ['call'],
-    messages: [post, 'COMMIT', 'done', '200', 'select 1'].map(body => ({ label: 0, body })),
-    events: events.map((it, at) => ({ ...it, at: at * 1e6 })),
-  });
-}
-
-test('a recording of services opens as the sequence diagram of its story', async () => {
-  const post = 'POST /charge {"n1": "<img src=x onerror=alert(1)>"}';
-  const folder = join(site.folder, '.splitbrain/runs/0900-shop');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'trace.sbt'), new Uint8Array(charge(post)));
-  await open('/runs/0900-shop');
-  assert.equal(await text('header a[href^="/stage"]'), 'As a sequence diagram');
-  await page.follow(() => page.run(`document.querySelector('header a[href^="/stage"]').click()`));
-  await staged();
-  const shapes = await page.run('document.querySelector(".screen").picture.shapes');
-  assert.deepEqual(
-    shapes.filter(it => it.op === 'text' && !/^\d+ms$/.test(it.text)).map(it => it.text),
-    ['db', 'app', 'shopper', post, 'COMMIT ⇒ done', '200', 'the answer is lost',
-      'shopper prints: timed out'],
-  );
-  assert.ok(shapes.some(it => it.op === 'lines' && it.stroke === 'bad'));
-  assert.doesNotMatch(await text('main'), /to act on it|Experiment/);
-  assert.equal(await page.run('document.querySelectorAll("main img").length'), 0);
-  await page.run(`${PLAYER}.start(), ${PLAYER}.advance(1)`);
-  assert.equal(await page.run(`${PLAYER}.isAtEnd`), false);
-  await page.run(`for (let step = 0; step < 100; step++) ${PLAYER}.advance(100)`);
-  assert.ok(await page.run(`${PLAYER}.isAtEnd`));
-  await open('/runs/0003-split-brain');
-  assert.doesNotMatch(await text('header'), /sequence diagram/);
 });
 
 test('a saved run cannot make the stage start another program', async () => {

@@ -1,5 +1,7 @@
 /** Selects the traces and log lines that match the search box, the menu and the time range. */
 
+import { matcher } from '../requests/items.js';
+
 /** @typedef {import('./types.js').Dashboard} Dashboard */
 /** @typedef {import('./types.js').Filter} Filter */
 /** @typedef {import('./types.js').Trace} Trace */
@@ -7,10 +9,10 @@
 const SLOW_US = 500_000;
 
 /** @param {Trace} trace */
-export const callsOf = trace => trace.request ? [trace.request, ...trace.calls] : trace.calls;
+const callsOf = trace => trace.request ? [trace.request, ...trace.calls] : trace.calls;
 
 /** @type {(trace: Trace) => [number, number]} */
-export function extent(trace) {
+function extent(trace) {
   const calls = callsOf(trace);
   return [calls[0].start_us, Math.max(...calls.map(it => it.end_us))];
 }
@@ -23,18 +25,6 @@ export const KINDS = {
   'With errors': trace => callsOf(trace).some(it => !it.succeeded),
   'Slower than 500 ms': trace => extent(trace)[1] - extent(trace)[0] > SLOW_US,
 };
-
-/**
- * Every word must occur. A number must match in full, so "order-1" doesn't find "order-12".
- * @type {(search: string) => (text: string) => boolean}
- */
-export function matcher(search) {
-  const patterns = search.split(/\s+/).filter(Boolean).map(word => {
-    const escaped = word.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-    return new RegExp(escaped.replace(/^\d/, '(?<!\\d)$&').replace(/\d$/, '$&(?!\\d)'), 'i');
-  });
-  return text => patterns.every(it => it.test(text));
-}
 
 /** @type {(dashboard: Dashboard, filter: Filter) => Pick<Dashboard, 'traces' | 'logs'>} */
 export function select({ traces, logs }, { search, kind, range }) {

@@ -2,18 +2,17 @@
 
 import { api, get, refusal } from '../api.js';
 import { fill, h } from '../dom.js';
+import { seconds } from '../requests/format.js';
 import { visible } from '../words.js';
 import { experimentForm } from './experiment.js';
 import { KINDS, select } from './filter.js';
-import { seconds, traceRow } from './traces.js';
+import { traceList } from './traces.js';
 
 /** @typedef {import('./types.js').Dashboard} Dashboard */
 /** @typedef {import('./types.js').Filter} Filter */
 /** @typedef {(change: Partial<Filter>) => void} Update */
 
 const ROWS_MAX = 500;
-/** Traces start expanded if no more than this many match. */
-const EXPANDED_MAX = 4;
 
 /** @param {Dashboard} dashboard */
 function show(dashboard) {
@@ -35,11 +34,7 @@ function show(dashboard) {
     fill(clear, `Clear time range (${range?.map(seconds).join(' to ')})`);
     fill(charts, dashboard.charts.map(it => chart(it, dashboard.bar_us, range, update)));
     const { traces, logs } = select(dashboard, filter);
-    fill(results,
-      list('Traces', traces, it => traceRow(it, traces.length <= EXPANDED_MAX)),
-      list('Logs', logs, it => h('p', { className: 'log-line' },
-        h('span', { className: 'time' }, seconds(it.at_us)),
-        h('code', null, h('b', null, it.host), ' ', visible(it.text, 500)))));
+    fill(results, traceList(traces), logList(logs));
   }
 
   document.title = `${dashboard.title} – splitbrain`;
@@ -61,7 +56,7 @@ function header({ title, scenario, description, without, is_original }) {
     h('h1', null, title),
     h('span', null, `${run}${changes} · ${is_original ? 'original code' : 'your code'}`),
     h('div', { className: 'group' },
-      h('a', { href: `${location.pathname}/diagram` }, 'Reveal the injected faults')));
+      h('a', { href: `${location.pathname}/requests` }, 'Reveal the injected faults')));
 }
 
 /** @type {(dashboard: Dashboard, update: Update) => HTMLElement} */
@@ -111,12 +106,14 @@ function chart({ title, unit, values, scale }, step, range, update) {
       [0, 0.5, 1].map(it => h('span', null, `${+(it * values.length * step / 1e6).toFixed(1)} s`))));
 }
 
-/** @type {<T>(title: string, items: T[], row: (item: T) => HTMLElement) => HTMLElement} */
-function list(title, items, row) {
+/** @param {Dashboard['logs']} items */
+function logList(items) {
   return h('section', null,
-    h('h2', null, `${title} (${items.length})`),
+    h('h2', null, `Logs (${items.length})`),
     h('div', { className: 'results', tabIndex: 0 },
-      items.slice(0, ROWS_MAX).map(it => row(it)),
+      items.slice(0, ROWS_MAX).map(it => h('p', { className: 'log-line' },
+        h('span', { className: 'time' }, seconds(it.at_us)),
+        h('code', null, h('b', null, it.host), ' ', visible(it.text, 500)))),
       items.length === 0 && h('p', { className: 'quiet' }, 'Nothing matches the current filters.'),
       items.length > ROWS_MAX && h('p', null, `Showing the first ${ROWS_MAX}. Filter to see others.`)));
 }

@@ -1,43 +1,32 @@
-/** Draws a trace as a row that expands into a waterfall of its calls. */
+/** An incident's traces as a waterfall, with the selected call in full beneath it. */
 
-import { h } from '../dom.js';
-import { visible } from '../words.js';
-import { callsOf, extent } from './filter.js';
+import { fill, h } from '../dom.js';
+import { basics } from '../requests/details.js';
+import { adopt, backgroundItem, callItem } from '../requests/items.js';
+import { Waterfall } from '../requests/waterfall.js';
 
 /** @typedef {import('./types.js').Trace} Trace */
 
-/** @param {number} micros */
-export const seconds = micros => `${(micros / 1e6).toFixed(2)} s`;
+/** Traces start expanded if no more than this many match. */
+const EXPANDED_MAX = 4;
 
-/** @param {number} micros */
-const duration = micros => micros < 1e6 ? `${Math.ceil(micros / 1e3)} ms` : seconds(micros);
+/** @param {Trace[]} traces */
+export function traceList(traces) {
+  const details = h('div', { className: 'selection' });
+  const waterfall = new Waterfall(item => {
+    waterfall.reveal(item);
+    fill(details, basics(item));
+  });
+  waterfall.show(traces.map(traceItem), () => traces.length <= EXPANDED_MAX);
+  return h('section', null, h('h2', null, `Traces (${traces.length})`), waterfall.element, details);
+}
 
-/** @type {(trace: Trace, open: boolean) => HTMLElement} */
-export function traceRow(trace, open) {
-  const { request } = trace;
-  // Background work is named after its slowest call, because the first is often just `begin`.
-  const main = request
-    ?? trace.calls.reduce((a, b) => b.end_us - b.start_us > a.end_us - a.start_us ? b : a);
-  const [start, end] = extent(trace);
-  const hasError = callsOf(trace).some(it => !it.succeeded);
-  const result = request?.response ?? (hasError ? 'background, with errors' : 'background');
-  return h('details', { className: 'trace', open },
-    h('summary', null,
-      h('span', { className: 'time' }, seconds(start)),
-      h('span', null, request?.to ?? main.from),
-      h('code', null, visible(main.request, 200)),
-      h('code', { className: hasError ? 'invalid' : 'quiet' }, visible(result, 200)),
-      h('span', { className: 'time' }, duration((request?.end_us ?? end) - start))),
-    h('ol', null, callsOf(trace).map(call => {
-      const bar = h('i', { className: call.succeeded ? '' : 'failed' });
-      bar.style.marginLeft = `${100 * (call.start_us - start) / (end - start || 1)}%`;
-      bar.style.width = `${100 * (call.end_us - call.start_us) / (end - start || 1)}%`;
-      return h('li', null,
-        h('span', null, call === request ? call.to : `${call.to}#${call.connection}`),
-        h('code', null, visible(call.request, 700), ' ',
-          h('span', { className: call.succeeded ? 'quiet' : 'invalid' },
-            `→ ${visible(call.response, 700)}`)),
-        h('span', { className: 'span', title: `Started at ${seconds(call.start_us)}` }, bar),
-        h('span', { className: 'time' }, duration(call.end_us - call.start_us)));
-    })));
+/** @param {Trace} trace */
+function traceItem({ request, calls }) {
+  const items = calls.map(it => ({ ...callItem(it), who: `${it.to}#${it.connection}` }));
+  if (!request) return backgroundItem(items);
+  const root = { ...callItem(request), who: request.to };
+  root.hasFailed ||= items.some(it => it.hasFailed);
+  for (const item of items) adopt(root, item);
+  return root;
 }

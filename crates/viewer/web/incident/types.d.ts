@@ -1,5 +1,7 @@
 /** The contents of `dashboard.json`. Times are in microseconds since the run started. */
 
+import type { Call } from '../requests/types.js';
+
 export interface Dashboard {
   exercise: string;
   title: string;
@@ -20,17 +22,6 @@ export interface Chart { title: string, unit: string, values: number[], scale: n
 
 /** Background work has no request. */
 export interface Trace { request: Call | null, calls: Call[] }
-
-export interface Call {
-  from: string;
-  to: string;
-  connection: number;
-  request: string;
-  response: string;
-  succeeded: boolean;
-  start_us: number;
-  end_us: number;
-}
 
 export interface Filter {
   search: string;

@@ -1,5 +1,5 @@
 /** Reads a film, and tells what is going on in it at any time. */
-import { LOST, deceived, isConversation, linked, lowerBound } from '../links.js';
+import { LOST, deceived, linked, lowerBound } from '../links.js';
 import { partsOf, states } from '../states.js';
 import { NOTE, TIMER_SET, readTrace } from '../trace.js';
 import { visible } from '../words.js';
@@ -33,8 +33,7 @@ export function readFilm(bytes) {
 export function recorded(bytes) {
   const trace = readTrace(bytes),
     { at, count } = trace.events;
-  const isStory = isConversation(trace),
-    names = trace.lanes.map(({ name }) => visible(name, 40));
+  const names = trace.lanes.map(({ name }) => visible(name, 40));
   /** @type {Header['script']} */
   const script = {
     title: '',
@@ -45,10 +44,9 @@ export function recorded(bytes) {
     show: [],
     hide: [],
     still: null,
-    lesson: isStory ? [['view', 'story']] : [],
   };
   const latency = trace.about.time === 'none' ? undefined : 5e6;
-  return film({ end: at[count - 1] ?? 0, latency, requests: [], script, names, isStory }, trace);
+  return film({ end: at[count - 1] ?? 0, latency, requests: [], script, names }, trace);
 }
 
 /** @type {(header: Header, trace: Trace) => Film} */
@@ -299,11 +297,6 @@ export function pace(film, time) {
     isStepped,
   } = film;
   if (load) return Math.max(1e6, end / PLAYS_MAX);
-  if (film.header.isStory) {
-    // Each line of the story takes the same time.
-    const times = film.run.trace.about.story.map(it => film.run.trace.events.at[it.event]);
-    return ((times.find(it => it > time) ?? end) - (times.findLast(it => it <= time) ?? 0)) / 700;
-  }
   if (isStepped) return STEP / (quiet.some(([from, to]) => from <= time && time < to) ? 12 : 220);
   const paragraph = film.paragraphs.find(({ to }) => time < to),
     { views } = film.lesson;
@@ -314,10 +307,8 @@ export function pace(film, time) {
 }
 
 /** The finding as a sentence, in the words of the lesson. @type {(film: Film) => string} */
-export function complaint({ header, finding, lesson: { say, words } }) {
+export function complaint({ finding, lesson: { say, words } }) {
   const { id = '', sentence = '' } = finding ?? {};
   const text = say(`${id} ${sentence}`) ?? words(sentence.replace(/(\d)\.\d+ms/g, '$1ms'));
-  // A sentence about services begins with a name that the user has chosen.
-  const isWord = !header.isStory && /^[a-z]+\b/.test(text);
-  return isWord ? text[0].toUpperCase() + text.slice(1) : text;
+  return /^[a-z]+\b/.test(text) ? text[0].toUpperCase() + text.slice(1) : text;
 }

@@ -1,6 +1,7 @@
 /** The page of the stage. Its address says what is played; without one, it lists the pieces. */
 import { get, refusal } from '../api.js';
 import { fill, h } from '../dom.js';
+import { isConversation } from '../links.js';
 import { visible } from '../words.js';
 import { NoRust, buildProgress } from './builds.js';
 import { engine } from './engine.js';
@@ -21,14 +22,13 @@ const from = engine(),
 async function open(link) {
   const id = link.get('piece') ?? '',
     run = from.isInPage ? undefined : /^run\/([\w.-]+)$/.exec(id)?.[1];
-  if (run && location.search === '?recording') return played(await recording(run, link));
+  if (run && location.search === '?recording') return redirect(run);
   try {
     return played(await Player.open(from, link));
   } catch (why) {
     if (!run) throw why;
     const player = await recording(run, link);
-    // The terminal can repeat a run of services, so the reason below would mislead.
-    if (player.film.header.isStory) return played(player);
+    if (isConversation(player.film.run.trace)) return redirect(run);
     const reason = visible(String(/** @type {any} */ (why).message), 500);
     return [
       played(player),
@@ -37,13 +37,19 @@ async function open(link) {
   }
 }
 
+/** A `system.toml` run has its own page. @param {string} run */
+function redirect(run) {
+  location.replace(`/runs/${run}`);
+  return [];
+}
+
 /** @type {(run: string, link: URLSearchParams) => Promise<Player>} */
 async function recording(run, link) {
   const film = recorded(await (await get(`/api/v1/runs/${run}/trace`)).arrayBuffer());
   const piece = { id: `run/${run}`, title: run, node: '', bugs: [], plant: null, source: null };
   const player = new Player(null, piece, null, { moves: [], until: 0 }, film);
   await loadViews(film);
-  player.seek(Number(link.get('at')) || (film.header.isStory ? Infinity : 0));
+  player.seek(Number(link.get('at')) || 0);
   return player;
 }
 
@@ -79,7 +85,7 @@ function played(player) {
   });
   if (isChallenge(player.film)) return replayed(player);
   return [
-    staged(player, playgroundFrame(player, { isFolded: player.film.header.isStory })),
+    staged(player, playgroundFrame(player, {})),
     run &&
       h(
         'p',

@@ -16,7 +16,6 @@ const views = { cluster, ring, people, shapes };
  */
 const LOADERS = {
   sequence: async () => (await import('./views/sequence.js')).sequence,
-  story: async () => (await import('./views/sequence-story.js')).story,
   operations: async () => (await import('./views/operations.js')).operations,
   transactions: async () => (await import('./views/transactions.js')).transactions,
   quorums: async () => (await import('./views/quorums.js')).quorums,

@@ -57,7 +57,7 @@ export function narration(player) {
         h('div', null, own),
       );
     }
-    set(own, 'textContent', player.engine ? changes(player) : recording(film));
+    set(own, 'textContent', player.engine ? changes(player) : 'Press Play to watch this recording.');
     // With another bug or setting, the steps are the same but their results may differ.
     const isOriginal = player.isAltered && !player.isOwn && !player.isAtEnd && !film.header.load;
     box.classList.toggle('original', isOriginal);
@@ -66,12 +66,6 @@ export function narration(player) {
   });
   return box;
 }
-
-/** @type {(film: Film) => string} */
-const recording = ({ header }) =>
-  header.isStory
-    ? 'The calls, faults and log lines that explain the finding.'
-    : 'Press Play to watch this recording.';
 
 /** Move syntax, and how to say it. @type {[RegExp, string][]} */
 const PHRASES = [

@@ -71,9 +71,8 @@ interface Header {
   load?: Load;
   /** Under a load, the time of the first finding. */
   found_at?: number | null;
-  /** Only a recording has these: the names of its lanes, and whether it is drawn as its story. */
+  /** The names of a recording's lanes. */
   names?: string[];
-  isStory?: boolean;
   script: {
     title: string; nodes: number; loss: number; latency: number; quorum: number | null;
     show: string[]; hide: string[]; still: number | null; lesson?: [string, string][];

@@ -17,6 +17,8 @@ use crate::time::{MS, duration};
 
 /// The shortest time between two runs of a check during the faults.
 const GAP_MIN: u64 = 500 * MS;
+/// How many of its last lines are kept if a check's program fails.
+const ERROR_LINES: usize = 40;
 
 pub(crate) struct Checks<'a> {
     system: &'a System,
@@ -88,6 +90,24 @@ impl<'a> Checks<'a> {
 
     /// Evaluates the output and exit status of a check's program.
     pub(crate) fn evaluate(
+        &self,
+        world: &World<'_>,
+        at: CheckId,
+        host: HostId,
+        faults: FaultStatus,
+    ) -> Result<CheckResult, Halt> {
+        let mut result = self.result(world, at, host, faults)?;
+        if let CheckResult::Failed(failure) = &mut result {
+            let own = &world.output[host];
+            failure.output = match &world.hosts[host].exit {
+                Some(exit) if exit.is_success => String::from_utf8_lossy(&own.stdout).into(),
+                _ => own.last_lines(ERROR_LINES).join("\n"),
+            };
+        }
+        Ok(result)
+    }
+
+    fn result(
         &self,
         world: &World<'_>,
         at: CheckId,
