@@ -89,6 +89,10 @@ fn drivers_get_their_lines() {
     let here = &project("node-drivers");
     sh(here, &format!("cp -r {ROOT}/crates/stack/src/hooks/node hook; {BUILD}"));
     check_tags(here, "node dist/app.js");
+    // The build is outdated until the next command.
+    sh(here, "sed -i '1i //' app.ts");
+    let calls = observe(here, "node dist/app.js");
+    assert_eq!(calls.iter().find(|it| it["frames"][0]["file"] == "app.ts"), None);
     sh(here, BUNDLE);
     check_tags(here, "node dist/bundle.js");
     sh(here, "sed -i '/^..# sourceMappingURL/d' dist/bundle.js");

@@ -104,6 +104,9 @@ fn a_library_task_has_no_line_unless_its_package_is_named() {
     let here = project("tasks");
     configure(&here, &format!("{PLAIN} asyncio batches"), "");
     check_tags(&observe(&here), "task unknown");
+    // This is the layout after `pip install --target lib`.
+    sh(&here, "mv site-packages lib; mkdir lib/batcher-1.0.dist-info; ln -s lib site-packages");
+    check_tags(&observe(&here), "task unknown");
     configure(&here, &format!("{PLAIN} asyncio batches"), "source = ['batcher']");
     assert!(observe(&here).iter().any(|it| it["source"]["file"] == "batcher.py"));
     configure(&here, PLAIN, "source = 1");

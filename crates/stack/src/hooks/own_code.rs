@@ -90,9 +90,13 @@ fn belongs_to(root: &Path, file: &Path) -> bool {
 }
 
 fn holds_packages(directory: &Path) -> bool {
-    // A shop may well have a Django app for its vendors.
-    PACKAGE_DIRECTORIES.iter().any(|it| directory.ends_with(it))
-        && !directory.join("models.py").exists()
+    if PACKAGE_DIRECTORIES.iter().any(|it| directory.ends_with(it)) {
+        // A shop may well have a Django app for its vendors.
+        return !directory.join("models.py").exists();
+    }
+    // `pip install --target` accepts any name.
+    let mut entries = directory.read_dir().into_iter().flatten().flatten();
+    entries.any(|it| it.file_name().as_encoded_bytes().ends_with(b".dist-info"))
 }
 
 fn relative_to(directory: &Path, file: &Path) -> String {

@@ -1,5 +1,6 @@
 """A service that needs only the standard library. It leaks a lock if Redis drops a connection."""
 
+import _thread
 import asyncio
 import os
 import socket
@@ -7,6 +8,7 @@ import sys
 import threading
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import batcher
@@ -14,6 +16,11 @@ from tags import tag
 
 MODE, PORT, lock = sys.argv[1], int(os.environ["PORT"]), threading.Lock()
 assert getattr(sys.modules["sitecustomize"], "OWNER") == "user"
+if MODE == "breakpoint":
+    # A patched method must also work if no Python function has called it.
+    has_run = threading.Event()
+    _thread.start_new_thread(ThreadPoolExecutor().submit, (has_run.set,))
+    assert has_run.wait(1)
 
 
 def command(value: str) -> bytes:

@@ -16,6 +16,8 @@ const { NODE, PROJECT, UNKNOWN, ownerOf } = require("./packages.cjs");
 const NOWHERE = { owner: UNKNOWN, file: "", line: 0 };
 const BUNDLE_MARK = /^[ \t]*\/\/(#region)? \S*node_modules\/\S*$|__webpack_require__/m;
 const MINIFIED_LINE_LENGTH = 2000;
+/** What compilers copy: `await`, a method's name, and the start of a string that is no enum. */
+const COPIED = /\bawait\b|(?<=\.)\w+(?=\()|(?<=\()(?!"[^"]*" \/\*)["'`][\w ]+/g;
 
 /** @type {Map<string, Locator>} */
 const locators = new Map();
@@ -57,16 +59,16 @@ function load(script, hash) {
   // Node.js only has the map if the program enabled source maps. Enabling them here would change
   // the program's own stack traces.
   const known = findSourceMap(script);
-  if (known) return mapped(known, dirname(file));
+  if (known) return mapped(known, dirname(file), linesOf(file));
   // A loader such as ts-node compiles in memory.
   const text = readFileSync(file, "utf8");
   const isUnchanged =
     require("node:crypto").createHash("sha256").update(text).digest("hex") === hash();
   const code = isUnchanged ? text : codeOf(hash());
   const url = [...code.matchAll(/^\/\/# sourceMappingURL=(.+)/gm)].at(-1)?.[1];
-  if (url) return loadMap(url.trim(), dirname(file));
-  // Without a map, a bundle's libraries cannot be told from the user's code.
   const lines = split(code);
+  if (url) return loadMap(url.trim(), dirname(file), lines);
+  // Without a map, a bundle's libraries cannot be told from the user's code.
   if (BUNDLE_MARK.test(code) || lines.some(isMinified)) return undefined;
   // Node.js runs TypeScript by replacing the types with spaces.
   return split(text).every((it, at) => it.length === lines[at]?.length) ? unmapped : undefined;
@@ -80,22 +82,26 @@ function isMinified(line) {
 /**
  * @param {string} url
  * @param {string} directory
+ * @param {string[]} code
  */
-function loadMap(url, directory) {
+function loadMap(url, directory, code) {
   const file = url.startsWith("data:") ? undefined : pathOf(decodeURI(url), directory);
   const bytes = file ? readFileSync(file) : Buffer.from(url.slice(url.indexOf(",") + 1), "base64");
   const payload = JSON.parse(bytes.toString());
   const base = pathOf(payload.sourceRoot ?? "", file ? dirname(file) : directory);
-  return mapped(new SourceMap(payload), base);
+  return mapped(new SourceMap(payload), base, code);
 }
 
 /**
  * @param {SourceMap} map
  * @param {string} directory
+ * @param {string[]} code The lines of the script.
  * @returns {Locator}
  */
-function mapped(map, directory) {
+function mapped(map, directory, code) {
   const { sources, sourcesContent } = map.payload;
+  /** @type {Set<string> | undefined} */
+  let edited;
   return (line, column) => {
     const entry = map.findEntry(line - 1, column - 1);
     // The helpers that a compiler adds have no entries of their own.
@@ -104,11 +110,37 @@ function mapped(map, directory) {
     const file = pathOf(entry.originalSource, directory);
     const place = { owner: ownerOf(file), file, line: entry.originalLine + 1 };
     if (place.owner !== PROJECT) return place;
-    const current = linesOf(file)[entry.originalLine];
+    const source = linesOf(file);
+    const current = source[entry.originalLine];
     const compiled = sourcesContent?.[sources.indexOf(entry.originalSource)];
-    const isStale = compiled && split(compiled)[entry.originalLine] !== current;
+    // If the script is its own source, a loader has just compiled it.
+    const isStale = compiled
+      ? split(compiled)[entry.originalLine] !== current
+      : code !== source && (edited ??= editedSources(map, directory, code)).has(file);
     return current === undefined || isStale ? NOWHERE : place;
   };
+}
+
+/**
+ * The sources whose code is no longer where the map says. This is for maps without a copy of their
+ * sources, such as those of tsc. File times cannot tell, because some of them are simulated.
+ * @param {SourceMap} map
+ * @param {string} directory
+ * @param {string[]} code
+ */
+function editedSources(map, directory, code) {
+  const edited = new Set();
+  for (const [line, text] of code.entries()) {
+    for (const { 0: copied, index = 0 } of text.matchAll(COPIED)) {
+      const entry = map.findEntry(line, index);
+      if (!("generatedLine" in entry) || !entry.originalSource) continue;
+      if (entry.generatedLine !== line || entry.generatedColumn !== index) continue;
+      const file = pathOf(entry.originalSource, directory);
+      if (file.includes("/node_modules/")) continue;
+      if (!linesOf(file)[entry.originalLine]?.includes(copied.replace(/^\W/, ""))) edited.add(file);
+    }
+  }
+  return edited;
 }
 
 /**

@@ -51,7 +51,12 @@ fn crate_of(path: &str) -> &str {
 
 fn library_of(file: &str) -> Option<String> {
     let after = |marker, skipped| file.rsplit_once(marker)?.1.split('/').nth(skipped);
-    if file.starts_with("/rustc/") || file.starts_with("/rust/deps/") || file.contains("/rustlib/")
+    // A distribution's compiler has its own prefix, such as `/usr/src/rustc-1.85.0`.
+    let in_compiler = file.split_once("/rustc-").is_some_and(|it| it.1.contains("/library/"));
+    if in_compiler
+        || file.starts_with("/rustc/")
+        || file.starts_with("/rust/deps/")
+        || file.contains("/rustlib/")
     {
         return Some("std".into());
     }
@@ -76,14 +81,18 @@ mod tests {
         for file in [
             "",
             "/usr/local/cargo/registry/src/index-19/tokio-postgres-0.7.1-rc1/src/lib.rs",
-            "/home/a/.cargo/git/checkouts/rust-postgres-ab12/cd34/tokio-postgres/src/lib.rs",
-            "/home/a/.cargo/git/checkouts/tokio-postgres-ab12/cd34/src/lib.rs",
+            "/build/.cargo/git/checkouts/rust-postgres-ab12/cd34/tokio-postgres/src/lib.rs",
+            "/build/.cargo/git/checkouts/tokio-postgres-ab12/cd34/src/lib.rs",
             "/app/vendor/tokio-postgres/src/lib.rs",
         ] {
             let symbol = Symbol::new(path, file, None);
             assert!(symbol.is_in(&["tokio_postgres"]) && !symbol.is_in(&["tokio"]), "{file}");
             assert_eq!(symbol.name, "poll");
         }
-        assert!(Symbol::new(path, "/app/src/main.rs", None).is_own());
+        for root in ["/rustc/ab12", "/usr/src/rustc-1.85.0", "/builddir/BUILD/rustc-1.85.0-src"] {
+            let file = format!("{root}/library/std/src/net/tcp.rs");
+            assert!(Symbol::new(path, &file, None).is_in(&["std"]), "{file}");
+        }
+        assert!(Symbol::new(path, "/app/library/core/src/main.rs", None).is_own());
     }
 }

@@ -13,7 +13,7 @@ from .callers import MarkedCoroutine, marker_for, walk
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
     from types import FrameType
     from typing import Any
 
@@ -71,6 +71,11 @@ def wrap(owner: type, name: str, wrapper: Callable[..., Any]) -> None:
     setattr(owner, name, method)
 
 
+def callers() -> Iterator[FrameType]:
+    """The stack that called a wrapped method. It is empty if a thread or greenlet starts there."""
+    return walk(sys._getframe(2).f_back)
+
+
 def is_in(modules: tuple[str, ...], frame: FrameType) -> bool:
     return str(frame.f_globals.get("__name__")).startswith(modules)
 
@@ -96,12 +101,12 @@ def works_for_creator(coroutine: object) -> bool:
 def create_task(original: Any, loop: object, coro: object, *args: object, **kwargs: object) -> Any:
     signals.announce_tasks()
     if works_for_creator(coro):
-        coro = MarkedCoroutine(coro, marker_for(walk(sys._getframe(2))))
+        coro = MarkedCoroutine(coro, marker_for(callers()))
     return original(loop, coro, *args, **kwargs)
 
 
 def submit(original: Any, executor: object, /, *args: object, **kwargs: object) -> Any:
-    frames = list(walk(sys._getframe(2)))
+    frames = list(callers())
     caller = next((it for it in frames if not is_in(SCHEDULERS, it)), None)
     if args and caller and (is_in(DRIVERS, caller) or not is_installed(caller)):
         args = (marker_for(frames), *args)
@@ -124,7 +129,7 @@ def switch(original: Any, greenlet: Any, /, *args: object, **kwargs: object) -> 
     frames = list(walk(greenlet.gr_frame))
     if all(is_in(DRIVERS, it) for it in frames) or not hasattr(result, "cr_frame"):
         return result
-    return MarkedCoroutine(result, marker_for([*frames, *walk(sys._getframe(2))]))
+    return MarkedCoroutine(result, marker_for([*frames, *callers()]))
 
 
 def adapt_sqlalchemy(_: object) -> None:
