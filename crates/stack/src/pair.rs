@@ -102,6 +102,21 @@ impl RaceRun {
         }
     }
 
+    /// Whether `found` overlaps the same requests as this race, in the same way.
+    pub(crate) fn recurs_in(&self, found: &Self) -> bool {
+        let Self::OnePair(found) = found else { return false };
+        match self {
+            Self::OnePair(own) => {
+                own.requests == found.requests && own.pair.kind == found.pair.kind
+            }
+            Self::Observed(request) => {
+                matches!(found.pair.kind, PairKind::Twice | PairKind::Users)
+                    && found.requests.iter().all(|it| it == request)
+            }
+            _ => false,
+        }
+    }
+
     pub(crate) const fn has_trials(&self) -> bool {
         matches!(self, Self::AllPairs | Self::OnePair(_))
     }

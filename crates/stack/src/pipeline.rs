@@ -306,10 +306,10 @@ impl<'s> Pipeline<'_, 's> {
             if validation.as_ref().is_some_and(|it| it.hangs) && !self.options.is_real {
                 let recipe = Recipe { observers: Observers::ALL, ..first.recipe.clone() };
                 let observed = (self.execute)(&recipe, Mode::default(), &|| false).ok();
-                if let Some(observed) =
-                    observed.filter(|it| it.failure.is_none() && !it.record.waiting.is_empty())
+                if let Some(observed) = observed.filter(|it| !it.record.waiting.is_empty())
+                    && let Some(again) = validate(&observed).filter(|it| it.hangs)
                 {
-                    (validation, first) = (validate(&observed), observed);
+                    (validation, first) = (Some(again), observed);
                 }
             }
             results.samples.add(system, &first);

@@ -10,11 +10,12 @@ use splitbrain_check::show::visible::{plural, shown};
 use splitbrain_core::Validity;
 use splitbrain_runner::read_text;
 
-use crate::config::System;
+use crate::config::{Accepted, System};
 use crate::experiments::Lab;
 use crate::fault::Recipe;
 use crate::findings::accepted_at;
 use crate::options::Options;
+use crate::pair::RaceRun;
 use crate::replay::{repeat, test_fix};
 use crate::report::{Regression, RegressionStatus, Verdict};
 use crate::run::{Halt, Mode, SetupResult};
@@ -99,18 +100,26 @@ impl Suite {
                         jobs.map(|it| it.join().unwrap_or_else(|it| panic::resume_unwind(it))),
                     )
                 });
+                let mut outcome = Ok(());
                 for ((file, _), verdict) in batch.iter().zip(verdicts) {
-                    results.add(file, verdict?);
+                    outcome = outcome.and(
+                        verdict.map(|it| results.add(file, it)).map_err(|it| in_test(file, it)),
+                    );
                 }
+                outcome?;
             }
             Ok::<_, Halt>(())
         };
-        run_on(runner, setup)?;
-        for system in &self.older {
-            let runner = Runner::new(system, false, stop);
-            let mut runner = runner.map_err(Halt::because)?;
-            let setup = runner.set_up()?;
-            run_on(&runner, &setup)?;
+        let outcome = run_on(runner, setup).and_then(|()| {
+            self.older.iter().try_for_each(|system| {
+                let mut runner = Runner::new(system, false, stop).map_err(Halt::because)?;
+                let setup = runner.set_up()?;
+                run_on(&runner, &setup)
+            })
+        });
+        if let Err(halt) = outcome {
+            let Some(failure) = &mut results.failure else { return Err(halt) };
+            failure.warnings.push(early_end("the regression tests", halt));
         }
         Ok(results)
     }
@@ -120,6 +129,30 @@ fn name(file: &Path) -> String {
     shown(&file.file_stem().unwrap_or_default().to_string_lossy(), 80)
 }
 
+fn in_test(file: &Path, halt: Halt) -> Halt {
+    let Halt::Error(why, logs) = halt else { return halt };
+    Halt::Error(format!("in the regression test {}: {why}", name(file)), logs)
+}
+
+/// Once a test has failed, an error or Ctrl-C only adds this warning to its report.
+fn early_end(work: &str, halt: Halt) -> (&'static str, String) {
+    let why = match halt {
+        Halt::Cancelled => return (Verdict::INTERRUPTED, format!("before {work} finished")),
+        Halt::Error(why, _) => why,
+        Halt::Failed(failure) => failure.finding.sentence,
+    };
+    ("remark", format!("{work} stopped early: {why}"))
+}
+
+/// The entry that accepts a verdict's failure.
+fn acceptance<'a>(verdict: &Verdict<'a>) -> Option<&'a Accepted> {
+    let (system, (result, failure)) = (verdict.system, verdict.failure()?);
+    let cause = culprits(system, result);
+    let at = failure.race_at().or(cause.last().map(|it| it.location()));
+    accepted_at(system, &failure.kind(system), at)
+}
+
+/// An accepted finding may hide the one that the test is about, so this looks past it.
 fn run_one<'a>(
     runner: &Runner<'a>,
     setup: &SetupResult,
@@ -129,7 +162,18 @@ fn run_one<'a>(
         runner.run(it, Mode { experiment, ..Mode::default() }, &|| false)
     };
     let lab = Lab { system: runner.system, is_real: false, execute };
-    test_fix(runner.system, lab, setup, saved, repeat(lab, &saved.recipe)?)
+    let test = |it: &Recipe| test_fix(runner.system, lab, setup, saved, repeat(lab, it)?);
+    let (mut recipe, mut verdict) = (saved.recipe.clone(), test(&saved.recipe)?);
+    while let Some((_, failure)) = acceptance(&verdict).and(verdict.failure())
+        && recipe.races == RaceRun::None
+        && recipe.muted.insert(failure.kind(runner.system))
+    {
+        let next = test(&recipe)?;
+        if next.failure().is_some() {
+            verdict = next;
+        }
+    }
+    Ok(verdict)
 }
 
 impl<'a> Results<'a> {
@@ -142,12 +186,17 @@ impl<'a> Results<'a> {
         let mut verdict = match self.failure {
             None => search()?,
             Some(failure) if !keeps_going => failure,
-            Some(mut failure) => match search()? {
-                searched if searched.failure().is_some() => searched,
-                searched => {
+            Some(mut failure) => match search() {
+                Ok(searched) if searched.failure().is_some() => searched,
+                Err(halt) => {
+                    failure.warnings.push(early_end("the search", halt));
+                    failure
+                }
+                Ok(searched) => {
                     (failure.races, failure.runs) = (searched.races, searched.runs);
-                    (failure.not_tested, failure.warnings) =
-                        (searched.not_tested, searched.warnings);
+                    failure.not_tested = searched.not_tested;
+                    failure.warnings.retain(|it| !searched.warnings.contains(it));
+                    failure.warnings.extend(searched.warnings);
                     failure
                 }
             },
@@ -161,16 +210,12 @@ impl<'a> Results<'a> {
     }
 
     fn add(&mut self, file: &Path, mut verdict: Verdict<'a>) {
-        let (system, failure) = (verdict.system, verdict.failure());
+        let failure = verdict.failure();
         let (status, message) = match failure {
-            Some((result, failure)) => {
-                let cause = culprits(system, result);
-                let at = failure.race_at().or(cause.last().map(|it| it.location()));
-                match accepted_at(system, &failure.kind(system), at) {
-                    Some(entry) => (RegressionStatus::Accepted, entry.reason.clone()),
-                    None => (RegressionStatus::Failed, failure.finding.sentence.clone()),
-                }
-            }
+            Some((_, failure)) => match acceptance(&verdict) {
+                Some(entry) => (RegressionStatus::Accepted, entry.reason.clone()),
+                None => (RegressionStatus::Failed, failure.finding.sentence.clone()),
+            },
             None => match &verdict.stale {
                 Some(why) => (RegressionStatus::Stale, why.clone()),
                 None if verdict.validity() == Validity::Valid => {

@@ -20,7 +20,7 @@ use crate::pair::{RaceRun, Suspect};
 use crate::races::trial::Trials;
 use crate::report::{Summary, Verdict};
 use crate::run::{Halt, RunResult, SetupResult};
-use crate::saved_run::SavedRun;
+use crate::saved_run::{Needs, SavedRun};
 use crate::search::culprits;
 use crate::time::{MS, SECOND};
 
@@ -79,7 +79,7 @@ pub(crate) fn test_fix<'a>(
     };
     tick_off(&exact);
     let execute = &|it: &Recipe, experiment| (lab.execute)(it, experiment).inspect(tick_off);
-    let mut verdict = widen(system, Lab { execute, ..lab }, setup, exact)?;
+    let mut verdict = widen(system, Lab { execute, ..lab }, setup, &saved.needs, exact)?;
     let check =
         saved.needs.check.iter().filter(|name| system.checks.iter().all(|it| it.name != **name));
     let requests = missing.take().into_iter().map(|it| format!("the clients no longer send {it}"));
@@ -95,6 +95,7 @@ fn widen<'a>(
     system: &'a System,
     lab: Lab<'_>,
     setup: &SetupResult,
+    needs: &Needs,
     exact: RunResult,
 ) -> Result<Verdict<'a>, Halt> {
     let (saved, mut summary) = (&exact.recipe, Summary::new(system, false, setup));
@@ -109,7 +110,7 @@ fn widen<'a>(
     }
     summary.add_baseline(&calm, validation);
     if saved.races != RaceRun::None {
-        return retest_races(system, lab, summary, &exact, &calm);
+        return retest_races(system, lab, summary, needs, &exact, &calm);
     }
     // The fix may have changed which calls the services make.
     baseline::expect(system, &calm.record, &mut wide);
@@ -143,7 +144,11 @@ fn widen<'a>(
         verdict.stale = Some(missing_fault(&exact));
     }
     verdict.rows.insert(0, ("replayed", listed(&tried)));
-    verdict.attach(doubtful.unwrap_or(exact));
+    doubtful
+        .iter_mut()
+        .for_each(|it| it.record.hides_steps = it.record.digest != exact.record.digest);
+    let shows_hang = saved.faults.is_empty() && !exact.record.waiting.is_empty();
+    verdict.attach(doubtful.filter(|_| !shows_hang).unwrap_or(exact));
     Ok(verdict)
 }
 
@@ -177,9 +182,16 @@ fn retest_races<'a>(
     system: &'a System,
     lab: Lab<'_>,
     mut summary: Summary<'a>,
+    needs: &Needs,
     exact: &RunResult,
     calm: &RunResult,
 ) -> Result<Verdict<'a>, Halt> {
+    if let Some(plain) = unobserved(&exact.recipe) {
+        let result = repeat(lab, &plain)?;
+        if result.failure.is_some() {
+            return Ok(failed(system, result, "with different timing"));
+        }
+    }
     let (mut trials, mut found) = (races::explore(lab, calm)?, Vec::new());
     let requests = exact.recipe.races.requests();
     trials.suspects.retain(|it| it.0.requests.iter().any(|name| requests.contains(name)));
@@ -187,9 +199,14 @@ fn retest_races<'a>(
     found.retain(|it| {
         it.failure.iter().all(|it| accepted_at(system, &it.kind(system), it.race_at()).is_none())
     });
-    if let Some(position) =
-        found.iter().position(|it| it.failure.iter().any(|it| it.fails_test(system)))
-    {
+    // A race that has been kept as a regression test fails even without `strict`.
+    let fails = |run: &RunResult| {
+        let recurs = exact.recipe.races.recurs_in(&run.recipe.races);
+        run.failure
+            .iter()
+            .any(|it| it.fails_test(system) || recurs && needs.race.as_deref() == Some(it.id()))
+    };
+    if let Some(position) = found.iter().position(fails) {
         return Ok(failed(system, found.swap_remove(position), "in another race trial"));
     }
     let (doubt, gaps) = (doubt_about_fix(exact, &trials), trials.not_tested.clone());
@@ -199,6 +216,7 @@ fn retest_races<'a>(
     summary.trials = Some(trials);
     let mut verdict = summary.replay_verdict(&exact.recipe);
     verdict.not_tested.splice(0..0, gaps);
+    found.iter_mut().for_each(|it| it.record.hides_steps = true);
     verdict.set_races(found);
     if exact.recipe.races.has_trials() && exact.trials.pairs == 0 {
         verdict.stale = Some(RACE_NOT_TESTED.into());
@@ -235,6 +253,12 @@ fn doubt_about_fix(exact: &RunResult, all: &Trials) -> Option<String> {
     (!is_tested).then(|| format!("{RACE_NOT_TESTED}; run 'splitbrain sim' again"))
 }
 
+/// The failure was found without observers, and they must not be the reason why it is gone.
+fn unobserved(saved: &Recipe) -> Option<Recipe> {
+    (saved.observers != Observers::NONE)
+        .then(|| Recipe { observers: Observers::NONE, ..saved.clone() })
+}
+
 fn variants(system: &System, saved: &Recipe, wide: &Recipe) -> Vec<(&'static str, Recipe)> {
     let (mut longer, limit) = (wide.clone(), system.fault_limit.unwrap_or(FAULT_MAX) / MS);
     for fault in &mut longer.faults {
@@ -244,10 +268,7 @@ fn variants(system: &System, saved: &Recipe, wide: &Recipe) -> Vec<(&'static str
         fault.duration_ms =
             (fault.duration_ms * STRETCH).max(least).min(limit).max(fault.duration_ms);
     }
-    let mut all = Vec::new();
-    // The run was shrunk without observers, and they must not be the reason why it passes.
-    let plain = Recipe { observers: Observers::NONE, ..saved.clone() };
-    all.extend((plain != *saved).then_some((AS_SAVED, plain)));
+    let mut all = Vec::from_iter(unobserved(saved).map(|it| (AS_SAVED, it)));
     all.extend((!saved.request_limits.is_empty()).then(|| ("with all requests", wide.clone())));
     all.extend((longer != *wide).then_some(("with longer faults", longer)));
     // A deploy or a long run already has many chances to fail, and costs as much as several runs.

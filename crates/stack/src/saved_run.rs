@@ -22,6 +22,8 @@ pub(crate) struct SavedRun {
 #[serde(default)]
 pub(crate) struct Needs {
     pub(crate) check: Option<String>,
+    /// For a race, the ID of its finding.
+    pub(crate) race: Option<String>,
     /// The names of client requests, such as `POST /orders`.
     pub(crate) requests: BTreeSet<String>,
 }

@@ -49,8 +49,14 @@ impl<'a> Sources<'a> {
     pub(crate) fn excerpt(&self, frame: &Frame, before: u32, after: u32) -> Vec<(u32, String)> {
         let mut secrets = self.record.secrets.clone();
         secrets.extend(&self.system.secrets);
-        let lines = self.lines(frame, before, after).into_iter();
-        lines.map(|(number, line)| (number, redacted(&secrets, &line))).collect()
+        let first = frame.line.saturating_sub(before);
+        let mut previous = String::new();
+        let lines = self.lines(frame, before + 1, after).into_iter().map(|(number, line)| {
+            let text = redacted(&secrets, &previous, &line);
+            previous = line;
+            (number, text)
+        });
+        lines.filter(|it| it.0 >= first).collect()
     }
 
     fn lines(&self, frame: &Frame, before: u32, after: u32) -> Vec<(u32, String)> {
@@ -133,17 +139,33 @@ pub(crate) fn is_control(call: &Call) -> bool {
     call.class <= CallClass::Control || call.kind.signature.commit.is_some()
 }
 
-/// Code can also contain secrets that the run never sent, as literals.
-fn redacted(secrets: &Secrets, line: &str) -> String {
+/// Code can also contain secrets that the run never sent, as literals. A formatter may have left
+/// the name of one on the `previous` line.
+fn redacted(secrets: &Secrets, previous: &str, line: &str) -> String {
     static LITERAL: LazyLock<Regex> = LazyLock::new(|| {
-        let name = r#"(?:(\w+)["']?\]?\s*(?::\s*&?\w+\s*)?(?:[:,]|[!=]=*|\|\||\?\?)\s*[br]?)?"#;
-        Regex::new(&format!(r#"{name}["'`]([^"'`\s{{}}]+)["'`]"#)).expect("the pattern is valid")
+        let name = r#"(\w+)["']?[\])]?\s*(?::\s*&?(?:'static )?\w+\s*)?"#;
+        let default = r",\s*default\s*=|\|\||\?\?|\bor\b|\.unwrap_or\w*\((?:\|_?\|)?";
+        let literal = r#"[br]?["'`]([^"'`]+)["'`]"#;
+        let pattern = format!(r"\b{name}(?:[:,]|[!=]=*\s*\(?|{default})\s*{literal}");
+        Regex::new(&pattern).expect("the pattern is valid")
     });
     let (mut text, mut literals) = (line.replace('\t', "    "), Secrets::default());
-    for found in LITERAL.captures_iter(line) {
-        // A plain `key` is far more often that of a cache entry.
-        let name = found.get(1).map(|it| it.as_str()).filter(|it| *it != "key");
-        literals.add_variable(name.unwrap_or(""), &found[2]);
+    let (code, mut position) = (format!("{previous} {line}"), 0);
+    while let Some(found) = LITERAL.captures_at(&code, position) {
+        let (_, [name, value]) = found.extract();
+        // A plain `key` is far more often that of a cache entry, and so is a template.
+        if name != "key" && !value.contains('{') {
+            literals.add_variable(name, value);
+        }
+        // This literal may be the name of the next one.
+        position = found.get(2).map_or(code.len(), |it| it.start());
+    }
+    // A line of a multi-line string, such as a private key, has no quotes.
+    let pieces = line.split(['"', '\'', '`']).map(str::trim).enumerate();
+    for (_, piece) in
+        pieces.filter(|(at, it)| !it.contains([' ', '(', '{']) && (*at > 0 || !it.contains('.')))
+    {
+        literals.add_variable("", piece);
     }
     literals.hide(&mut text);
     secrets.hide(&mut text);
@@ -165,12 +187,21 @@ mod tests {
             "const key = process.env.SECRET ?? 'hunter22';",
             "pay('sk_hunter22aaaaaaaaaaaaaaaaaaaa')",
             "connect('postgres://app:hunter22@db/shop')",
+            "const apiKey =\n  'hunter22';",
+            "SECRET_KEY = (\n    'hunter22'",
+            "    'API_TOKEN',\n    'hunter22',",
+            "SIGNING_KEY = 'my hunter22 phrase'",
+            "pay(os.getenv('STRIPE_KEY') or 'hunter22')",
+            "pay(env('STRIPE_KEY', default='hunter22'))",
+            "var(\"STRIPE_KEY\").unwrap_or_else(|_| \"hunter22\".into())",
+            "MIIEvQIBADANBgkq+hunter22/BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8",
         ] {
-            assert!(!redacted(&Secrets::default(), line).contains("hunter22"), "{line}");
+            let (previous, line) = line.split_once('\n').unwrap_or(("", line));
+            assert!(!redacted(&Secrets::default(), previous, line).contains("hunter22"), "{line}");
         }
         for line in ["  key = 'prices:current'", "    db.query('select 1', [order.id]);"] {
-            assert_eq!(redacted(&Secrets::default(), line), line);
+            assert_eq!(redacted(&Secrets::default(), "", line), line);
         }
-        assert!(!redacted(&Secrets::default(), "# \x1b[2J").contains('\x1b'));
+        assert!(!redacted(&Secrets::default(), "", "# \x1b[2J").contains('\x1b'));
     }
 }

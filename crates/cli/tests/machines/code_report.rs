@@ -50,7 +50,10 @@ fn every_report_has_the_line_and_none_has_a_secret() {
 fn a_hang_without_faults_says_where_it_waits() {
     let edits = [
         ("import json, os,", "import threading; slots = threading.Semaphore(4); import json, os,"),
-        ("db.commit()", "db.commit(); slots.acquire()"),
+        ("body = json.loads", "slots.acquire(); body = json.loads"),
     ];
-    check(&wallet("hang", &edits), "sim system.toml", 2, &["requests wait at app.py:15 in do_POST"]);
+    let here = wallet("hang", &edits);
+    for command in ["sim system.toml", "replay"] {
+        check(&here, command, 2, &["requests wait at app.py:12 in do_POST"]);
+    }
 }

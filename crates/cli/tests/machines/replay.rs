@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::stack::{ROOT, check, read, write};
 use super::{SPLITBRAIN, folder, told};
@@ -95,6 +95,13 @@ fn a_race_that_is_kept_follows_its_request_until_that_is_removed() {
     let here = failed_race("kept-race");
     check(&here, "replay --keep twice", 0, &["fails with RACE-DATA"]);
     let system = read(here.join("system.toml")).replace("strict = true", "");
+    // A race that first happened by chance may now only happen in a trial.
+    let mut kept: Value =
+        serde_json::from_str(&read(here.join("system.regressions/twice.json"))).unwrap();
+    kept["races"] = json!({ "observed": "POST /carts/*/checkout" });
+    write(&here, "by-chance.json", &kept.to_string());
+    write(&here, "system.toml", &system);
+    check(&here, "replay by-chance.json", 1, &["in another race trial"]);
     write(&here, "system.toml", &system.replace("= [", "= [{ post = '{app}/carts' },"));
     check(&here, "sim system.toml", 1, &["RACE-DATA", "1 failed (twice)"]);
     write(&here, "system.toml", &system.replace("{ post = \"{app}/carts/", "#"));
@@ -138,6 +145,17 @@ fn a_kept_test_fails_until_the_fix_and_never_passes_once_it_is_stale() {
     write(&here, "client.sh", BROKEN);
     write(&here, "system.toml", &SYSTEM.replace("checks.once", "#"));
     check(&root, &format!("replay service/{FILE}"), 2, &["the check once no longer exists"]);
+}
+
+#[test]
+fn an_accepted_finding_does_not_hide_a_kept_failure() {
+    let here = retrying_client("accepted");
+    check(&here, "replay run.json --keep twice", 0, &[]);
+    let known = r#"checks.known = { run = "test $($DB llen ids) = 1", within = "100ms" }
+        accepted.known = { finding = "CHECK-FAILED", check = "known", reason = "It is rare." }
+        checks.once"#;
+    write(&here, "system.toml", &SYSTEM.replace("checks.once", known));
+    check(&here, "sim system.toml --runs 2", 1, &["1 failed (twice)"]);
 }
 
 #[test]

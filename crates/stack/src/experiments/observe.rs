@@ -1,5 +1,7 @@
 //! Repeats a failure with the observers, to add source lines and row changes to its report.
 
+use std::cell::Cell;
+
 use crate::config::System;
 use crate::fault::Recipe;
 use crate::observers::Observers;
@@ -39,9 +41,13 @@ pub(crate) fn best_run(
     if plain.recipe.observers != Observers::NONE {
         return plain;
     }
+    let is_cancelled = Cell::new(false);
+    let run =
+        &|it: &Recipe| run(it).inspect_err(|it| is_cancelled.set(matches!(it, Halt::Cancelled)));
     let observed = choices.iter().find_map(|it| attempt(system, &plain, *it, run));
     let mut result = observed.unwrap_or(plain);
-    if let Some(failure) = result.failure.as_mut().filter(|_| !result.recipe.observers.source) {
+    let lacks_source = !result.recipe.observers.source && !is_cancelled.get();
+    if let Some(failure) = result.failure.as_mut().filter(|_| lacks_source) {
         let note = "recording source lines changed the timing; to get them, test with --observe";
         failure.notes.push(note.into());
     }

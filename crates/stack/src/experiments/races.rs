@@ -151,15 +151,41 @@ fn run_suspect(
     observers: Observers,
 ) -> Result<RunResult, Halt> {
     let plain = || (lab.execute)(recipe, Experiment::None);
-    let observed = || {
+    // The observers must not turn a failure into a mere warning.
+    let observed = |id: &str| {
         let result = (lab.execute)(&Recipe { observers, ..recipe.clone() }, Experiment::None);
-        result.ok().filter(|it| it.failure.is_some())
+        result.ok().filter(|it| {
+            it.failure.as_ref().is_some_and(|it| it.id() == id || !it.is_race_in_data())
+        })
     };
     if observers == recipe.observers {
         plain()
     } else if id == CHECK {
-        plain().map(|it| it.failure.is_some().then(observed).flatten().unwrap_or(it))
+        plain().map(|it| it.failure.as_ref().and_then(|it| observed(it.id())).unwrap_or(it))
     } else {
-        observed().map_or_else(plain, Ok)
+        observed(id).map_or_else(plain, Ok)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::race::RACE_DATA;
+    use crate::config::parse;
+    use crate::testing::{WALLET, execute, recipe, wallet};
+
+    #[test]
+    fn an_observed_run_cannot_replace_a_failure_with_a_warning() {
+        let (system, recipe) = (&parse(WALLET).unwrap(), recipe(Vec::new()));
+        let run = execute(system, wallet(true), &recipe).ok().unwrap();
+        for id in [CHECK, RACE_ERROR] {
+            let execute = &|it: &Recipe, _| {
+                let id = if it.observers.source { RACE_DATA } else { id };
+                Ok(RunResult { failure: Some(Failure::new(id, String::new())), ..run.clone() })
+            };
+            let lab = Lab { system, is_real: false, execute };
+            let result = run_suspect(lab, &recipe, id, Observers::ALL).ok().unwrap();
+            assert_eq!(result.failure.unwrap().id(), id);
+        }
     }
 }

@@ -10,7 +10,7 @@ use splitbrain_core::Validity;
 use splitbrain_lab::write_out;
 
 use super::retest::Replay;
-use crate::check::series;
+use crate::check::{Failure, series};
 use crate::config::System;
 use crate::experiments::Lab;
 use crate::fault::Recipe;
@@ -55,7 +55,8 @@ pub(super) fn keep(replay: &Replay<'_>, name: &str) -> Result<u8> {
         let quick = replay.fails_as_before(runner, &|| false);
         let exact = quick.map_or_else(|| repeat(lab, &saved.recipe), Ok)?;
         let test = contents(system, saved, exact.clone()).map_err(Halt::because)?;
-        let verdict = test_fix(system, lab, setup, saved, exact)?;
+        let kept = SavedRun::parse(&file, &test.to_string()).map_err(Halt::because)?;
+        let verdict = test_fix(system, lab, setup, &kept, exact)?;
         let state = match verdict.failure() {
             Some((_, failure)) => format!("It fails with {} until you fix the bug", failure.id()),
             None if verdict.validity() == Validity::Valid => "It passes".into(),
@@ -88,7 +89,10 @@ fn contents(system: &System, saved: &SavedRun, mut run: RunResult) -> Result<Val
     );
     let check = saved.verdict["check"].as_str().map(String::from).or(saved.needs.check.clone());
     let check = check.or_else(|| run.failure.as_ref()?.kind(system).check);
-    test["needs"] = json!(Needs { check, requests });
+    let finding = saved.verdict["findings"][0]["id"].as_str().or(saved.needs.race.as_deref());
+    let finding = finding.or(run.failure.as_ref().map(Failure::id));
+    let race = finding.filter(|_| recipe.races != RaceRun::None).map(String::from);
+    test["needs"] = json!(Needs { check, race, requests });
     Ok(test)
 }
 

@@ -1,5 +1,7 @@
 //! Lays out rows as lines of text, with their steps on the left and their source on the right.
 
+use std::collections::BTreeSet;
+
 use splitbrain_check::show::visible::{shown, width};
 
 use super::rows::{Row, RowKind};
@@ -18,6 +20,7 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
     let steps = column(rows, |row| row.step.map(|it| it.to_string()));
     let times = column(rows, |row| has_times.then(|| format!("{}ms", row.at / MS)));
     let has_labels = rows.iter().any(|it| it.label.is_some());
+    let files = BTreeSet::from_iter(rows.iter().flat_map(|it| &it.frame).map(|it| &*it.file));
     let line = |(at, row): (usize, &Row)| {
         let parties = match row.kind {
             RowKind::Fault => "✗".into(),
@@ -30,7 +33,7 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
             None => String::new(),
         };
         let head = format!("{}{} {label}{parties} ", steps[at], times[at]);
-        let source = source(row, rows, columns / 4).unwrap_or_default();
+        let source = source(row, &files, columns / 4).unwrap_or_default();
         let room = columns.saturating_sub(width(&head) + width(&source));
         let words = row.words(room);
         let padding = if source.is_empty() { 0 } else { room.saturating_sub(width(&words)) };
@@ -47,10 +50,10 @@ fn column(rows: &[Row], cell: impl Fn(&Row) -> Option<String>) -> Vec<String> {
 }
 
 /// The file's name and the line, with as many directories as tell it from the other rows' files.
-fn source(row: &Row, rows: &[Row], room: usize) -> Option<String> {
+fn source(row: &Row, files: &BTreeSet<&str>, room: usize) -> Option<String> {
     let frame = row.frame.as_ref()?;
-    let others = || rows.iter().flat_map(|it| &it.frame).filter(|it| it.file != frame.file);
+    let others = || files.iter().filter(|it| **it != frame.file);
     let mut tails = frame.file.rmatch_indices('/').map(|it| &frame.file[it.0 + 1..]);
-    let name = tails.find(|tail| others().all(|it| !it.file.ends_with(tail)));
+    let name = tails.find(|tail| others().all(|it| !it.ends_with(tail)));
     Some(format!(" {}:{}", shown(name.unwrap_or(&frame.file), room), frame.line))
 }

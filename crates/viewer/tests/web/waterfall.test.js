@@ -159,3 +159,9 @@ test('it is accessible in both themes, fits a phone, and has logged no errors', 
   }
   assert.deepEqual(page.problems, []);
 });
+
+test('a hang without a finding says where it waits', async () => {
+  const file = { ...fixture('wallet'), finding: null, decisive: null };
+  await open({ ...file, waiting: [{ count: 3, is_request: true, frames: file.calls[4].frames }] });
+  assert.match(await text('.summary'), /3 requests wait at app\.py/);
+});

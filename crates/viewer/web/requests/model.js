@@ -31,7 +31,10 @@ export function arrange(file) {
   }
   const logs = file.logs.map(({ at_us, host, text, call }, index) =>
     newItem('log', at_us, { anchor: `log-${index}`, who: host, text, parent: calls.get(call) }));
-  const waits = file.finding?.waiting.map(waitItem) ?? [];
+  // A hang without any fault makes a test inconclusive, so it has no finding.
+  const hung = file.waiting.filter(it => it.is_request && it.frames.length > 0);
+  const groups = file.finding?.waiting ?? hung.map(it => ({ ...it, stack: it.frames }));
+  const waits = groups.map(waitItem);
   const reported = items.filter(it => it.inReport);
   const first = calls.get(file.decisive) ?? waits[0] ?? reported.find(it => it.kind === 'fault')
     ?? reported.findLast(it => it.kind === 'call') ?? items[0];

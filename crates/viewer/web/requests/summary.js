@@ -22,7 +22,7 @@ export function summary(finding, { verdict, undecided }, { items, waits }, selec
   if (!finding) {
     return h('section', props, h('div', null,
       h('h2', null, verdict === 'valid' ? '✓ No error found' : '? Inconclusive'),
-      undecided.map(it => h('p', null, visible(it, 1000))), faults.map(link)));
+      undecided.map(it => h('p', null, visible(it, 1000))), [...faults, ...waits].map(link)));
   }
   const { id, message, is_warning, notes, check, race } = finding;
   return h('section', props,

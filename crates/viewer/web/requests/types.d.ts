@@ -3,6 +3,7 @@
 export interface CallsFile {
   version: number;
   finding: Finding | null;
+  waiting: { count: number, is_request: boolean, frames: Frame[] }[];
   decisive: number | null;
   calls: (Call & { id: number })[];
   events: RunEvent[];

@@ -1,7 +1,8 @@
 //! Verdicts that take further runs to reach: client failures, hidden damage and replays.
 
 use super::*;
-use crate::replay::widen;
+use crate::replay::test_fix;
+use crate::saved_run::{Needs, SavedRun};
 use crate::testing::{WALLET, execute, lost_response, recipe, wallet};
 
 const SUITE: &str = "
@@ -232,8 +233,13 @@ fn a_replay_passes_only_if_wider_runs_do() {
         let lab = Lab { system, is_real: false, execute };
         let exact = lab.run(&saved).ok().unwrap();
         assert!(exact.failure.is_none());
+        let saved = SavedRun {
+            recipe: saved.clone(),
+            verdict: serde_json::Value::Null,
+            needs: Needs::default(),
+        };
         assert_verdict(
-            &widen(system, lab, &SetupResult::default(), exact).ok().unwrap(),
+            &test_fix(system, lab, &SetupResult::default(), &saved, exact).ok().unwrap(),
             status,
             expected,
         );
