@@ -113,10 +113,11 @@ impl Supervisor {
         self.kernel.forget_closed_sockets();
         match what {
             What::Run { now, wall, input: Input::ListWaiting } => {
-                report = self.list_waiting(now, wall)?
+                report = self.list_waiting(now, wall)?;
             }
             What::Run { now, wall, input } => report.wake = self.run(now, wall, input)?,
             What::Crash { undone, loss } => report.lost = self.crash(undone, loss)?,
+            What::StopHooks => self.scheduler.channel.iter_mut().for_each(Channel::stop),
             What::Rot(choice) => fs::flip_bit(choice)?,
             What::Suspend(now) => self.suspension.begin(now),
             What::Unsuspend(now) => self.suspension.end(now),

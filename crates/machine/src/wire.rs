@@ -125,6 +125,8 @@ pub enum What {
     Unsuspend(u64),
     /// Whether creating or growing a file on the disk fails with `ENOSPC`.
     SetDiskFull(bool),
+    /// Stop reporting the origins of writes, which slows a program down.
+    StopHooks,
     Install(Program),
     /// Copy the disk into this new directory.
     Save(PathBuf),

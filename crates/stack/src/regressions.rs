@@ -12,7 +12,7 @@ use splitbrain_runner::read_text;
 
 use crate::config::{Accepted, System};
 use crate::experiments::Lab;
-use crate::fault::Recipe;
+use crate::fault::{Fault, Recipe};
 use crate::findings::accepted_at;
 use crate::options::Options;
 use crate::pair::RaceRun;
@@ -148,7 +148,7 @@ fn early_end(work: &str, halt: Halt) -> (&'static str, String) {
 fn acceptance<'a>(verdict: &Verdict<'a>) -> Option<&'a Accepted> {
     let (system, (result, failure)) = (verdict.system, verdict.failure()?);
     let cause = culprits(system, result);
-    let at = failure.race_at().or(cause.last().map(|it| it.location()));
+    let at = failure.race_at().or(cause.last().map(Fault::location));
     accepted_at(system, &failure.kind(system), at)
 }
 

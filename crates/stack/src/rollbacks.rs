@@ -55,7 +55,7 @@ impl<'a> Connection<'a> {
         // Implicit commits and the transactions of Redis and RabbitMQ have no steps.
         match (call.class, &*call.kind.signature.verb) {
             (CallClass::Write, _) if !call.steps.contains(&TransactionStep::Commit) => {
-                self.commit()
+                self.commit();
             }
             _ if !call.steps.is_empty() => {}
             (CallClass::UncommittedWrite, _) => self.writes.push(id),

@@ -72,6 +72,11 @@ impl Search<'_> {
                 return;
             }
             let result = (self.execute)(&batch[index], &is_obsolete);
+            // A time limit spares the later runs that are confirming a finding.
+            if matches!(result, Err(Halt::Cancelled)) {
+                _ = results.send((index, result));
+                return;
+            }
             if !result.as_ref().is_ok_and(|it| it.failure.is_none()) {
                 end.fetch_min(index + 1, Relaxed);
             }

@@ -58,7 +58,10 @@ impl<'a> SetupCache<'a> {
         let storage = DiskCache::of_setups().filter(|_| !logs_calls)?;
         // A new directory at the same path is another project.
         let created = system.directory.metadata().ok()?.created().ok();
-        let project = (&system.directory, created, system.file.file_name());
+        // `replay --debug` sets this variable, and must not evict the usual entry.
+        let debugs =
+            system.programs.iter().any(|it| it.context.variables.contains_key("PYTHONBREAKPOINT"));
+        let project = (&system.directory, created, system.file.file_name(), debugs);
         let build = file_version(&std::env::current_exe().ok()?)?;
         let versions = (system.revision, system.replayed_version.unwrap_or(Recipe::VERSION));
         let key = Fingerprint::of(&(project, build, versions, std::mem::discriminant(&stage))).0;

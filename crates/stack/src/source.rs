@@ -190,6 +190,8 @@ mod tests {
             "const apiKey =\n  'hunter22';",
             "SECRET_KEY = (\n    'hunter22'",
             "    'API_TOKEN',\n    'hunter22',",
+            "pw = os.getenv('DB_PASSWORD', 'hunter22')",
+            "os.environ.setdefault('API_TOKEN', 'hunter22')",
             "SIGNING_KEY = 'my hunter22 phrase'",
             "pay(os.getenv('STRIPE_KEY') or 'hunter22')",
             "pay(env('STRIPE_KEY', default='hunter22'))",

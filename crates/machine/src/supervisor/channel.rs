@@ -34,6 +34,7 @@ const INSPECTED_MAX: usize = 4 << 20;
 pub(super) struct Channel {
     terminal: Terminal,
     python: Python,
+    is_stopped: bool,
     /// What the hooks have reported, by process and ID.
     waiting: BTreeMap<(Tid, String), Waiting>,
 }
@@ -42,6 +43,11 @@ impl Channel {
     pub(super) fn new(hooks: &Hooks) -> Result<Self> {
         files::install(hooks).context("failed to install the hooks")?;
         Ok(Self { terminal: Terminal::new(hooks.has_terminal), ..Self::default() })
+    }
+
+    /// From now on, a write to the descriptor returns 0, which tells a hook that it may stop too.
+    pub(super) const fn stop(&mut self) {
+        self.is_stopped = true;
     }
 
     /// Returns whether the call at which a thread has just stopped is free, and completes it if it
@@ -61,7 +67,7 @@ impl Channel {
                 for message in message::parse(&bytes.unwrap_or_default()) {
                     self.on_message(kernel, &call, message)?;
                 }
-                length
+                if self.is_stopped { 0 } else { length }
             }
             _ if thread.hook == Hook::None => return Ok(files::is_used_by(&call)),
             _ => return Ok(thread.freeze.is_some()),
@@ -76,6 +82,7 @@ impl Channel {
     /// Reports the origin of a call that is about to write to an outgoing connection.
     pub(super) fn before_call(&mut self, kernel: &mut Kernel, call: &Call) -> Result<()> {
         if call.is_first_attempt
+            && !self.is_stopped
             && hook_of(kernel, call.tid) != Hook::Reporting
             && let Some((socket, length)) = syscall::tcp_write(kernel, call)
             && let Some((connection, offset)) = kernel.network.write_position(socket)
@@ -151,6 +158,7 @@ impl Channel {
             set_hook(kernel, call.pid, Hook::Reporting);
         }
         match message {
+            Message::Send(_) if self.is_stopped => {}
             Message::Send(write) => on_send(kernel, write)?,
             Message::Waiting { id, frames, .. } if frames.is_empty() => {
                 self.waiting.remove(&(call.pid, id.to_string()));

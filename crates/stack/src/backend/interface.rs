@@ -91,6 +91,8 @@ pub(crate) trait Backend {
         Vec::new()
     }
 
+    fn stop_hooks(&mut self, _host: HostId) {}
+
     fn allow_breakpoints(&mut self, _is_allowed: bool) {}
 
     fn caches_bytecode(&self) -> bool {

@@ -497,6 +497,10 @@ impl Backend for Simulated<'_> {
         waiting
     }
 
+    fn stop_hooks(&mut self, host: HostId) {
+        self.ask(host, What::StopHooks);
+    }
+
     fn allow_breakpoints(&mut self, is_allowed: bool) {
         self.terminal.allows_breakpoints = is_allowed;
     }

@@ -363,6 +363,10 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.waiting(host)
     }
 
+    fn stop_hooks(&mut self, host: HostId) {
+        self.inner.stop_hooks(host);
+    }
+
     fn allow_breakpoints(&mut self, is_allowed: bool) {
         self.inner.allow_breakpoints(is_allowed);
     }

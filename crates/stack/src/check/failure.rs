@@ -99,6 +99,13 @@ impl Failure {
         all
     }
 
+    /// Whether the failed check names the table or key that a call uses.
+    pub(crate) fn checks_target_of(&self, system: &System, call: &Call) -> bool {
+        let source = self.check.map_or("", |it| &system.checks[it].source);
+        let mut words = source.split(|it: char| !it.is_alphanumeric() && !"_:".contains(it));
+        words.any(|it| !it.is_empty() && it.eq_ignore_ascii_case(call.resource.name()))
+    }
+
     pub(crate) fn kind(&self, system: &System) -> FindingKind {
         FindingKind {
             id: self.id().into(),

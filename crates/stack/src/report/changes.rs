@@ -29,7 +29,10 @@ fn describe(change: &RowChange) -> String {
     };
     let row = change.table.clone() + &within("[", values(true), "]");
     let update = |it: &ColumnChange| {
-        format!("{} {} → {}", it.name, value(it.old.as_ref()), value(it.new.as_ref()))
+        let [old, new] = [(&it.old, &it.new), (&it.new, &it.old)].map(|(own, other)| {
+            own.as_ref().map(|it| from_difference(it, other.as_deref().unwrap_or("")))
+        });
+        format!("{} {} → {}", it.name, value(old.as_ref()), value(new.as_ref()))
     };
     match change.kind {
         ChangeKind::Insert => format!("+{row}{}", within(" (", values(false), ")")),
@@ -43,5 +46,14 @@ fn describe(change: &RowChange) -> String {
                 columns => format!("{row}.{columns}"),
             }
         }
+    }
+}
+
+/// Skips most of a long start that both values share.
+fn from_difference(value: &str, other: &str) -> String {
+    const CONTEXT: usize = 10;
+    match value.chars().zip(other.chars()).take_while(|(a, b)| a == b).count() {
+        shared if shared <= 2 * CONTEXT => value.into(),
+        shared => ['…'].into_iter().chain(value.chars().skip(shared - CONTEXT)).collect(),
     }
 }

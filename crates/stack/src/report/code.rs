@@ -168,6 +168,7 @@ fn decisive_call(formatter: &Formatter<'_>, failure: &Failure, rows: &[Row]) -> 
             is_hit,
             !is_control(call),
             is_write(id),
+            failure.checks_target_of(system, call),
             calls.iter().any(|it| !is_write(*it) && record.calls[*it].resource == call.resource),
             mentioned.contains(&id),
         )

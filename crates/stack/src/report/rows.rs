@@ -17,7 +17,7 @@ use crate::ids::{CallId, ConnectionId, FaultId};
 use crate::protocol::Flow;
 use crate::record::{ChangeKind, EntryKind, Frame, Operation, bare};
 use crate::run::RunResult;
-use crate::source::{Sources, is_control};
+use crate::source::Sources;
 use crate::time::{MS, SECOND, duration};
 
 /// A call or another log entry that a report can show.
@@ -172,10 +172,11 @@ impl<'a> Formatter<'a> {
             !call.is_delivered && call.ended.zip(at).is_some_and(|(ended, at)| ended < at);
         let text = call.response.as_ref().map(|it| it.text.as_str()).unwrap_or_default();
         let finding = self.result.failure.as_ref().map_or("", |it| &it.finding.sentence);
+        let is_insert = call.text.get(..6).is_some_and(|it| it.eq_ignore_ascii_case("insert"));
         let text = match &call.changes[..] {
             [] => text.into(),
             // The statement already shows this row, and its response may have the new ID.
-            [row] if row.kind == ChangeKind::Insert && !is_control(call) => text.into(),
+            [row] if row.kind == ChangeKind::Insert && is_insert => text.into(),
             changes => changes::summary(changes, finding),
         };
         if is_late { format!("{text}, too late") } else { text }

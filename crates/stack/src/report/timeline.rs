@@ -30,6 +30,8 @@ struct Scores<'a> {
     formatter: &'a Formatter<'a>,
     calls: &'a TiSlice<CallId, Call>,
     all: BTreeMap<Item, u32>,
+    /// The writes that the failed check is about.
+    named_writes: Vec<CallId>,
 }
 
 /// Returns at most `most` rows.
@@ -41,9 +43,11 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
         let calls = race.calls.iter().copied().map(Item::Call);
         return fitting(formatter, events.map(|it| Item::Entry(it.0)).chain(calls), most);
     }
-    let mut scores =
-        Scores { formatter, calls: &formatter.result.record.calls, all: BTreeMap::new() };
-    let mentioned = failure.mentioned(formatter.system, &formatter.result.record);
+    let (system, record) = (formatter.system, &formatter.result.record);
+    let mentioned = failure.mentioned(system, record);
+    let mut named_writes = mentioned.clone();
+    named_writes.retain(|it| failure.checks_target_of(system, &record.calls[*it]));
+    let mut scores = Scores { formatter, calls: &record.calls, all: BTreeMap::new(), named_writes };
     scores.named(failure, &mentioned);
     // The last request is irrelevant if the finding is about background work.
     let is_of_requests = mentioned.is_empty() || mentioned.iter().any(|it| scores.is_request(*it));
@@ -334,6 +338,7 @@ impl Scores<'_> {
         };
         let mut nearby = self.calls.iter().skip(at.0.saturating_sub(NEARBY)).take(2 * NEARBY);
         match call.class {
+            CallClass::Write | CallClass::UncommittedWrite if self.named_writes.contains(&at) => 10,
             _ if call.parent.is_some() && nearby.any(is_pair) => 11,
             _ if !call.has_succeeded() && call.class > CallClass::Control => 13,
             _ if !call.changes.is_empty() => 13,

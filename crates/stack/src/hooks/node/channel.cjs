@@ -8,10 +8,14 @@ const DESCRIPTOR = 1999999;
 const LINE_BYTES_MAX = 1 << 16;
 
 let isFrozen = false;
+let hasStopped = false;
+
+/** Whether splitbrain has seen enough. */
+const isStopped = () => hasStopped;
 
 /** @param {{ type: string, [field: string]: unknown }} message */
 function send(message) {
-  writeSync(DESCRIPTOR, `${JSON.stringify(message)}\n`);
+  hasStopped = writeSync(DESCRIPTOR, `${JSON.stringify(message)}\n`) === 0;
 }
 
 /**
@@ -20,7 +24,7 @@ function send(message) {
  * @param {() => T} work
  */
 function frozen(work) {
-  if (isFrozen) return work();
+  if (isFrozen || hasStopped) return work();
   send({ type: "freeze" });
   isFrozen = true;
   try {
@@ -51,4 +55,4 @@ function attempt(work) {
   }
 }
 
-module.exports = { attempt, frozen, readLine, send };
+module.exports = { attempt, frozen, isStopped, readLine, send };

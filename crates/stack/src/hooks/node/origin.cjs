@@ -9,7 +9,7 @@
 
 const { createHook, executionAsyncResource } = require("node:async_hooks");
 const { promiseHooks } = require("node:v8");
-const { attempt, frozen } = require("./channel.cjs");
+const { attempt, frozen, isStopped } = require("./channel.cjs");
 const { returnLine } = require("./functions.cjs");
 const { PROJECT, UNKNOWN, isTransparent } = require("./packages.cjs");
 const { FRAMES_MAX, capture, detached } = require("./stack.cjs");
@@ -53,7 +53,7 @@ function install() {
  * @param {() => void} work
  */
 function observe(work) {
-  if (isBusy) return;
+  if (isBusy || isStopped()) return;
   isBusy = true;
   try {
     work();
@@ -103,6 +103,7 @@ function originOf(object) {
 }
 
 function current() {
+  if (isStopped()) return NONE;
   return attempt(() => derive(capture())) ?? NONE;
 }
 

@@ -3,7 +3,7 @@
 "use strict";
 
 const { Socket } = require("node:net");
-const { attempt, frozen, send } = require("./channel.cjs");
+const { attempt, frozen, isStopped, send } = require("./channel.cjs");
 const { current } = require("./origin.cjs");
 const { PROJECT } = require("./packages.cjs");
 const { before } = require("./patch.cjs");
@@ -31,6 +31,7 @@ function install() {
  * @param {any[]} args
  */
 function onWrite(socket, [data, encoding]) {
+  if (isStopped()) return;
   if (socket.server || !(typeof data === "string" || data instanceof Uint8Array)) return;
   if (!socket.connecting && !frozen(() => socket.localPort)) return;
   const writer = writers.get(capture()[0].owner);

@@ -31,7 +31,7 @@ fn racy() -> Script {
             io.request("db", "POST /rows");
         }
         ("app", Input::Response(_)) => {
-            waiting.take().into_iter().for_each(|it| io.respond(it, 200))
+            waiting.take().into_iter().for_each(|it| io.respond(it, 200));
         }
         ("db", Input::Request(connection, _)) => io.respond(connection, 200),
         _ => {}

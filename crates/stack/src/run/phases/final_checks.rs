@@ -136,6 +136,12 @@ pub(super) fn repeat(
             }
             result => return Ok(result),
         }
+        if waited >= WITHIN_QUICK
+            && run.world.record.digest.is_some()
+            && !run.recipe.races.has_trials()
+        {
+            run.world.stop_hooks();
+        }
         run.advance(pause.min(within - waited))?;
         (last_failure, pause) = (waited, pause * if pause < WITHIN_QUICK { 4 } else { 2 });
     }

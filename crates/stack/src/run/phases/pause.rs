@@ -183,7 +183,7 @@ impl PausedSystem<'_, '_> {
                     _ => {}
                 },
                 Wakeup::Arrival(to) if is_allowed(self, self.world.network.hosts(to.0)) => {
-                    _ = self.world.deliver(to)
+                    _ = self.world.deliver(to);
                 }
                 Wakeup::Arrival(to) => _ = self.world.network.held.insert(to),
                 Wakeup::Deadline => return Ok(()),

@@ -11,6 +11,7 @@ use super::output::Output;
 use crate::backend::{Packet, Signal};
 use crate::config::{Command, Role};
 use crate::hooks;
+use crate::hooks::Purpose;
 use crate::ids::{HostId, Side};
 use crate::record::{EntryKind, ExitCause, NO_RESPONSE};
 use crate::run::result::Halt;
@@ -90,6 +91,16 @@ impl World<'_> {
             {
                 let all = self.backend.waiting(id);
                 self.record.waiting.extend(all.iter().filter_map(|it| self.origins.waiter(id, it)));
+            }
+        }
+    }
+
+    /// Stops recording source lines, which would double the cost of a long wait.
+    pub(crate) fn stop_hooks(&mut self) {
+        let has_hooks = self.settings.hooks == Some(Purpose::SourceLines);
+        for (id, host) in self.hosts.iter_enumerated() {
+            if has_hooks && host.is_running && self.system.program(id).is_service() {
+                self.backend.stop_hooks(id);
             }
         }
     }
