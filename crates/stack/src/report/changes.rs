@@ -13,6 +13,7 @@ const ROWS_MAX: usize = 12;
 pub(super) fn summary(changes: &[RowChange], finding: &str) -> String {
     let mut changes = Vec::from_iter(changes);
     changes.sort_by_key(|it| (!finding.contains(&it.table), it.kind != ChangeKind::Update));
+    changes.sort_by_key(|row| row.columns.iter().all(|it| it.old == it.new));
     let more = (changes.len() > ROWS_MAX).then(|| "…".into());
     Vec::from_iter(changes.into_iter().take(ROWS_MAX).map(describe).chain(more)).join("; ")
 }

@@ -17,7 +17,7 @@ use crate::record::{EntryKind, Frame};
 use crate::source::is_control;
 
 /// The decisive call is among this many rows, which even the shortest timeline has.
-pub(super) const KEY_ROWS: usize = 9;
+pub(super) const KEY_ROWS: usize = 10;
 const GROUPS_MAX: usize = 2;
 
 pub(super) struct Code<'a> {

@@ -23,7 +23,6 @@ use crate::suggest::Suggestion;
 pub(crate) const COLUMNS: usize = 80;
 /// Two lines are left for the command and the next prompt.
 const LINES: usize = 22;
-const TIMELINE_MIN: usize = 10;
 const CODE_LINES: u32 = 4;
 const LABEL: usize = 12;
 
@@ -244,8 +243,8 @@ impl<'a> Screen<'a> {
             .map(quote)
             .find(|it| it.len() + KEY_ROWS <= room + 1)
             .unwrap_or_else(|| quote(1));
-        let least = if has_code { KEY_ROWS } else { TIMELINE_MIN };
-        let rows = timeline(&formatter, failure, room.saturating_sub(quote.len() + 1).max(least));
+        let rows =
+            timeline(&formatter, failure, room.saturating_sub(quote.len() + 1).max(KEY_ROWS));
         all.extend((!has_code || rows.len() + quote.len() < room).then(String::new));
         all.extend(lines(&rows, self.columns).into_iter().map(|(kind, line)| match kind {
             RowKind::Call => line,
@@ -269,13 +268,15 @@ impl<'a> Screen<'a> {
             );
         }
         if let Some(run) = self.run {
-            let about = if self.verdict.is_real {
-                "list all calls and logs"
-            } else {
-                "test a fix, or pause it with --at STEP"
+            // A race's report has no room for another line.
+            let about = match failure.race {
+                _ if self.verdict.is_real => "list all calls and logs".into(),
+                Some(_) => format!("test a fix; 'view {run}' shows both sides"),
+                None => "test a fix, or pause it with --at STEP".into(),
             };
-            all.push(self.command(&format!("replay {run}"), about));
-            all.push(self.command(&format!("view {run}"), "inspect the requests in a browser"));
+            all.push(self.command(&format!("replay {run}"), &about));
+            let view = || self.command(&format!("view {run}"), "inspect the requests in a browser");
+            all.extend(failure.race.is_none().then(view));
         }
         all.push(match &failure.race {
             Some(race) => self.command(
