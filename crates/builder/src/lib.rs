@@ -1,15 +1,16 @@
-//! Compiles one node when it is asked for, and keeps the program.
+//! Compiles nodes on demand and caches the executables.
 //!
-//! PROBLEM     There are hundreds of built-in nodes and planted bugs, and each takes the compiler
-//!             seconds. Nobody needs them all, and nobody should wait for them all.
-//! IDEA        Cargo compiles the library once. For each node, one call of the compiler then makes
-//!             a small program from the node's sources and a generated main function.
-//! RULES       1. A node is its folder in `nodes/`. Nothing else lists the nodes.
-//!             2. A program appears in the cache in one step, under a hash of all that it is made
-//!                of. So a program in the cache is complete and up to date, and needs no compiler.
-//! CAVEATS     This crate is not for users. It knows no engine and no node, only their sources.
-//! READ NEXT   catalog.rs → exercise.rs → patch.rs → sources.rs → program.rs → library.rs →
-//!             cache.rs → through_cargo.rs
+//! There are hundreds of built-in nodes and planted bugs. Each takes seconds to compile, and most
+//! users need only a few. Cargo builds the shared libraries once, and a single `rustc` call then
+//! builds each node from its sources and a generated `main` function.
+//!
+//! A node is defined by its directory in `nodes/`, with no separate list to maintain. Executables
+//! are added to the cache atomically, keyed by a hash of all their inputs. A cached executable is
+//! therefore complete and up to date, and runs without a compiler.
+//!
+//! This crate is internal. It works with source files, and does not link any engine or node. Read
+//! `catalog.rs` first, then `exercise.rs`, `patch.rs`, `sources.rs`, `program.rs`, `library.rs`,
+//! `cache.rs` and `through_cargo.rs`.
 
 // What is compiled.
 mod catalog;

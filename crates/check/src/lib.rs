@@ -1,12 +1,14 @@
-//! Histories of other tools: reads and writes their files, and judges the objects in them.
+//! Reads, writes and checks histories recorded by other tools.
 //!
-//! PROBLEM     Jepsen, Knossos, Porcupine and Elle record histories, too. They test queues, locks
-//!             and other objects that no workload of splitbrain has.
-//! IDEA        Read every format into the same [`Record`]s. An [`object`] is chosen by its name. It
-//!             turns the records into the calls that its judge knows.
-//! RULES       The judges are those of `splitbrain-judges`. This crate exports all of their names.
-//!             The self-test kit ([`fuzz`]) compares each judge with the definition of its problem.
-//! READ NEXT   record.rs → format.rs → object.rs → spec.rs → fast.rs → fuzz.rs
+//! Jepsen, Knossos, Porcupine and Elle have their own history formats, and test objects such as
+//! queues and locks that splitbrain has no workload for. This crate parses every format into
+//! [`Record`]s. An [`object`], selected by name, converts them into the calls that its checker
+//! expects.
+//!
+//! The checkers come from `splitbrain-judges`, which this crate re-exports. The [`fuzz`] module
+//! tests each checker against the definition of the property that it checks.
+//!
+//! Read `record.rs` first, then `format.rs`, `object.rs`, `spec.rs`, `fast.rs` and `fuzz.rs`.
 
 mod calls;
 pub mod causal_reverse;

@@ -1,6 +1,6 @@
-//! The `splitbrain` program: its options, and the way from each command to the crate that does it.
+//! The `splitbrain` command, which parses arguments and dispatches to the other crates.
 //!
-//! READ NEXT   args.rs → nodes.rs → compiled.rs → whole_program.rs
+//! Read `args.rs` first, then `nodes.rs`, `compiled.rs` and `whole_program.rs`.
 
 /// The body of a command that needs the feature `whole`. Without this feature, the whole program
 /// takes over, and the values after the comma are not needed.

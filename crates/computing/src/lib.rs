@@ -1,9 +1,11 @@
-//! Workloads, judges and given nodes for MapReduce and a parameter server.
+//! Workloads, checkers and provided nodes for the MapReduce and parameter server exercises.
 //!
-//! PROBLEM     Many machines must compute what one machine would, although some are slow or crash.
-//! IDEA        The arithmetic and the data are here, and the protocol is in the node under test.
-//!             Each judge repeats the computation on one machine, and compares.
-//! READ NEXT   word_count.rs → training.rs
+//! A distributed computation must produce the same result as a single machine, even if some
+//! machines are slow or crash. This crate provides the data and the arithmetic, and the node under
+//! test implements the protocol. Each checker repeats the computation on one machine and compares
+//! the results.
+//!
+//! Read [`word_count`] first, then [`training`].
 
 pub mod training;
 pub mod word_count;

@@ -1,12 +1,14 @@
-//! `training`: workers and servers train a spam filter together, in synchronous steps.
+//! The `training` workload: workers and parameter servers train a spam filter in synchronous steps.
 //!
-//! PROBLEM     Training forgives mistakes: with a gradient too many, the loss still falls.
-//! IDEA        All arithmetic is in integers, so the order of a sum does not matter. The weights
-//!             must then be exactly those of one machine. Also, each value knows where it is from,
-//!             so the call that mixes the wrong ones fails at once.
-//! RULES       No node can train alone. A [`Shard`] has the rows of one server, a [`Replica`] has
-//!             the examples of one worker, and neither can be sent.
-//! READ NEXT   training/model.rs → values.rs → shard.rs → replica.rs → judge.rs
+//! Training hides bugs, because the loss still falls if a gradient is applied twice. This workload
+//! uses integer arithmetic, so the order of a sum does not matter, and the weights must exactly
+//! match those computed on one machine. Each value also records which node and step produced it, so
+//! a call that combines the wrong values fails immediately.
+//!
+//! No node can train alone. A [`Shard`] holds one server's rows, a [`Replica`] holds one worker's
+//! examples, and neither can be sent in a message.
+//!
+//! Read `model.rs` first, then `values.rs`, `shard.rs`, `replica.rs` and `judge.rs`.
 
 mod judge;
 mod model;
@@ -26,27 +28,27 @@ pub use replica::Replica;
 pub use shard::{Rows, Shard};
 pub use values::{Checksum, Chunk, Gradient, Inputs, Product};
 
-/// The parts `worker` and `server` train from their start. Clients ask for their weights.
+/// The `worker` and `server` nodes begin training at startup, and clients query their weights.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Training;
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Tell your weights, as they are now.
+    /// Report the current weights.
     Read,
-    /// Tell your weights once you have applied the last step.
+    /// Report the weights after the final step has been applied.
     Finish,
 }
 
-/// A response of a node.
+/// A node's response.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The answer to both requests.
+    /// The response to either request.
     Weights {
-        /// That of the node's own shard or replica.
+        /// The checksum of this node's shard or replica.
         checksum: Checksum,
     },
 }

@@ -1,8 +1,10 @@
-//! `word-count`: a coordinator lets given workers count the words of a text, with MapReduce.
+//! The `word-count` workload: a coordinator runs MapReduce jobs on provided workers.
 //!
-//! PROBLEM     A coordinator that could read the text would count it alone, in no simulated time.
-//! IDEA        A [`Job`] only names its text. A [`Worker`] can read it, and can make a [`File`].
-//! READ NEXT   word_count/message.rs → worker.rs → text.rs → judge.rs
+//! If the coordinator could read the input, it could count the words itself in zero simulated time.
+//! A [`Job`] therefore only identifies its input. Only a [`Worker`] can read it and produce an
+//! output [`File`].
+//!
+//! Read `message.rs` first, then `worker.rs`, `text.rs` and `judge.rs`.
 
 mod judge;
 mod message;
@@ -23,29 +25,29 @@ pub use worker::Worker;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct WordCount;
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Count the words of a text.
+    /// Count the words in a document.
     Count {
-        /// The text, and the tasks.
+        /// The job to run.
         job: Job,
     },
 }
 
-/// A response of the coordinator.
+/// The coordinator's response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     /// The job is done.
     CountOk {
-        /// One file of each reduce task, in any order.
+        /// One output file per reduce task, in any order.
         files: Vec<File>,
     },
 }
 
-/// A text, and the numbers of tasks that count it.
+/// An input document, and the number of map and reduce tasks that process it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Job {
     text: u64,
@@ -53,16 +55,16 @@ pub struct Job {
     reduces: u16,
 }
 
-/// A piece of a job. Both kinds are numbered from 0.
+/// A unit of work in a job. Map and reduce tasks are each numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Task {
-    /// Counts all words in one piece of the text.
+    /// Counts the words in one input split.
     Map(u16),
-    /// Adds up the counts of some words from all pieces.
+    /// Sums the counts from all map tasks for one partition of the words.
     Reduce(u16),
 }
 
-/// The output of a reduce task. Only a [`Worker`] makes one.
+/// The output of a reduce task. Only a [`Worker`] can create one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct File {
     job: Job,
@@ -81,7 +83,7 @@ impl Job {
         self.maps
     }
 
-    /// The number of reduce tasks: at least one.
+    /// The number of reduce tasks, which is at least one.
     pub fn reduces(self) -> u16 {
         self.reduces.max(1)
     }
@@ -118,7 +120,7 @@ impl Workload for WordCount {
         Request::Count { job: Job { text: draw.index.into(), maps, reduces } }
     }
 
-    /// A job that must end is an order of the deployment.
+    /// There is no final request. Jobs that must finish are submitted as the deployment's orders.
     fn last(_: Draw) -> Option<Request> {
         None
     }

@@ -1,14 +1,14 @@
-//! Starts a program of somebody else with no more rights than it needs.
+//! Runs an untrusted program in a sandbox.
 //!
-//! PROBLEM     `splitbrain grade` and `splitbrain verify` compile and run code that others wrote.
-//!             Like every program, it could read, delete and send away the files of the person who
-//!             grades.
-//! IDEA        A process can give up rights that it can never get back. This program gives them up,
-//!             and then becomes the other program.
-//! RULES       Root is not needed. The other program does not start if a protection is missing that
-//!             `--need` names. Without a program, the protections of this system are printed.
-//! CAVEATS     What a confined program can still do is told in docs/course/grading.md.
-//! READ NEXT   linux.rs
+//! `splitbrain grade` and `splitbrain verify` compile and run other people's code, which could
+//! otherwise read, delete or upload the grader's files. This launcher permanently drops its
+//! privileges and then executes the program. It does not need root.
+//!
+//! The program is not started if a protection listed in `--need` is unavailable. With no program,
+//! the launcher prints the protections that the system supports.
+//!
+//! `docs/course/grading.md` describes what a sandboxed program can still do. The implementation is
+//! in `linux.rs`.
 
 #[cfg(all(target_os = "linux", target_pointer_width = "64", target_endian = "little"))]
 mod linux;

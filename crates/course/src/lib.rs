@@ -1,28 +1,28 @@
-//! The course: exercises from the first node to the algorithms that everyone relies on.
+//! The course's exercises, and the commands that learners use to work on them.
 //!
-//! PROBLEM     A course goes out of date. A text describes code that has changed, a test lets a
-//!             wrong answer through, a hint answers a question that nobody has.
-//! IDEA        An exercise is a folder: a text, a skeleton, a solution, planted bugs, hints, and
-//!             the requirements on a node as data. The gate, a test, builds all of it, and checks
-//!             that each part keeps these rules.
-//! RULES       1. A skeleton compiles without a warning, and fails with its declared finding.
-//!             2. A solution wins all three medals, and so does a second one, if there is one.
-//!             3. Each planted bug is detected within 200 clusters, by a finding or a limit that it
-//!                declares.
-//!             4. Each declared finding has three hints: a question, a pointer, and the code to
-//!                write.
-//!             5. A text has at most 1,500 words.
-//!             6. A solution does the same on every machine: `measured.toml` records its behaviour
-//!                and its costs.
-//!             7. The skeleton is made from marks in the solution.
-//! FILES       `course/<name>/`: `exercise.toml`, `README.md`, `solution.rs`, `second.rs` (another
-//!             design) or `second.patch`, `bugs/<bug>.patch`, `measured.toml`, `unnoticed.toml`
-//!             (what `splitbrain dev mutate` can change in the solution without losing a medal),
-//!             `wrong/` (programs of learners who misread a sentence: see `course/WRONG.md`)
-//!             `course/NODE.md`: the functions that a node can use, for all exercises
-//! READ NEXT   folder.rs → settings.rs → limits.rs → measured.rs → project.rs → shop.rs →
-//!             ../tests/course.rs
-//!             commands.rs: the commands of a learner
+//! Each exercise is a directory, `course/<name>/`, which contains:
+//!
+//! - `README.md` and `exercise.toml`: the instructions, requirements and hints.
+//! - `solution.rs`, and optionally a different design in `second.rs` or `second.patch`.
+//! - `bugs/<bug>.patch`: planted bugs.
+//! - `measured.toml`: the solution's recorded behavior and costs.
+//! - `unnoticed.toml`: changes by `splitbrain dev mutate` that do not cost a medal.
+//! - `wrong/`: solutions that misread the instructions (see `course/WRONG.md`).
+//!
+//! To keep instructions, graders and hints consistent, the tests build every exercise and check
+//! that:
+//!
+//! 1. The skeleton compiles without warnings and fails with its declared finding.
+//! 2. Every reference solution earns all three medals.
+//! 3. Each planted bug is detected within 200 runs, by a finding or limit that it declares.
+//! 4. Each declared finding has three hints: a question, a pointer and the code to write.
+//! 5. The instructions have at most 1,500 words.
+//! 6. The solution matches `measured.toml` on every machine.
+//! 7. The skeleton is generated from markers in the solution.
+//!
+//! `course/NODE.md` describes the node API that all exercises share. In this crate, read
+//! `folder.rs` first, then `settings.rs`, `limits.rs`, `measured.rs`, `project.rs`, `shop.rs` and
+//! `commands.rs`.
 
 #[doc(hidden)] // for the program `splitbrain`
 pub mod commands;

@@ -1,20 +1,21 @@
-//! The explorer: it goes through every run of a small cluster, within bounds, and reports a
-//! shortest counterexample.
+//! A bounded model checker, which explores every run of a small cluster and reports a shortest
+//! counterexample.
 //!
-//! PROBLEM     The simulator samples runs. A bug that needs six steps in one particular order can
-//!             stay hidden in a million clusters, and no number of clusters proves that there is no
-//!             bug.
-//! IDEA        A node is a value and a handler is a function. So every node state, every message
-//!             and every history gets a number. The results of a handler are cached under two
-//!             numbers: the node state and the input. A state of the whole cluster is a row of
-//!             about a dozen numbers. Millions of such rows can be built and compared per second.
-//! RULES       "Holds" means that every run within the [`Bounds`] was examined. A search that ends
-//!             early reports how much it saw. The set of visited states is exact, except in a
-//!             depth-first search, which keeps fingerprints.
-//! CAVEATS     Everything is bounded: the numbers of nodes, operations, losses and crashes. The
-//!             simulator is the tool for bugs that need more.
-//! READ NEXT   bounds.rs → model.rs → state.rs → search.rs → liveness.rs → describe.rs →
-//!             explore.rs; scenario.rs → play.rs for a single run that is chosen by hand
+//! The simulator only samples runs. It can miss a bug that needs six steps in a particular order,
+//! and it can never prove that there is no bug.
+//!
+//! Because a node is a value and its handlers are pure functions, the explorer can intern every
+//! node state, message and history as an integer, and cache each handler's result by state and
+//! input. A cluster state is then about a dozen integers, so millions can be built and compared per
+//! second.
+//!
+//! "Holds" means that every run within the [`Bounds`] was examined. A search that stops early
+//! reports how much it covered. The visited set is exact, except in depth-first search, which
+//! stores fingerprints. The numbers of nodes, operations, lost messages and crashes are all
+//! bounded, so use the simulator for bugs that need more.
+//!
+//! Read `bounds.rs` first, then `model.rs`, `state.rs`, `search.rs`, `liveness.rs`, `describe.rs`
+//! and `explore.rs`. For scripted runs, see `scenario.rs` and `play.rs`.
 
 // The input of the explorer: a model, bounds and a plan.
 mod bounds;

@@ -1,4 +1,4 @@
-//! The first guided demo: a split brain, found in one of many clusters with faults, and a protocol
+//! The first guided demo, which finds a split brain by injecting faults, and then shows a protocol
 //! that prevents it.
 
 use std::path::PathBuf;

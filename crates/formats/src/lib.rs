@@ -1,9 +1,8 @@
-//! Saved runs: reads them in every format that splitbrain has written, and writes them for people
-//! and for other tools.
+//! Reads saved runs in every format that splitbrain has written, and converts them for display or
+//! for other tools.
 //!
-//! CAVEATS     This crate is not for users. The course, the viewer and `splitbrain convert` share
-//!             it.
-//! READ NEXT   kept.rs → picture.rs → run_formats.rs → shiviz_log.rs
+//! This internal crate is shared by the course, the viewer and `splitbrain convert`. Read `kept.rs`
+//! first, then `picture.rs`, `run_formats.rs` and `shiviz_log.rs`.
 
 pub mod kept;
 pub mod picture;

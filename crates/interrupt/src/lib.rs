@@ -1,4 +1,4 @@
-//! Ctrl-C: ends the run early, with the verdict so far.
+//! Handles Ctrl-C, so that an interrupted test can report its results so far.
 
 use std::io::{self, Write as _};
 use std::sync::Arc;

@@ -1,21 +1,21 @@
-//! Judges of histories. A judge sees the requests of clients and their responses, but not the
-//! engine that ran the cluster.
+//! Checkers that decide whether a cluster's responses were correct.
 //!
-//! PROBLEM     A cluster answered a thousand requests while its network failed. Was every answer
-//!             correct?
-//! IDEA        Judge the [`History`](splitbrain_core::History) alone. Each workload has one judge,
-//!             a plain function. It names each error, the fewest operations that show the error,
-//!             and the reason.
-//! RULES       A judge never guesses. If it calls a history invalid, the history is invalid
-//!             whatever happened unobserved. If it cannot decide, it answers "unknown". A judge
-//!             always terminates: the budget of a search is a number of configurations, never a
-//!             number of seconds.
-//! CAVEATS     docs/reference/differences.md lists where a judge differs from Maelstrom's, and why.
-//!             `splitbrain-check` reads the histories of other tools, and tests these judges. For
-//!             it, the hidden modules are public.
-//! READ NEXT   judge.rs → set_full.rs → counter.rs → bank.rs → ledger.rs → dht.rs →
-//!             contracts.rs → chat.rs → lin_kv.rs → linearizability.rs → memory.rs →
-//!             transaction.rs → isolation.rs → list_append.rs → rw_register.rs
+//! A checker sees the [`History`](splitbrain_core::History) of client requests and responses, and
+//! does not depend on the engine that produced it. Each workload has one checker, which is a plain
+//! function. For each violation, it reports a finding, a minimal set of operations that
+//! demonstrates it, and an explanation.
+//!
+//! Checkers never guess. A history is invalid only if no unobserved events could explain it, and
+//! the verdict is "unknown" if the checker cannot decide. Every search terminates, with a budget
+//! measured in configurations instead of seconds.
+//!
+//! `docs/reference/differences.md` explains how these checkers differ from Maelstrom's. The hidden
+//! modules are public for `splitbrain-check`, which reads other tools' histories and tests the
+//! checkers.
+//!
+//! Start with `judge.rs` and the simple checkers in `set_full.rs`, `counter.rs` and `bank.rs`. For
+//! linearizability, read `lin_kv.rs` and `linearizability.rs`. For transactions, read
+//! `transaction.rs`, `isolation.rs`, `list_append.rs` and `rw_register.rs`.
 
 pub mod anomaly;
 pub mod bank;

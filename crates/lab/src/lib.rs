@@ -1,17 +1,18 @@
-//! Searchs over many seeds, and readable reports of their runs.
+//! Searches many seeds for failures, and explains them in readable reports.
 //!
-//! PROBLEM     A failing run has ten thousand events, and a verdict without a reason teaches
-//!             nothing.
-//! IDEA        A search finds a cluster that fails and shrinks it. Its finding names the operations
-//!             that show the error. Starting from them, this crate selects the few events that
-//!             decide the run, describes them in sentences and draws them.
-//! RULES       Stories, diagrams and screens are functions of their input: no clock, no terminal,
-//!             no printing. Text from a node is escaped before it is shown.
-//! READ NEXT   Each folder imports only those before it:
-//!             report/     the story, the screen and the pictures of one run
-//!             search/     many seeds: the first failure, coverage, comparisons, load
-//!             terminal/   progress, and the runs that are kept
-//!             grade/      the medals of exercises
+//! A failing run can have ten thousand events. This crate shrinks the run, starts from the
+//! operations in its finding, and selects the few events that caused the failure. It presents them
+//! as a timeline and a diagram.
+//!
+//! Reports are pure functions of their input: they never read a clock, query the terminal or print.
+//! Text from a node is escaped before it is displayed.
+//!
+//! Each module imports only those listed before it:
+//!
+//! - `report`: the timeline, report and diagrams for one run.
+//! - `search`: failure searches, coverage, comparisons and load tests across many seeds.
+//! - `terminal`: progress output and saved runs.
+//! - `grade`: medals for exercises.
 
 mod report;
 

@@ -1,7 +1,7 @@
-//! A package without code, whose dependencies are the library with which nodes are linked.
+//! An empty crate whose dependencies are the libraries that nodes link against.
 //!
-//! PROBLEM     For a package that a command names, cargo reports a file with a fixed name, which
-//!             the next build with other features takes over. Another command may be linking a
-//!             node with it at that moment.
-//! IDEA        The builder names this package, and chooses its dependencies by features. Cargo
-//!             reports the files of dependencies where it has built them.
+//! When Cargo builds a package that is named on the command line, it reports an artifact with a
+//! fixed file name. A later build with different features overwrites that file, possibly while
+//! another command is linking against it. Dependencies don't have this problem, because Cargo
+//! reports their original paths. The builder therefore names this crate, and selects its
+//! dependencies with features.

@@ -1,18 +1,16 @@
-//! Programs in any language: Maelstrom's protocol, from both ends.
+//! Implements both sides of Maelstrom's protocol, to test programs written in any language.
 //!
-//! PROBLEM     Most programs are not written in Rust, and no program that is worth testing was
-//!             written for splitbrain.
-//! IDEA        A node is a process that reads messages on stdin and writes messages on stdout, one
-//!             JSON object per line [maelstrom doc/protocol.md]. The [`host`] is the network
-//!             between such processes. A [`guest`] is one of our own nodes as such a process, so
-//!             that Maelstrom itself can run it. A program that takes the time from its messages
-//!             ([`lockstep`]) can run in the simulator, and then every run can be repeated.
-//! RULES       The output of a program is never trusted: its size is limited, it is checked, and it
-//!             is escaped before it is shown.
-//! READ NEXT   protocol.rs → host.rs → effect.rs → service.rs → guest.rs → lockstep.rs
+//! A node is a process that reads messages from stdin and writes them to stdout, one JSON object
+//! per line [maelstrom doc/protocol.md]. The [`host`] acts as the network between these processes.
+//! A [`guest`] wraps one of our nodes as such a process, so that Maelstrom itself can run it. A
+//! program that reads the time from its messages ([`lockstep`]) can also run in the simulator,
+//! which makes its runs reproducible.
 //!
-//! docs/reference/differences.md lists the source files of Maelstrom that correspond to the
-//! workloads, options and services.
+//! A program's output is never trusted. It is limited in size, validated, and escaped before it is
+//! displayed.
+//!
+//! Read `protocol.rs` first, then `host.rs`, `effect.rs`, `service.rs`, `guest.rs` and
+//! `lockstep.rs`. See `docs/reference/differences.md` for a comparison with Maelstrom.
 
 #![expect(
     clippy::disallowed_methods,

@@ -1,12 +1,14 @@
-//! The exercise `framing`: messages in a stream of bytes that arrives in arbitrary pieces.
+//! The `framing` exercise: decoding messages from a byte stream that arrives in arbitrary chunks.
 //!
-//! PROBLEM     TCP keeps the order of bytes, but not the borders between writes. A decoder that
-//!             relies on them passes every test on one machine.
-//! IDEA        The encoder and the decoder are tested apart, each against the format. So two
-//!             mistakes cannot cancel out. A short stream is cut at every position.
-//! RULES       Each event is due with the piece that brings its last byte.
-//! CAVEATS     The memory of a decoder is what its `Hash` writes, so spare capacity is not counted.
-//! READ NEXT   framing/format.rs → framing/case.rs → framing/rules.rs → framing/picture.rs
+//! TCP preserves the order of bytes, but not the boundaries between writes. A decoder that relies
+//! on those boundaries can pass every test on a single machine and still fail on a real network.
+//!
+//! The encoder and decoder are each tested against the format, so that two mistakes cannot cancel
+//! out. Short streams are split at every position. The decoder must return each event as soon as it
+//! receives that event's last byte. Its memory use is measured as the number of bytes that its
+//! `Hash` implementation writes, so spare capacity is not counted.
+//!
+//! Read `format.rs` first, then `case.rs`, `rules.rs` and `picture.rs`.
 
 mod case;
 mod format;
@@ -24,22 +26,22 @@ use case::Case;
 pub use format::{Event, Message};
 use rules::{Decoded, Output};
 
-/// The encoder of messages, and the decoder of one connection.
+/// Encodes messages, and decodes the byte stream from one connection.
 pub trait Codec: Hash {
-    /// The frame of a message.
+    /// Encodes a message as a frame.
     fn encode(message: &Message) -> Vec<u8>;
 
-    /// A decoder for a new connection, on which a body has at most `limit` bytes.
+    /// Creates a decoder for a new connection, which accepts bodies of up to `limit` bytes.
     fn new(limit: usize) -> Self;
 
-    /// Takes the next bytes of the stream, and returns the events that they complete.
+    /// Consumes the next chunk of the stream, and returns any events that it completes.
     fn feed(&mut self, piece: &[u8]) -> Vec<Event>;
 
-    /// The stream has ended. Returns [`Event::Truncated`] if that was within a frame.
+    /// Handles the end of the stream. Returns [`Event::Truncated`] if it ended mid-frame.
     fn close(&mut self) -> Option<Event>;
 }
 
-/// The `main` function of the exercise: grades the codec `C`.
+/// The exercise's `main` function, which grades the codec `C`.
 pub fn exercise<C: Codec>() -> ExitCode {
     Framing { encode: C::encode, decode: decode::<C> }.main()
 }
@@ -56,7 +58,7 @@ fn decode<C: Codec>(limit: usize, pieces: &[&[u8]]) -> Decoded {
     decoded
 }
 
-/// Counts the bytes of a value.
+/// A hasher that counts the bytes written to it.
 struct Size(u64);
 
 impl Hasher for Size {
@@ -73,7 +75,7 @@ impl Hasher for Size {
     }
 }
 
-/// The task. It has no type parameter, so it is not compiled again after each save.
+/// The task has no type parameter, so that it is not recompiled after each save.
 struct Framing {
     encode: fn(&Message) -> Vec<u8>,
     decode: fn(usize, &[&[u8]]) -> Decoded,

@@ -1,12 +1,12 @@
-//! Workloads, judges and given nodes for frames, packets and a reliable transport.
+//! Workloads, checkers and provided nodes for the networking exercises.
 //!
-//! READ NEXT   framing.rs → tap.rs → stream.rs
+//! Read [`framing`] first, then [`tap`] and [`stream`].
 
 pub mod framing;
 mod hex;
 pub mod stream;
 pub mod tap;
 
-// A test compiles the solution of an exercise, which knows this package by its name.
+// A test compiles an exercise's solution, which imports this crate by name.
 #[cfg(test)]
 extern crate self as splitbrain_network;

@@ -1,14 +1,17 @@
-//! `stream`: senders transfer their clients' writes over a path that they do not know.
+//! The `stream` workload: senders transfer their clients' writes over an unknown network path.
 //!
-//! PROBLEM     A sender's own counters cannot show that its data has arrived, or how fast.
-//! IDEA        The path and the [`Receiver`] are one given node. It answers each write when it
-//!             delivers it, so the history has the true order and times. It also answers `Finish`,
-//!             with the sender's measurement beside its own.
-//! RULES       Each write that is not refused is delivered once and in order, before the report.
-//! MESSAGES    `Data` → `Ack`, to the receiver and back. `Report` has no answer.
-//! CAVEATS     A stream does not survive a crash of either end. The id of a write stands for its
-//!             bytes.
-//! READ NEXT   stream/api.rs → stream/path.rs → stream/receiver.rs → stream/judge.rs
+//! A sender's own counters cannot prove that its data arrived, or how quickly. A provided node,
+//! [`Receiver`], therefore simulates both the path and the receiving end. It responds to each write
+//! on delivery, so the history records the true order and timing. It also responds to `Finish`,
+//! with both the sender's measurements and its own.
+//!
+//! Every write that is not rejected must be delivered exactly once, in order, and before the
+//! report. The receiver acknowledges `Data` with `Ack`, but does not acknowledge `Report`.
+//!
+//! A stream does not survive a crash at either end. Segments carry a write's ID instead of a real
+//! payload.
+//!
+//! Read `api.rs` first, then `path.rs`, `receiver.rs` and `judge.rs`.
 
 mod api;
 mod judge;

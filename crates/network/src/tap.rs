@@ -1,11 +1,11 @@
-//! The exercise `tap`: a host that answers ARP requests and pings, from the bytes on the wire.
+//! The `tap` exercise: a host that parses raw frames and replies to ARP requests and pings.
 //!
-//! PROBLEM     A real device needs rights that not every machine grants, and a real kernel never
-//!             sends a damaged frame.
-//! IDEA        The judge replays frames that Linux has sent, and changed copies of them. It
-//!             compares each answer field by field, and leaves free what a host may choose.
-//! RULES       The judge accepts what Linux itself has answered to the recorded frames.
-//! READ NEXT   tap/wire.rs → tap/case.rs → tap/rules.rs → tap/dissect.rs → tap/live.rs
+//! A real device needs privileges that not every machine grants, and a real kernel never sends a
+//! corrupt frame. The checker therefore replays frames recorded from Linux, along with modified
+//! copies. It compares each reply field by field, ignoring values that a host is free to choose.
+//! Linux's own replies to the recorded frames pass these checks.
+//!
+//! Read `wire.rs` first, then `case.rs`, `rules.rs`, `dissect.rs` and `live.rs`.
 
 mod case;
 mod dissect;
@@ -26,12 +26,12 @@ use case::Case;
 pub use host::Host;
 use host::New;
 
-/// The `main` function of the exercise: grades the host `H`.
+/// The exercise's `main` function, which grades the host `H`.
 pub fn exercise<H: Host + 'static>() -> ExitCode {
     Replay(host::new::<H>).main()
 }
 
-/// The task. It has no type parameter, so it is not compiled again after each save.
+/// The task has no type parameter, so that it is not recompiled after each save.
 struct Replay(New);
 
 impl Replay {

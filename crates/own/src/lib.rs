@@ -1,10 +1,10 @@
-//! For code that was not written for splitbrain. Use it through `splitbrain::own`.
+//! Adapters for testing existing Rust code. Use this crate through `splitbrain::own`.
 //!
-//! PROBLEM     A library owns its storage, draws its own random numbers, and may run on tokio. Its
-//!             API is none of our workloads.
-//! IDEA        Each of these gets a small adapter to an opaque node. Clusters, judges, shrinking
-//!             and stories stay as they are.
-//! READ NEXT   stored.rs → model.rs → isolation.rs → repeat.rs → tasks.rs
+//! An existing library manages its own storage, generates its own random numbers, may run on Tokio,
+//! and has an API that matches no built-in workload. A small adapter for each of these lets it run
+//! as an opaque node, with the usual simulator, checkers, shrinking and reports.
+//!
+//! Read `stored.rs` first, then `model.rs`, `isolation.rs`, `repeat.rs` and `tasks.rs`.
 
 mod isolation;
 #[cfg(feature = "logs")]

@@ -1,7 +1,7 @@
-//! Child processes that are never left behind, and ports for them.
+//! Starts child processes, makes sure that they are cleaned up, and allocates ports for them.
 //!
-//! CAVEATS     This crate is not for users.
-//! READ NEXT   group.rs → tree.rs → guard.rs; ports.rs; callers.rs
+//! This crate is internal. Read `group.rs` first, then `tree.rs`, `guard.rs`, `ports.rs` and
+//! `callers.rs`.
 
 mod callers;
 mod group;

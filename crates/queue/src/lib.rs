@@ -1,18 +1,19 @@
-//! A queue of tasks on a NATS server, for workers on many machines.
+//! A task queue that distributes work across machines through a NATS server.
 //!
-//! PROBLEM     Workers are of different speed, and any of them may be killed. The server may lose
-//!             its data, too.
-//! IDEA        JetStream, the storage of NATS, hands out each task to one worker. If this worker
-//!             says nothing for a while, another one gets the task. The results are on the same
-//!             server, and they decide what is done: the queue only distributes the work.
-//! RULES       1. A worker stores the result of a task before it removes the task from the queue.
-//!             2. A task may run twice. Equal results are stored once, and different ones side by
-//!                side, because the name of a result contains its checksum.
-//!             3. A task that has been handed out too often gets an empty result, because it
-//!                probably kills its workers. A task that is given back starts its count anew.
-//!             4. A call that has failed may be repeated. It works once the server is back, even
-//!                without its data.
-//! READ NEXT   address.rs → server.rs → reader.rs → campaigns.rs
+//! Workers run at different speeds and can be killed at any time, and the server can lose its data.
+//! JetStream, the NATS persistence layer, delivers each task to one worker, and redelivers it if
+//! that worker goes silent. Results are stored on the same server. They determine which tasks are
+//! complete, while the queue only distributes work.
+//!
+//! 1. A worker stores a task's result before removing the task from the queue.
+//! 2. A task may run twice. A result's name includes its checksum, so identical results are stored
+//!    once and conflicting results are both kept.
+//! 3. A task that is delivered too many times gets an empty result, because it is probably crashing
+//!    its workers. Returning a task to the queue resets its delivery count.
+//! 4. A failed call is safe to retry. It succeeds once the server is back, even if the server lost
+//!    its data.
+//!
+//! Read `address.rs` first, then `server.rs`, `reader.rs` and `campaigns.rs`.
 
 mod address;
 mod campaigns;

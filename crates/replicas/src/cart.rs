@@ -1,9 +1,11 @@
-//! `cart`: a shopping cart that each node changes alone, with the promises of an OR-Set.
+//! The `cart` workload: a replicated shopping cart that behaves as an observed-remove set (OR-Set).
 //!
-//! PROBLEM     One node removes milk while another adds it. Whether milk must be in the cart
-//!             depends on what the first node had seen, and a plain history does not tell.
-//! IDEA        Each addition has an id, and a removal answers with the ids that it has removed.
-//! READ NEXT   cart/judge.rs; versioned_cart.rs has the weaker promises of Dynamo
+//! Nodes update the cart without coordinating. If one removes milk while another adds it, the
+//! correct result depends on which additions the first node had seen, and an ordinary history does
+//! not record that. Each addition therefore has an ID, and a removal returns the additions that it
+//! removed.
+//!
+//! The checker is in `cart/judge.rs`. See `versioned_cart.rs` for Dynamo's weaker guarantees.
 
 mod judge;
 #[cfg(test)]
@@ -21,39 +23,39 @@ use crate::cart_findings::braced;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Cart;
 
-/// One addition of an item. It is printed as `x:7`: the item 0 with the id 7.
+/// A single addition of an item. Item 0 with ID 7 is printed as `x:7`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Addition {
-    /// What is added. A cart can have several additions of one item.
+    /// The item that was added. A cart can hold several additions of the same item.
     pub item: u64,
-    /// No other addition has this id. Ids are in no order.
+    /// A unique ID. IDs say nothing about the order of additions.
     pub id: u64,
 }
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Put this into the cart.
+    /// Add an item to the cart.
     Add(Addition),
-    /// Remove all additions of an item that the node has.
+    /// Remove every addition of an item that this node has seen.
     Remove {
         /// The item.
         item: u64,
     },
-    /// Show the cart.
+    /// Read the cart.
     Read,
 }
 
-/// A response of a node.
+/// A node's response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     /// The addition is in the cart.
     AddOk,
-    /// The node has no addition of the item any more.
+    /// The item is no longer in this node's cart.
     RemoveOk {
-        /// The additions that this request has removed, in any order.
+        /// The additions that this request removed, in any order.
         removed: Vec<Addition>,
     },
     /// The node's cart.
@@ -82,13 +84,13 @@ impl Workload for Cart {
         ("read", |words| words.is_empty().then_some(Request::Read)),
     ];
 
-    /// Four items are in use at a time, so operations meet. Then they go out of use, so no later
-    /// removal hides what has become of them.
+    /// Uses only four items at a time, so that operations conflict. Items are then retired, so that
+    /// a later removal does not hide the outcome.
     fn generate(draw: Draw) -> Request {
         let (mut rng, index) = (draw.rng(), u64::from(draw.index));
         let item = (index / 10 + rng.below(4)) % 64;
         match rng.below(8) {
-            // Ids that grow could serve as a clock, which real clients do not provide.
+            // Increasing IDs could be used as a clock, which real clients do not provide.
             0..3 => Request::Add(Addition { item, id: index ^ 31 }),
             3..6 => Request::Remove { item },
             _ => Request::Read,

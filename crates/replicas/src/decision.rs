@@ -1,9 +1,10 @@
-//! `decision`: clients propose values for keys, and each key gets one value for ever.
+//! The `decision` workload: clients propose values, and the nodes choose one value per key.
 //!
-//! PROBLEM     A race between proposers is over after a few messages. With one decision in a run,
-//!             hardly any fault would meet it.
-//! IDEA        Each key is a consensus of its own, and a few proposals in a row share a key.
-//! READ NEXT   decision/judge.rs
+//! A race between proposers is over after a few messages, so faults would rarely hit it if a run
+//! made only one decision. Instead, each key is a separate consensus instance, and several
+//! consecutive proposals share a key. Once chosen, a value must never change.
+//!
+//! The checker is in `decision/judge.rs`.
 
 mod judge;
 
@@ -11,33 +12,33 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::Api;
 use splitbrain_core::workload::{Draw, Fact, Spelling, Workload, key_name, scattered};
 
-/// The number of operations in a row that have the same key.
+/// The number of consecutive operations that share a key.
 const RIVALS: u64 = 4;
 
-/// Clients propose values, and are told the decisions.
+/// Clients propose values and learn which value was chosen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Decision;
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Decide on a value for this key, unless that has happened.
+    /// Propose a value for a key. If a value has already been chosen, it stays.
     Propose {
         /// The key.
         key: u64,
-        /// The value that the client wants.
+        /// The proposed value.
         value: u64,
     },
 }
 
-/// A response of a node.
+/// A node's response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The key is decided.
+    /// A value has been chosen for the key.
     ProposeOk {
-        /// Its value, which may be that of another client.
+        /// The chosen value, which another client may have proposed.
         value: u64,
     },
 }

@@ -1,14 +1,16 @@
-//! A machine without a disk: its node loses everything in a crash, and is told that it has.
+//! Runs a node without a disk. It loses all state in a crash, and is told when it has restarted.
 //!
-//! PROBLEM     Without a disk, a restart looks like the first start. And the worst messages for
-//!             such a node are those that cross its crash, which random delays hardly ever produce.
-//! IDEA        [`Diskless`] counts the restarts, as a supervisor does [michael2017 §3]. It also
-//!             stands in for a network that delivers copies of old messages after a restart.
-//! RULES       A copy has the sender and the receiver of a real message. So a node that survives
-//!             duplicates and delays survives these copies.
-//! CAVEATS     No such protocol makes progress once a majority is down or recovering, and shrinking
-//!             moves crashes together. So let only a fixed minority crash, or set `closes-ms`.
-//!             The node sees no parts or parameters; its gauges and open work are not reported.
+//! Without a disk, a restart looks just like the first start, so [`Diskless`] counts restarts as a
+//! supervisor would [michael2017 §3].
+//!
+//! The most dangerous messages for such a node are sent before its crash and delivered afterwards.
+//! Random delays rarely produce them, so the wrapper can also redeliver old messages after a
+//! restart. Each has its original sender and receiver, so a node that tolerates duplicates and
+//! delays also tolerates these.
+//!
+//! A diskless protocol cannot make progress once a majority is down or recovering, and shrinking
+//! tends to make crashes overlap. Either limit crashes to a fixed minority, or set `closes-ms`. The
+//! wrapped node cannot see parts or parameters, and its gauges and pending work are not reported.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -19,21 +21,21 @@ use splitbrain_core::{
     Time, ms,
 };
 
-/// The parameter with the time after a restart at which the last messages of the node's previous
-/// life are sent again. With 0, they are not.
+/// The parameter that sets how long after a restart the previous incarnation's last messages are
+/// resent. Zero disables resending.
 const RESENDS_MS: &str = "resends-ms";
-/// The number of these messages.
+/// The maximum number of messages to resend.
 const RESENT: usize = 12;
-/// The parameter that says how many of the first messages to the previous life arrive again.
+/// The parameter that sets how many of the first messages to the previous incarnation are
+/// redelivered.
 const REPLAYS: &str = "replays";
-/// The parameter with the time from which all requests are refused for good. The last requests of
-/// a run then demand no progress, and a limit, which is never shrunk, can take their place.
+/// The parameter that sets the time after which all requests are aborted. A run's final requests
+/// then require no progress, so a limit, which is never shrunk, can check progress instead.
 const CLOSES_MS: &str = "closes-ms";
 
 /// A node without a disk. Its [`Node::start`] runs only when the cluster is new.
 pub trait Restart: Node<Disk = ()> {
-    /// Creates the node after a crash. `boot` is 1 after its first crash, 2 after the second one,
-    /// and so on.
+    /// Recreates the node after a crash. `boot` counts its restarts, starting at 1.
     fn restart(cx: &mut Context<Self>, boot: u64) -> Self;
 }
 
@@ -41,7 +43,7 @@ pub trait Restart: Node<Disk = ()> {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Diskless<N>(N);
 
-/// What the supervisor and the network know of a node. A crash does not affect it.
+/// The state that the supervisor and the network keep about a node. It survives crashes.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Outside<M> {
     starts: u64,
@@ -49,15 +51,15 @@ pub struct Outside<M> {
     last_sent: VecDeque<(NodeId, M)>,
 }
 
-/// A timer of the node, or a delayed copy of a message.
+/// One of the node's timers, or a delayed duplicate of a message.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Due<T, M> {
     /// The node's own timer.
     Own(T),
-    /// A message to the previous life, with its sender.
+    /// A message that the previous incarnation received, with its sender.
     Received(NodeId, M),
-    /// Messages of the previous life, with their receivers.
+    /// Messages that the previous incarnation sent, with their receivers.
     Sent(VecDeque<(NodeId, M)>),
 }
 
@@ -177,7 +179,7 @@ impl<M> Default for Outside<M> {
     }
 }
 
-/// Verdicts show the disk that the node has.
+/// Reports show the wrapped node's disk, which is empty.
 impl<M> fmt::Debug for Outside<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         ().fmt(f)
@@ -237,7 +239,7 @@ mod tests {
         }
     }
 
-    /// What a node sends after a restart, if it had got the numbers below 20 in its second life.
+    /// Returns what a node sends after a restart, if its second incarnation received 0 to 19.
     fn sent_after_restart(parameter: &str, value: u64) -> Vec<u64> {
         let choices = Choices::Random(Key::new(0), 0);
         let mut cx = Context::boot(NodeId(0), 2, Outside::default(), choices);

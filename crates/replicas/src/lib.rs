@@ -1,6 +1,6 @@
-//! Workloads, judges and given nodes for membership, convergence and agreement.
+//! Workloads, checkers and provided nodes for the membership, convergence and consensus exercises.
 
-// A test includes the solution of an exercise, which names this package.
+// A test includes an exercise's solution, which imports this crate by name.
 #[cfg(test)]
 extern crate self as splitbrain_replicas;
 

@@ -1,18 +1,21 @@
-//! `membership`: each node keeps a list of the nodes that are up.
+//! The `membership` workload: each node maintains a list of the nodes that are up.
 //!
-//! PROBLEM     The answers alone do not show whether a list is right: all nodes may agree that a
-//!             healthy node is dead.
-//! IDEA        The judge compares each list with the faults that have really happened. News needs
-//!             time, so after each fault, both answers are right for a while.
-//! RULES       1. A node that has been down for [`DEADLINE`] is in no list.
-//!             2. A node that has worked for as long, or since the start, is in every list. A
-//!                [`SHORT_PAUSE`] or one bad link is no reason to remove it.
-//!             3. A node that works answers, and lists itself.
-//! CAVEATS     Only the simulator knows the faults; elsewhere, only the end of rule 3 is checked.
-//!             The judge does not know the usual latency of the network, nor the number of
-//!             nodes: it takes the highest node that was asked, listed or stopped. A limit on the
-//!             remark `highest-listed` finds a node that does not exist.
-//! READ NEXT   membership/truth.rs → membership/judge.rs
+//! Responses alone cannot show whether a list is correct, because all nodes might agree that a
+//! healthy node is dead. The checker therefore compares each list with the faults that were
+//! injected. Updates take time to spread, so either response is accepted for a while after a fault.
+//! The rules are:
+//!
+//! 1. A node that has been down for [`DEADLINE`] must not appear in any list.
+//! 2. A node that has been healthy for that long, or since the start, must appear in every list. A
+//!    [`SHORT_PAUSE`] or a single bad link does not justify removing it.
+//! 3. A healthy node must respond, and must list itself.
+//!
+//! Only the simulator records faults, so other engines check only that a node lists itself. The
+//! checker knows neither the network's normal latency nor the cluster size, which it infers from
+//! the highest node that was queried, listed or stopped. To detect nodes that do not exist, set a
+//! limit on `highest-listed`.
+//!
+//! Read `truth.rs` first, then `judge.rs`.
 
 #[cfg(test)]
 mod first_probe;
@@ -27,18 +30,18 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::{Draw, Spelling, Workload};
 use splitbrain_core::{Api, NodeId, ms};
 
-/// The time between two probes of a node, for which the other times are chosen.
+/// The protocol period, or time between a node's probes. The other durations assume this value.
 pub const PERIOD: Duration = ms(200);
-/// The time in which all nodes must learn of a crash, or of a return.
+/// How soon every node must detect a crash or a recovery.
 pub const DEADLINE: Duration = ms(6_000);
-/// The longest pause after which a node must still be in every list.
+/// The longest pause that must not get a node removed from any list.
 pub const SHORT_PAUSE: Duration = ms(600);
 
 /// Clients ask a node which nodes are up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Membership;
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
@@ -46,13 +49,13 @@ pub enum Request {
     Members,
 }
 
-/// A response of a node.
+/// A node's response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The node's list.
+    /// The node's membership list.
     MembersOk {
-        /// All nodes that it has not declared dead, with itself, in any order.
+        /// Every node that it has not declared dead, including itself, in any order.
         members: Vec<NodeId>,
     },
 }
@@ -83,7 +86,7 @@ impl Workload for Membership {
         "members".into()
     }
 
-    /// Three or more neighbours are a range, so that a gap stands out: `{n1-n6 n8}`.
+    /// Prints three or more consecutive nodes as a range, so that gaps stand out: `{n1-n6 n8}`.
     fn describe_response(Response::MembersOk { members }: &Response) -> String {
         let mut sorted = members.clone();
         sorted.sort_unstable();

@@ -1,11 +1,11 @@
-//! `versioned-cart`: a shopping cart that is stored as a whole, with the promises of Dynamo.
+//! The `versioned-cart` workload: a shopping cart stored as one value, with Dynamo's guarantees.
 //!
-//! PROBLEM     Dynamo merges concurrent versions of a cart by union. So it loses no addition, but a
-//!             removed item can return [decandia2007 §4.4]. If a judge simply allowed that, a store
-//!             could ignore all removals.
-//! IDEA        As in Dynamo's own interface, answers have a context: the versions that the request
-//!             has found. So the judge knows which versions are concurrent.
-//! READ NEXT   versioned_cart/judge.rs
+//! Dynamo merges concurrent versions of a cart by taking their union. It never loses an addition,
+//! but a removed item can reappear [decandia2007 §4.4]. If the checker always allowed that, a store
+//! could ignore removals entirely. So, as in Dynamo's API, each response includes a context with
+//! the versions that the request saw. This tells the checker which versions are concurrent.
+//!
+//! The checker is in `versioned_cart/judge.rs`.
 
 mod judge;
 #[cfg(test)]
@@ -24,25 +24,26 @@ use crate::cart_findings::braced;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct VersionedCart;
 
-/// The name of a version. It is printed as `n1#3`.
+/// A version's ID, printed as `n1#3`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Version {
-    /// The node that has written it.
+    /// The node that wrote this version.
     pub node: NodeId,
     /// Each node numbers its versions from 1, without gaps.
     pub number: u64,
 }
 
-/// What a request has found, before its own change.
+/// The state that a request saw before making its own change.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Found {
-    /// The union of the siblings: the versions that no other one has replaced.
+    /// The union of all siblings, which are the versions that have not been superseded.
     pub items: BTreeSet<u64>,
-    /// A version vector of the siblings and their ancestors: the last version of each node.
+    /// A version vector that covers the siblings and their ancestors, with each node's latest
+    /// version.
     pub context: Vec<Version>,
 }
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
@@ -56,11 +57,11 @@ pub enum Request {
         /// The item.
         item: u64,
     },
-    /// Show the cart.
+    /// Read the cart.
     Read,
 }
 
-/// A response of a node.
+/// A node's response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {

@@ -1,15 +1,14 @@
-//! The main function of every node's program: simulations, replays, searches and campaigns.
+//! The entry point of every compiled node, with commands to simulate, replay and explore it.
 //!
-//! PROBLEM     A user's node must get the same test as a built-in node. With two main functions,
-//!             one of them falls behind.
-//! IDEA        A node and its settings become a [`Program`], which has no type parameters. Every
-//!             command works on such a value: in `splitbrain sim`, in an exercise, and in a user's
-//!             own crate.
-//! RULES       Each option is described once, in a table. The program `splitbrain` makes its help
-//!             from these tables, and checks the options with them before it compiles a node.
-//! CAVEATS     This crate is not for users: `splitbrain::Test` is its public face.
-//! READ NEXT   settings.rs → model.rs → program.rs → options.rs → clusters.rs → sim.rs →
-//!             command.rs
+//! Users' nodes and built-in nodes share one `main` function, so that they get the same tests. A
+//! node and its settings become a type-erased [`Program`], which every command operates on, whether
+//! it runs from `splitbrain sim`, an exercise or a user's crate.
+//!
+//! Each option is defined once, in a table. The `splitbrain` command uses these tables to generate
+//! its help and to validate options before compiling a node.
+//!
+//! This crate is internal, and `splitbrain::Test` is its public interface. Read `settings.rs`
+//! first, then `model.rs`, `program.rs`, `options.rs`, `clusters.rs`, `sim.rs` and `command.rs`.
 
 mod error;
 

@@ -1,8 +1,10 @@
-//! What the real server of a store needs of splitbrain: no simulator, and no judge.
+//! Runs a learner's key-value store as a real server, without the simulator or checkers.
 //!
-//! IDEA        It has the names of the crate `splitbrain` that a store uses. So the same source
-//!             compiles with either: with this one for a server, with that one for its tests.
-//! READ NEXT   store.rs → store/host.rs → store/launcher.rs
+//! This crate exports the items that a store imports from `splitbrain`, under the same names. The
+//! same source can therefore compile against this crate for a server, and against `splitbrain` for
+//! tests.
+//!
+//! Read `store.rs` first, then `store/host.rs` and `store/launcher.rs`.
 
 pub mod store;
 

@@ -1,4 +1,4 @@
-//! The requests of a store, the traits of its log, and the host of its node.
+//! The store's request types, its storage traits, and the host that runs its node.
 
 mod bench;
 pub mod host;

@@ -1,15 +1,14 @@
-//! Seeded random numbers and simulated clocks for code that asks the operating system.
+//! Provides seeded randomness and simulated clocks to code that gets them from the operating
+//! system.
 //!
-//! PROBLEM     A library draws its election timeout from `rand`, and keeps its peers in a
-//!             `HashMap`. No two of its runs are equal, so a failure cannot be repeated or shrunk.
-//! IDEA        Such code gets its first random bytes and its time from a few functions of the C
-//!             library. A program that links this crate defines these functions itself. On a
-//!             thread that [`seed_thread`] has marked, they answer from the run.
-//! RULES       On all other threads, they call the C library's own functions.
-//! CAVEATS     It works on Linux with glibc. Elsewhere, it changes nothing.
-//!             A generator is seeded once for each thread, so each run needs a new thread, and all
-//!             of its nodes share one stream of numbers.
-//! READ NEXT   linux.rs
+//! A library that picks timeouts with `rand` or iterates over a `HashMap` behaves differently on
+//! every run, so its failures cannot be replayed or shrunk. Such code gets its entropy and time
+//! from a few libc functions, which this crate overrides. On a thread marked by [`seed_thread`],
+//! they return values from the simulation. On all other threads, they forward to libc.
+//!
+//! This works only on Linux with glibc, and has no effect elsewhere. Random number generators are
+//! seeded once per thread, so each run needs a new thread, and all of its nodes share one random
+//! stream. The implementation is in `linux.rs`.
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod linux;

@@ -1,16 +1,14 @@
-//! A built-in node as a real server: sockets, a disk that survives a power cut, and Redis clients.
+//! Runs a built-in node as a real server, with sockets, durable storage and Redis clients.
 //!
-//! PROBLEM     A node that passes in thousands of simulated clusters has never met a network or a
-//!             disk.
-//! IDEA        A fourth engine. It performs the same effects as the simulator, in the same order:
-//!             a message goes to a socket, a write to a file, an answer to a program that knows
-//!             nothing of splitbrain.
-//! RULES       Nobody is trusted: neither the bytes of clients, nor those on the disk. All buffers
-//!             have limits.
-//! CAVEATS     A server without certificates and passwords listens only on this machine, unless it
-//!             is told otherwise.
-//! READ NEXT   store.rs → disk.rs → data.rs → net.rs → security.rs → client.rs → clocks.rs →
-//!             identity.rs → server.rs → backup.rs → recording.rs → cluster.rs → chaos.rs
+//! This engine performs the same effects as the simulator, in the same order. Messages go to
+//! sockets, writes go to files, and responses go to ordinary clients.
+//!
+//! Neither client input nor data on disk is trusted, and every buffer is bounded. By default, a
+//! server without certificates and passwords listens only on the loopback interface.
+//!
+//! For storage, read `store.rs`, `disk.rs` and `data.rs`. For networking, read `net.rs`,
+//! `security.rs` and `client.rs`. `server.rs` ties them together, and `cluster.rs` and `chaos.rs`
+//! run and test whole clusters.
 
 #![expect(
     clippy::disallowed_methods,

@@ -1,19 +1,20 @@
-//! The deterministic simulator: runs the same node in thousands of clusters with faults, and can
-//! replay each of these runs.
+//! A deterministic simulator that tests a node under injected faults and can replay any run.
 //!
-//! PROBLEM     Distributed bugs need a rare order of messages, crashes and timeouts. A test on a
-//!             real network meets such an order once a month and cannot reproduce it.
-//! IDEA        Everything outside the node is simulated, in virtual time, from one seed.
-//! RULES       A run is a function of its [`Recipe`]. Equal recipes give equal runs, with equal
-//!             digests: see [`Run::digest`].
-//! CAVEATS     The simulator samples runs; it proves nothing. To find a bug that needs many steps
-//!             in one exact order, use the explorer.
-//! READ NEXT   Each folder imports only those before it:
-//!             measures/   what a run counts, and the limits on it
-//!             recipe/     the description of a run, as data
-//!             run/        runs a recipe
-//!             draw/       draws the recipe of a seed
-//!             shrink/     makes a failing recipe smaller
+//! Many distributed bugs need a rare ordering of messages, crashes and timeouts, which a test on a
+//! real network seldom hits and cannot reproduce. Here, everything outside the node is simulated in
+//! virtual time from a single seed. A run is fully determined by its [`Recipe`], so equal recipes
+//! produce the same [`Run::digest`].
+//!
+//! The simulator samples runs, so it cannot prove that a node is correct. Use the explorer to find
+//! bugs that need many steps in one exact order.
+//!
+//! Each module imports only those listed before it:
+//!
+//! - `measures`: a run's metrics, and limits on them.
+//! - `recipe`: the data that describes a run.
+//! - `run`: executes a recipe.
+//! - `draw`: generates a recipe from a seed.
+//! - `shrink`: minimizes a failing recipe.
 
 pub mod measures;
 

@@ -1,11 +1,9 @@
-//! The sources of splitbrain, included in the program itself.
+//! Embeds splitbrain's source code in the executable.
 //!
-//! PROBLEM     When necessary, the program builds more of itself: the built-in nodes, and the
-//!             library for a learner's node. By then, the checkout from which the program was built
-//!             may be deleted, and so may cargo's copy of it.
-//! IDEA        The program contains the text of its packages (4 MB), and writes them to the folder
-//!             in which they are built.
-//! CAVEATS     Packages of other authors still come from a registry, or from cargo's cache.
+//! splitbrain compiles built-in nodes and the libraries for a learner's node on demand. By then,
+//! both the original checkout and Cargo's copy may have been deleted, so it extracts the embedded
+//! sources into its build directory. Third-party dependencies still come from a registry or from
+//! Cargo's cache.
 
 use std::path::Path;
 use std::{fs, io};

@@ -1,8 +1,8 @@
-//! The nodes of the reference library, ready to be tested in the simulator.
+//! Exposes the built-in nodes for testing in the simulator, under their released names.
 //!
-//! Nothing in splitbrain needs this crate: `splitbrain-builder` compiles one node at a time. It is
-//! for programs that link the nodes. Its functions are `inline`, so that only a program that calls
-//! them compiles the simulators.
+//! This crate is for programs that link the nodes directly. splitbrain itself does not need it,
+//! because `splitbrain-builder` compiles one node at a time. Its functions are `#[inline]`, so a
+//! node's simulator is compiled only by programs that use it.
 
 #[cfg(feature = "all")]
 mod shared;

@@ -1,4 +1,4 @@
-//! Workloads, judges and given nodes for supervisors, watches and controllers.
+//! Workloads, checkers and provided nodes for the supervisor, watch and controller exercises.
 
 pub mod rollout;
 pub mod supervisor;

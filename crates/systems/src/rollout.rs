@@ -1,13 +1,16 @@
-//! `rollout`: an operator says which pods should run, and the controllers under test make it so.
+//! The `rollout` workload: controllers reconcile the running pods with an operator's spec.
 //!
-//! PROBLEM     A controller acts on an old view. It must not be blamed for a change that it could
-//!             not know, but it must know the changes that controllers have made.
-//! IDEA        Each [`Write`] knows the revision of its view. The given [`ApiServer`] ignores it if
-//!             the operator has changed the spec since, and does not count later evictions.
-//! RULES       The server asserts the bounds of a rollout at each write. The judge reports
-//!             `CONTROLLER-STUCK` if the last `wait` finds other pods than the spec asks for.
-//! CAVEATS     The network must make no duplicates: a token is granted once.
-//! READ NEXT   rollout/view.rs → rollout/store.rs → rollout/server.rs
+//! A controller acts on a stale view. It cannot be blamed for an outside change that it has not
+//! seen yet, but it must account for the changes that controllers have made. Each [`Write`]
+//! therefore carries the revision of the view that it is based on. The provided [`ApiServer`]
+//! ignores the write if the spec has changed since then, and does not hold later evictions against
+//! it.
+//!
+//! The server asserts the rollout's bounds on every write. The checker reports `CONTROLLER-STUCK`
+//! if the pods do not match the spec after the final `wait`. The network must not duplicate
+//! messages, because each token is granted only once.
+//!
+//! Read `view.rs` first, then `store.rs` and `server.rs`.
 
 mod server;
 mod store;
@@ -25,31 +28,31 @@ pub use view::{Pod, View, Write};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Rollout;
 
-/// A request of the operator to the [`ApiServer`].
+/// An operator's request to the [`ApiServer`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Request {
-    /// Ask for another number of pods.
+    /// Change the desired number of pods.
     Scale {
-        /// The number.
+        /// The new replica count.
         replicas: u8,
     },
-    /// Ask for another version. Pods of version 5 never become ready.
+    /// Change the desired version. Pods that run version 5 never become ready.
     Deploy {
         /// The version.
         version: u64,
     },
     /// Remove a pod, as if its machine were lost.
     Evict {
-        /// Its position among the pods, from 0. After the last comes the first.
+        /// The pod's index, modulo the number of pods.
         position: u8,
     },
-    /// Wait until the pods are as the spec says, but at most eight seconds.
+    /// Wait up to eight seconds for the pods to match the spec.
     Wait,
 }
 
-/// A response of the [`ApiServer`].
+/// A response from the [`ApiServer`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
@@ -58,7 +61,7 @@ pub enum Response {
     ChangeOk,
     /// The wait is over.
     WaitOk {
-        /// The true state at this moment.
+        /// The actual state when the wait ended.
         view: View,
     },
 }

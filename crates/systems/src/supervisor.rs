@@ -1,13 +1,15 @@
-//! The exercise `supervisor`: which processes to stop and to start when one of them has exited.
+//! The `supervisor` exercise: deciding which processes to stop and restart when one exits.
 //!
-//! PROBLEM     A restart repairs most failures. But processes depend on one another, and some fail
-//!             again at once.
-//! IDEA        The code under test gets the exits of a [`Vm`], which records its starts and stops.
-//!             The judge compares these with a model of Erlang's supervisor [otp-supervisor].
-//! RULES       The tests run the same inputs against real Erlang/OTP, and judge what it has done.
-//! CAVEATS     There is one supervisor, with a fixed list of children. Starts and stops take no
-//!             time, and no start fails while another exit waits.
-//! READ NEXT   supervisor/spec.rs → life.rs → vm.rs → model.rs → judge.rs → picture.rs
+//! Restarting fixes most failures, but processes depend on each other, and some fail again
+//! immediately. The supervisor under test receives exits from a [`Vm`], which records the processes
+//! that it starts and stops. The checker compares those actions with a model of Erlang's supervisor
+//! [otp-supervisor]. Our tests validate the model by running the same inputs against real
+//! Erlang/OTP.
+//!
+//! There is a single supervisor with a fixed list of children. Starting and stopping take no time,
+//! and a start never fails while another exit is pending.
+//!
+//! Read `spec.rs` first, then `life.rs`, `vm.rs`, `model.rs`, `judge.rs` and `picture.rs`.
 
 mod judge;
 mod life;
@@ -27,33 +29,34 @@ pub use vm::{Pid, Vm};
 
 /// Keeps a list of children running.
 pub trait Supervisor {
-    /// Starts the supervisor and its children. These first starts never fail.
+    /// Creates the supervisor and starts its children. These initial starts never fail.
     fn new(vm: &mut Vm, spec: Spec) -> Self
     where
         Self: Sized;
 
-    /// A process has exited by itself. The supervisor may have stopped or replaced it since.
+    /// Handles a process that exited on its own. The supervisor may have stopped or replaced it in
+    /// the meantime.
     fn on_exit(&mut self, vm: &mut Vm, pid: Pid, reason: Reason);
 }
 
-/// The test of the supervisor `S`, for [`splitbrain::task::test`]. Its cost `memory` is the number
-/// of bytes that `Hash` writes at the end of an input.
+/// Returns a task that tests `S`, for use with [`splitbrain::task::test`]. Its `memory` cost is the
+/// number of bytes that `Hash` writes at the end of a test case.
 pub fn task<S: Supervisor + Hash + 'static>() -> impl Task {
     Supervising::of::<S>()
 }
 
-/// The `main` function of the exercise: grades the supervisor `S`.
+/// The exercise's `main` function, which grades the supervisor `S`.
 pub fn exercise<S: Supervisor + Hash + 'static>() -> ExitCode {
     Supervising::of::<S>().main()
 }
 
-/// The task. It has no type parameter, so it is not compiled again after each save.
+/// The task has no type parameter, so that it is not recompiled after each save.
 struct Supervising(fn(&mut Vm, Spec) -> Box<dyn Measured>);
 
-/// What a supervisor has done.
+/// A record of the supervisor's behavior.
 #[derive(Hash)]
 struct Conduct {
-    /// The actions at its start, and then those of each incident.
+    /// The actions at startup, followed by the actions for each incident.
     steps: Vec<Vec<Action>>,
     bytes: u64,
 }
@@ -112,7 +115,7 @@ impl Task for Supervising {
     }
 }
 
-/// A supervisor of any type, with its size.
+/// A type-erased supervisor that can report its size.
 trait Measured: Supervisor {
     fn bytes(&self) -> u64;
 }

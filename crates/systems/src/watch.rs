@@ -1,10 +1,11 @@
-//! The workload `watch`: a store like etcd, with revisions, watches, compaction and leases.
+//! The `watch` workload: an etcd-like store with revisions, watches, compaction and leases.
 //!
-//! PROBLEM     Many programs keep a copy of some keys. They must learn of each change, although
-//!             their connections break and their servers crash.
-//! IDEA        Number the changes. A client asks any replica for those after the last number that
-//!             it has seen \[etcdapi\].
-//! READ NEXT   watch/api.rs → plan.rs → judge.rs; raft.rs is the replicated log for a store
+//! Clients that cache keys must see every change, even when connections break and servers crash.
+//! The store gives each change a revision number, so a client can ask any replica for the changes
+//! after the last revision that it saw \[etcdapi\].
+//!
+//! Read `api.rs` first, then `plan.rs` and `judge.rs`. [`raft`] provides a replicated log to build
+//! the store on.
 
 mod api;
 mod judge;

@@ -1,13 +1,12 @@
-//! `splitbrain view`: the guide, the manual and the runs of this folder, in a browser.
+//! The web server behind `splitbrain view`, which shows the guide, the manual and saved runs.
 //!
-//! PROBLEM     Guide and manual are Markdown. Figures need a browser, as the picture of a run does.
-//! IDEA        A web server, which answers only this machine, creates each page on request. Nothing
-//!             must be installed or built for it.
-//! RULES       Pages come from a fixed table or from a directory of runs. A URL is looked up there,
-//!             and can otherwise only name a prebuilt module. Pages load nothing from elsewhere.
-//!             docs/internals/design/viewer.md lists what the server answers.
-//! CAVEATS     This crate is not for users.
-//! READ NEXT   view.rs → server.rs → site.rs → api.rs → branches.rs → pages.rs
+//! The server accepts only local connections and renders each page on request, so there is nothing
+//! to install or build. A URL can refer only to an entry in a fixed table, a saved run or a
+//! prebuilt module. Pages load nothing from other sites. See `docs/internals/design/viewer.md` for
+//! the design.
+//!
+//! This crate is internal. Read `view.rs` first, then `server.rs`, `site.rs`, `api.rs`,
+//! `branches.rs` and `pages.rs`.
 
 mod api;
 mod branches;

@@ -1,10 +1,11 @@
-//! The model and its data: a network of three layers that tells spam from other mail.
+//! The training data and the model, a three-layer neural network that detects spam.
 //!
-//! IDEA        A mail is 40 of 16,384 words, its features. The sparse layer has a row for each
-//!             word, and adds up those of the mail. Two dense layers, with a ReLU between them,
-//!             turn this sum into a score. The loss is the square of its distance from +1 or −1.
-//! RULES       Numbers are multiples of 1/65,536. Each example is rounded on its own, and sums
-//!             wrap. So a sum is the same however it is split, and no input causes a panic.
+//! An email consists of 40 words, or features, from a vocabulary of 16,384. The sparse layer has
+//! one row per word, and sums the rows for an email's words. Two dense layers with a ReLU between
+//! them turn that sum into a score. The loss is the squared distance from the label, +1 or −1.
+//!
+//! All values are fixed-point multiples of 1/65,536. Each example is rounded separately and sums
+//! wrap on overflow, so a sum is the same however it is split, and no input causes a panic.
 
 use std::array;
 use std::collections::BTreeMap;
@@ -14,15 +15,15 @@ use splitbrain_core::{Fingerprint, Key, Rng};
 pub(super) const ONE: i32 = 1 << 16;
 const FEATURES: u64 = 16_384;
 const WORDS: usize = 40;
-/// Spam and other mail have so many typical words each. They are a quarter of a mail.
+/// The number of words that are typical of each class. They make up a quarter of an email.
 const TYPICAL: u64 = 32;
 pub(super) const WIDTH: usize = 16;
 /// A hidden unit has `WIDTH` weights for its inputs, and then one for its output.
 const UNIT: usize = WIDTH + 1;
 const UNITS: usize = 128;
-/// The number of dense weights. Their gradient has one number more: the loss.
+/// The number of dense weights. Their gradient has one extra element, which holds the loss.
 pub(super) const DENSE: usize = UNITS * UNIT;
-/// The learning rates are one divided by these.
+/// The reciprocals of the learning rates.
 const SPARSE_DIVISOR: i32 = 4;
 const DENSE_DIVISOR: i32 = 16;
 
@@ -32,13 +33,13 @@ const FIRST_UNITS: Key = Key::new(3);
 
 pub(super) type Row = [i32; WIDTH];
 
-/// A mail, and the score that it should get.
+/// An email and its label.
 pub(super) struct Example {
     pub(super) features: [u16; WORDS],
     pub(super) target: i32,
 }
 
-/// The rows of the sparse layer that have been trained. The others have their random first values.
+/// The trained rows of the sparse layer. All other rows still have their random initial values.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub(super) struct Sparse(BTreeMap<u16, Row>);
 
@@ -106,7 +107,7 @@ impl Dense {
         back
     }
 
-    /// Moves the weights against the summed gradient of so many examples.
+    /// Takes a gradient descent step, given a gradient that is summed over `examples` examples.
     pub(super) fn descend(&mut self, gradient: &[i32], examples: u16) {
         descend(&mut self.0, gradient, DENSE_DIVISOR * i32::from(examples));
     }

@@ -1,4 +1,4 @@
-//! What a worker has: its examples, and a copy of the dense layers.
+//! A worker's state: its training examples and a replica of the dense layers.
 
 use std::fmt;
 
@@ -20,30 +20,30 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// This worker's replica before the first step.
+    /// Creates this worker's replica at step 0.
     ///
     /// # Panics
-    /// On a node that is no worker.
+    /// If the node is not a worker.
     pub fn new<N: Node>(cx: &Context<N>) -> Self {
         Self::of(Plan::of(cx), cx.id())
     }
 
-    /// The step that it is at: the number of steps that it has applied.
+    /// Returns the current step, which is the number of steps applied so far.
     pub const fn step(&self) -> u32 {
         self.origin.1
     }
 
-    /// Whether it has applied the last step.
+    /// Returns whether the final step has been applied.
     pub const fn is_finished(&self) -> bool {
         self.step() >= self.plan.steps
     }
 
-    /// The mean loss of all workers' examples in the latest applied step, in thousandths.
+    /// Returns the mean loss across all workers in the last applied step, in thousandths.
     pub const fn loss(&self) -> Option<i64> {
         self.loss
     }
 
-    /// The words of this step's examples whose rows this server has.
+    /// Returns the words in this step's examples whose rows are stored on `server`.
     pub fn inputs(&self, server: NodeId) -> Inputs {
         let mut words = Vec::new();
         for (number, example) in (0..).zip(self.examples()) {
@@ -53,9 +53,11 @@ impl Replica {
         Inputs { worker: self.origin, server, batch: self.plan.batch, words: Numbers(words) }
     }
 
-    /// The gradient for all servers, and that of the dense layers in as many chunks as there are
-    /// workers. The run fails unless there is one product from each server, made of this step's
-    /// inputs and rows. Their order does not matter.
+    /// Runs backpropagation. Returns the gradient to send to every server, and the dense layers'
+    /// gradient split into one chunk per worker.
+    ///
+    /// The run fails unless `products` has exactly one product from each server, in any order,
+    /// computed from this step's inputs and rows.
     #[track_caller]
     pub fn backward<N: Node>(
         &self,
@@ -70,8 +72,10 @@ impl Replica {
         self.gradients(products)
     }
 
-    /// Changes the dense layers, and goes to the next step. The run fails unless the chunks are in
-    /// their order, and each is the sum over all workers in this step.
+    /// Updates the dense layers and advances to the next step.
+    ///
+    /// The run fails unless the chunks are in order, and each is summed over all workers for this
+    /// step.
     #[track_caller]
     pub fn apply<N: Node>(&mut self, cx: &mut Context<N>, chunks: &[Chunk]) {
         let misfit = self.misfit(chunks);
@@ -82,7 +86,7 @@ impl Replica {
         self.descend(chunks, cx.now());
     }
 
-    /// The answer to a client.
+    /// Returns a checksum of the weights, for responding to a client.
     pub fn checksum(&self) -> Checksum {
         let hash = Fingerprint::of(&self.dense).0;
         Checksum { plan: self.plan, origin: self.origin, hash, at: self.applied_at }

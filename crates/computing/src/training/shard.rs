@@ -1,4 +1,4 @@
-//! What a server has: its rows of the sparse layer.
+//! A parameter server's state: its shard of the sparse layer.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -29,30 +29,30 @@ pub struct Rows {
 }
 
 impl Shard {
-    /// This server's rows before the first step.
+    /// Creates this server's shard at step 0.
     ///
     /// # Panics
-    /// On a node that is no server.
+    /// If the node is not a server.
     pub fn new<N: Node>(cx: &Context<N>) -> Self {
         Self::of(Plan::of(cx), cx.id())
     }
 
-    /// The step that it is at: the number of steps that it has applied.
+    /// Returns the current step, which is the number of steps applied so far.
     pub const fn step(&self) -> u32 {
         self.origin.1
     }
 
-    /// Whether it has applied the last step.
+    /// Returns whether the final step has been applied.
     pub const fn is_finished(&self) -> bool {
         self.step() >= self.plan.steps
     }
 
-    /// Adds up the rows of each example, as they are now.
+    /// Sums the rows for each example, using the current weights.
     pub fn multiply(&self, inputs: &Inputs) -> Product {
         inputs.times(self.origin, &|feature| self.rows.row(feature))
     }
 
-    /// The rows themselves, for a worker that wants to multiply.
+    /// Copies the rows that `inputs` needs, so that a worker can do the multiplication itself.
     pub fn rows(&self, inputs: &Inputs) -> Rows {
         let touched: BTreeSet<u16> = inputs.words().map(|(_, feature)| feature).collect();
         let weights = Numbers(touched.iter().flat_map(|it| self.rows.row(*it)).collect());
@@ -60,8 +60,10 @@ impl Shard {
         Rows { server: self.origin, features, weights }
     }
 
-    /// Changes the rows, and goes to the next step. The run fails unless there is one pair from
-    /// each worker, of this step. Their order does not matter.
+    /// Updates the rows and advances to the next step.
+    ///
+    /// The run fails unless `updates` has exactly one pair from each worker for this step, in any
+    /// order.
     #[track_caller]
     pub fn apply<N: Node>(&mut self, cx: &mut Context<N>, updates: &[(Inputs, Gradient)]) {
         let fits = self.fits(updates);
@@ -72,7 +74,7 @@ impl Shard {
         self.descend(updates, cx.now());
     }
 
-    /// The answer to a client.
+    /// Returns a checksum of the weights, for responding to a client.
     pub fn checksum(&self) -> Checksum {
         let hash = self.rows.hash_of(|_| true);
         Checksum { plan: self.plan, origin: self.origin, hash, at: self.applied_at }

@@ -1,4 +1,4 @@
-//! The values that nodes send each other. Each has its numbers, and knows where they are from.
+//! The values that nodes exchange. Each records the node and step that produced it.
 
 use std::fmt;
 
@@ -9,17 +9,18 @@ use super::model::{self, Row, WIDTH};
 use super::numbers::Numbers;
 use super::plan::Plan;
 
-/// The words of one worker's examples in one step, as far as one server has their rows.
+/// The words in a worker's batch whose rows are stored on one particular server.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Inputs {
     pub(super) worker: Origin,
     pub(super) server: NodeId,
     pub(super) batch: u16,
-    /// Each has the number of an example in its upper half, and a feature in its lower half.
+    /// Each element packs an example's index into its high 16 bits and a feature into its low 16
+    /// bits.
     pub(super) words: Numbers,
 }
 
-/// For each example of some [`Inputs`], the sum of its rows at one server.
+/// The sum of one server's rows for each example in an [`Inputs`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Product {
     pub(super) worker: Origin,
@@ -29,22 +30,22 @@ pub struct Product {
     pub(super) sums: Numbers,
 }
 
-/// For each example of one worker, how the loss changes with the sum of its rows.
+/// The gradient of the loss with respect to each example's row sum, for one worker's batch.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Gradient {
     pub(super) worker: Origin,
     pub(super) slopes: Numbers,
 }
 
-/// A piece of the gradient of the dense layers: of one worker, or the sum of several.
+/// A slice of the dense layers' gradient, either from one worker or summed over several.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Chunk {
-    /// The number and the worker of each piece in the sum, sorted.
+    /// The chunk index and worker for each term in the sum, sorted.
     pub(super) terms: Vec<(u16, Origin)>,
     pub(super) slopes: Numbers,
 }
 
-/// A hash of one node's weights, for the judge.
+/// A hash of one node's weights, for the checker.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Checksum {
     pub(super) plan: Plan,
@@ -59,11 +60,11 @@ pub struct Checksum {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Origin(pub(super) NodeId, pub(super) u32);
 
-/// A sum with so many terms is wrong in any cluster, so it need not remember more.
+/// A sum with this many terms is wrong in any cluster, so further terms are not recorded.
 const TERMS_MAX: usize = 64;
 
 impl Inputs {
-    /// The number of the example and the feature of each word.
+    /// Returns the example index and feature for each word.
     pub(super) fn words(&self) -> impl Iterator<Item = (usize, u16)> {
         let halves = self.words.0.iter().map(|word| word.to_le_bytes());
         halves.map(|[low, high, example, _]| (example.into(), u16::from_le_bytes([low, high])))
@@ -80,7 +81,7 @@ impl Inputs {
 }
 
 impl Chunk {
-    /// Adds the other chunk to this one, number by number.
+    /// Adds `other` to this chunk, element by element.
     pub fn add(&mut self, other: &Self) {
         model::add(&mut self.slopes.0, &other.slopes.0);
         self.terms.extend(&other.terms);

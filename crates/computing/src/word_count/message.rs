@@ -13,50 +13,50 @@ pub type Source = (u16, NodeId);
 /// A message to or from a worker.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// To a worker: give up what you do, and run this task.
+    /// To a worker: abandon the current task and run this one.
     Run {
-        /// The worker ignores the message unless this number is higher than its present one.
+        /// The attempt number. The worker ignores the message unless this exceeds its current one.
         attempt: u64,
         /// The task.
         task: Task,
         /// Its job.
         job: Job,
-        /// The map output that a reduce task adds up. A map task ignores it.
+        /// Where a reduce task fetches its input from. Map tasks ignore this.
         sources: Vec<Source>,
     },
-    /// To the coordinator: when an attempt ends, and every 200 ms.
+    /// To the coordinator: a status report, sent every 200 ms and whenever an attempt ends.
     Report {
-        /// The worker's latest attempt; 0 after each start.
+        /// The worker's latest attempt number, which resets to 0 when it restarts.
         attempt: u64,
-        /// What has become of it.
+        /// The status of that attempt.
         status: Status,
     },
-    /// Between workers.
+    /// Between workers: fetches or returns map output.
     Shuffle(Shuffle),
 }
 
-/// What has become of an attempt.
+/// The status of a task attempt.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Status {
-    /// The worker has had none since its start.
+    /// The worker has not received a task since it started.
     Idle,
-    /// It is under way.
+    /// The task is in progress.
     Running,
     /// The map task is done. The worker keeps the output until it crashes.
     Mapped,
     /// The reduce task is done.
     Reduced(File),
-    /// The reduce task has given up, because it could not fetch these sources.
+    /// The reduce task failed because it could not fetch these sources.
     Missing(Vec<Source>),
 }
 
-/// A request for map output, or the answer. Only workers can look inside.
+/// A request for map output, or the response to one. It is opaque to the coordinator.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Shuffle {
     pub(super) job: Job,
     pub(super) reduce: u16,
     pub(super) maps: Vec<u16>,
-    /// In an answer: the sum of these outputs, and the tasks whose output the sender lacks.
+    /// In a response, the combined counts and the map tasks whose output the sender lacks.
     pub(super) found: Option<(Counts, Vec<u16>)>,
 }
 

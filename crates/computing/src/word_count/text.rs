@@ -1,10 +1,10 @@
-//! The texts, and the functions map and reduce that count their words.
+//! The input documents, and the map and reduce functions that count their words.
 
 use splitbrain_core::{Fingerprint, Key};
 
 use super::{Counts, Job};
 
-/// The words of all texts, the frequent ones first.
+/// The vocabulary, with the most frequent words first.
 const WORDS: [&str; 40] = [
     "the", "a", "of", "and", "to", "node", "is", "message", "sends", "not", "leader", "waits",
     "for", "log", "client", "lost", "disk", "reads", "writes", "clock", "slow", "vote", "crash",
@@ -14,7 +14,7 @@ const WORDS: [&str; 40] = [
 /// The number of words that one map task reads.
 const PIECE_WORDS: usize = 60;
 
-/// One piece of a job's text.
+/// Generates one input split.
 pub(super) fn piece(job: Job, number: u16) -> String {
     let mut rng = Key::new(job.text).derive(number.into()).rng();
     let mut text = String::new();
@@ -25,7 +25,7 @@ pub(super) fn piece(job: Job, number: u16) -> String {
     text
 }
 
-/// Counts the words of one piece. The result has a part for each reduce task.
+/// Counts the words in one split, and returns a partition for each reduce task.
 pub(super) fn map(job: Job, number: u16) -> Vec<Counts> {
     let mut parts = vec![Counts::new(); job.reduces().into()];
     for word in piece(job, number).split_ascii_whitespace() {

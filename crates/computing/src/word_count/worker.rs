@@ -1,8 +1,8 @@
-//! The given worker: it runs one task at a time, and keeps its map output for the other workers.
+//! The provided worker, which runs one task at a time and serves its map output to other workers.
 //!
-//! IDEA        A report tells a state, not an event, and is repeated. So a lost one only delays.
-//! RULES       A worker does what it is told. It does not check that the sources of a reduce task
-//!             are complete. A crash loses everything.
+//! Reports are periodic and describe the worker's current state, so losing one only causes a delay.
+//! The worker trusts the coordinator, and does not check that a reduce task's sources are complete.
+//! It loses all state in a crash.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,21 +14,21 @@ use super::message::{Message, Shuffle, Source, Status};
 use super::{Counts, File, Job, Request, Task, WordCount, text};
 
 const HEARTBEAT: Duration = ms(200);
-/// A reduce task asks each source so many times, at this distance.
+/// How many times a reduce task tries each source, and the interval between tries.
 const FETCHES: u8 = 10;
 const REFETCH: Duration = ms(50);
 
-/// A node of the part `worker`. It reports to the part `coordinator`.
+/// A node in the `worker` part, which reports to the `coordinator` part.
 ///
-/// A task takes 80 to 120 % of the parameter `worker.task-ms`, by default 1,000. The counter
-/// `tasks` has the attempts that have begun to compute.
+/// A task takes 80% to 120% of the `worker.task-ms` parameter (1,000 by default). The `tasks`
+/// counter records how many attempts started computing.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Worker {
     attempt: u64,
     task: Option<(Job, Task)>,
     status: Status,
     input: Input,
-    /// The output of each map task, with a part for each reduce task.
+    /// The output of each map task, partitioned by reduce task.
     outputs: BTreeMap<(Job, u16), Vec<Counts>>,
 }
 
@@ -165,7 +165,7 @@ impl Worker {
         self.input.fetched.extend(answer.maps.iter().filter(|map| !lacking.contains(map)));
         text::reduce(&mut self.input.counts, &counts);
         if !lacking.is_empty() {
-            // It goes on to the last fetch, so that one report names all that is lost.
+            // Keep going until the last retry, so that one report lists all missing sources.
             self.input.wanted.insert(from, lacking);
             return;
         }
@@ -194,7 +194,7 @@ impl Worker {
         cx.set_timer(Timer::Heartbeat, HEARTBEAT);
     }
 
-    /// The map tasks of its latest job whose output it has.
+    /// Returns the map tasks in the latest job whose output this worker holds.
     fn maps(&self) -> Vec<u16> {
         let latest = self.task.map(|(job, _)| job);
         self.outputs.keys().filter(|(job, _)| Some(*job) == latest).map(|(_, map)| *map).collect()

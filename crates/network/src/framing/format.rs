@@ -1,11 +1,11 @@
-//! The format: what a whole stream of bytes means.
+//! The wire format, and a reference parser for complete streams.
 
 use std::fmt;
 use std::ops::Range;
 
 use crate::hex::hex;
 
-/// The bytes before the body of a frame, and those before the content of a field.
+/// The sizes of a frame's length prefix and of a field's header.
 pub(super) const PREFIX: usize = 4;
 pub(super) const FIELD_HEAD: usize = 3;
 pub(super) const ID: u8 = 1;
@@ -17,30 +17,30 @@ pub(super) const VALUE: u8 = 3;
 pub struct Message {
     /// The field with tag 1.
     pub id: u32,
-    /// The field with tag 2, of at most 65,535 bytes.
+    /// The field with tag 2. It holds up to 65,535 bytes.
     pub key: String,
-    /// The field with tag 3, of at most 65,535 bytes.
+    /// The field with tag 3. It holds up to 65,535 bytes.
     pub value: Vec<u8>,
 }
 
-/// What a decoder finds in a stream.
+/// The result of decoding a frame.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Event {
-    /// A frame with this message.
+    /// The frame contains a valid message.
     Message(Message),
-    /// A whole frame whose body is no message.
+    /// The frame is complete, but its body is not a valid message.
     Malformed,
-    /// A length above the limit. No event follows.
+    /// The frame's length exceeds the limit. No more events follow.
     TooLong,
-    /// The stream has ended within a frame.
+    /// The stream ended in the middle of a frame.
     Truncated,
 }
 
-/// A part of a stream, with its event. A heartbeat has none.
+/// A frame's byte range and its event. Heartbeats produce no event.
 pub(super) type Frame = (Range<usize>, Option<Event>);
 
-/// The frames of a whole stream.
+/// Splits a complete stream into frames.
 pub(super) fn frames(bytes: &[u8], limit: usize) -> Vec<Frame> {
     let (mut frames, mut at) = (Vec::new(), 0);
     while at < bytes.len() {
@@ -61,7 +61,7 @@ pub(super) fn frames(bytes: &[u8], limit: usize) -> Vec<Frame> {
     frames
 }
 
-/// The places of the whole fields in a body.
+/// Returns the byte range of each complete field in a body.
 pub(super) fn fields(body: &[u8]) -> Vec<Range<usize>> {
     let field = |at: usize| {
         let end = at + FIELD_HEAD + number(body.get(at + 1..at + FIELD_HEAD)?);
@@ -70,7 +70,7 @@ pub(super) fn fields(body: &[u8]) -> Vec<Range<usize>> {
     std::iter::successors(field(0), |last| field(last.end)).collect()
 }
 
-/// The message in a body, or the reason why it is malformed.
+/// Parses a body, or explains why it is malformed.
 pub(super) fn message(body: &[u8]) -> Result<Message, &'static str> {
     let (fields, mut id, mut message) = (fields(body), None, Message::default());
     if fields.last().map_or(0, |last| last.end) < body.len() {
@@ -88,12 +88,12 @@ pub(super) fn message(body: &[u8]) -> Result<Message, &'static str> {
     Ok(Message { id: u32::from_be_bytes(id.ok_or("the id is missing")?), ..message })
 }
 
-/// Reads a number of at most four bytes.
+/// Decodes a big-endian integer of up to four bytes.
 pub(super) fn number(bytes: &[u8]) -> usize {
     bytes.iter().fold(0, |number, byte| number << 8 | usize::from(*byte))
 }
 
-/// Writes a number in so many bytes.
+/// Encodes a big-endian integer in `width` bytes.
 pub(super) fn written(number: usize, width: usize) -> Vec<u8> {
     (number as u64).to_be_bytes()[8 - width..].into()
 }

@@ -6,16 +6,16 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::{Draw, Spelling, Workload};
 use splitbrain_core::{Api, RequestId, Time};
 
-/// The size of each write, and so of each segment.
+/// The size of every write. Each write fills one segment.
 pub const SEGMENT_BYTES: u64 = 1_000;
-/// The highest segment that a sender may send before an `Ack` tells it the limit.
+/// The initial receive window: the highest segment that may be sent before the first `Ack`.
 pub const FIRST_LIMIT: u64 = 10;
 
-/// Clients write to the stream of a sender, and finally ask for its measurement.
+/// Clients write to a sender's stream, then ask for its measurements.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Stream;
 
-/// A request of a client to a sender.
+/// A client's request to a sender.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
@@ -25,7 +25,7 @@ pub enum Request {
     Finish,
 }
 
-/// A response. Only the receiver can make one.
+/// A response to a client. Only the receiver can create one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Response(pub(super) Receipt);
 
@@ -44,7 +44,7 @@ pub(super) enum Receipt {
     },
 }
 
-/// What a sender could have measured.
+/// The measurements that the sender could have made from the acknowledgments sent to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Truth {
     /// The highest `delivered` in an `Ack` that was not lost.
@@ -59,13 +59,14 @@ pub(super) struct Truth {
 #[expect(missing_docs, reason = "each variant describes its fields")]
 #[non_exhaustive]
 pub enum Message {
-    /// This `write` is this `segment` of the stream, counted from 1. The receiver only returns
-    /// `packet` and `sent`.
+    /// Carries `write` as segment number `segment`, starting at 1. The receiver echoes `packet` and
+    /// `sent` without interpreting them.
     Data { segment: u64, packet: u64, write: RequestId, sent: Time },
-    /// The `Data` with this `packet` and `sent` has arrived. All segments up to `delivered` are
-    /// delivered, and there is room for those up to `limit`.
+    /// Acknowledges the `Data` with this `packet` and `sent`. All segments up to `delivered` have
+    /// been delivered, and the receiver has room for segments up to `limit`.
     Ack { delivered: u64, packet: u64, limit: u64, sent: Time },
-    /// The measurement for the request `finish`: bytes per second, and the shortest round trip.
+    /// Reports the goodput in bytes per second and the minimum round-trip time, for the `finish`
+    /// request.
     Report { finish: RequestId, goodput: u64, round_trip: Duration },
 }
 
@@ -85,7 +86,7 @@ impl Workload for Stream {
         Request::Write
     }
 
-    /// In a load with keys, the users of key 1 ask for a report.
+    /// In a load test with keys, requests for key 1 ask for a report.
     fn for_key(request: Request, key: u64) -> Request {
         if key == 1 { Request::Finish } else { request }
     }
@@ -95,7 +96,7 @@ impl Workload for Stream {
     }
 
     fn is_query(_: &Request) -> bool {
-        // The judge must tell a refused `Finish` from one without an answer.
+        // The checker must distinguish a rejected `Finish` from one that got no response.
         false
     }
 

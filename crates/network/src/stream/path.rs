@@ -1,8 +1,9 @@
-//! The path from the senders to the receiver: a queue, a slow link, a distance, and accidents.
+//! The network path to the receiver: a queue, a bottleneck link, a delay and random faults.
 //!
-//! RULES       A packet occupies the link for 50 to 150 % of the mean time. With equal times, two
-//!             senders would fall into step, and the queue would always drop those of one.
-//! CAVEATS     The whole round trip is spent on the way there. A sender cannot tell the difference.
+//! Each packet occupies the link for 50% to 150% of the mean transmission time. Without this
+//! jitter, two senders would synchronize, and the queue would always drop the same sender's
+//! packets. The entire round-trip delay is applied on the way to the receiver, since a sender
+//! cannot tell the difference.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -15,18 +16,18 @@ pub(super) struct Path {
     pub(super) round_trip: Duration,
     rate: u64,
     queue_max: u64,
-    /// For these milliseconds, the link has `trouble_rate`.
+    /// The period, in milliseconds, during which the link runs at `trouble_rate`.
     trouble: Range<u64>,
     trouble_rate: u64,
-    /// How many of a thousand packets are lost, and so on.
+    /// Fault probabilities, per thousand packets.
     loss: u64,
     ack_loss: u64,
     duplicate: u64,
     late: u64,
-    /// The packets that each loss takes, and those that the present one will still take.
+    /// The length of a loss burst, and the number of packets left in the current burst.
     burst: u64,
     doomed: u64,
-    /// The times at which the packets in the queue will have passed the link.
+    /// The time at which each queued packet finishes transmitting.
     queue: VecDeque<Time>,
     rng: Rng,
 }
@@ -53,7 +54,7 @@ impl Path {
         }
     }
 
-    /// Takes a packet. Returns the time of its arrival, or the cause of its loss.
+    /// Enqueues a packet. Returns its arrival time, or the reason why it was dropped.
     pub(super) fn enter(&mut self, now: Time) -> Result<Time, &'static str> {
         let is_troubled = self.trouble.contains(&now.as_millis());
         let rate = if is_troubled { self.trouble_rate } else { self.rate };
@@ -76,7 +77,7 @@ impl Path {
         Ok(passed + self.round_trip + us(detour))
     }
 
-    /// The packets that wait, and the one on the link.
+    /// Returns the number of queued packets, including the one being transmitted.
     pub(super) fn queued(&mut self, now: Time) -> usize {
         while self.queue.pop_front_if(|passed| *passed <= now).is_some() {}
         self.queue.len()

@@ -1,4 +1,4 @@
-//! The given node: the path, and at its end the receiver of all streams.
+//! The provided node, which simulates the network path and receives every stream.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -10,20 +10,20 @@ use splitbrain_core::{
 use super::api::{FIRST_LIMIT, Message, Receipt, Request, Response, Stream, Truth};
 use super::path::Path;
 
-/// The one node of the part `receiver`. The nodes of the part `sender` share the path to it.
-/// This crate's WORKLOADS.md lists its parameters and counters.
+/// The only node in the `receiver` part. All `sender` nodes share the path to it. This crate's
+/// `WORKLOADS.md` lists its parameters and counters.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Receiver {
     path: Path,
-    /// How many segments after the delivered ones it can hold for each sender.
+    /// The receive window for each sender, in segments.
     room: u64,
-    /// The packets on the path, in the order of their arrival.
+    /// The packets in flight, in arrival order.
     coming: VecDeque<(Time, Packet)>,
     flows: BTreeMap<NodeId, Flow>,
     answered: BTreeSet<RequestId>,
 }
 
-/// The timer of a [`Receiver`]: the next packet reaches the end of the path.
+/// The timer that fires when the next packet reaches the [`Receiver`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[non_exhaustive]
 pub struct Arrival;
@@ -43,9 +43,9 @@ struct Packet {
 struct Flow {
     begun: Option<Time>,
     delivered: u64,
-    /// The segments that wait behind a gap.
+    /// Segments that arrived out of order and are waiting for a gap to be filled.
     early: BTreeMap<u64, RequestId>,
-    /// The first segment whose write was delivered before.
+    /// The first segment that carried a write that had already been delivered.
     repeated: Option<u64>,
     truth: Option<Truth>,
 }
@@ -85,7 +85,8 @@ impl Node for Receiver {
             }
             Message::Report { finish, goodput, round_trip } if self.answered.insert(finish) => {
                 let Flow { delivered, repeated, truth, .. } = *self.flows.entry(from).or_default();
-                // Without a distance, the time is spent in the simulator's network, unseen.
+                // If the path has no delay, all latency comes from the simulator's network, which
+                // this node cannot measure.
                 let truth = truth.filter(|_| !self.path.round_trip.is_zero());
                 let receipt = Receipt::FinishOk { delivered, repeated, goodput, round_trip, truth };
                 cx.reply(finish, Response(receipt));
@@ -186,7 +187,7 @@ impl Receiver {
     }
 }
 
-/// A verdict shows how the fields change. Those of the path explain no mistake of a sender.
+/// Reports show how fields change. The path is omitted, because it never explains a sender's bug.
 impl fmt::Debug for Receiver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let delivered: BTreeMap<_, _> =

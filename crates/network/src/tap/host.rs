@@ -2,21 +2,21 @@
 
 use super::wire::{Card, Device};
 
-/// A machine on a network, which answers ARP requests and pings.
+/// A network host that replies to ARP requests and pings.
 pub trait Host {
-    /// A host with these addresses.
+    /// Creates a host with the given MAC and IPv4 addresses.
     fn new(mac: [u8; 6], ip: [u8; 4]) -> Self
     where
         Self: Sized;
 
-    /// The answer to an Ethernet frame from a TAP device, if one is due.
+    /// Handles an Ethernet frame from a TAP device, and returns the reply, if any.
     fn on_frame(&mut self, frame: &[u8]) -> Option<Vec<u8>>;
 
-    /// The answer to an IP packet from a TUN device, if one is due.
+    /// Handles an IP packet from a TUN device, and returns the reply, if any.
     fn on_packet(&mut self, packet: &[u8]) -> Option<Vec<u8>>;
 }
 
-/// Makes a host, whatever its type.
+/// A type-erased constructor for a host.
 pub(super) type New = fn(Card) -> Box<dyn Host>;
 
 pub(super) fn new<H: Host + 'static>(card: Card) -> Box<dyn Host> {

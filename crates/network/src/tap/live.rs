@@ -1,10 +1,11 @@
-//! The kernel pings a host: first over a TAP device, then over a TUN device.
+//! Pings a host from the real kernel, first over a TAP device and then over a TUN device.
 //!
-//! IDEA        The program starts itself again in a new user and network namespace. There it may
-//!             create devices without being root, and they vanish when it ends.
-//! RULES       Each answer goes to the kernel, even one that the judge refuses. The exit status is
-//!             0 if `ping` and the judge accept all answers, 1 if not, and 3 if nothing could run.
-//! CAVEATS     Creating a device takes one `unsafe` call, so the program must bring it along.
+//! The program reruns itself in a new user and network namespace, where it can create devices
+//! without root. They disappear when it exits. Creating a device takes one `unsafe` call, which the
+//! caller must supply.
+//!
+//! Every reply is sent to the kernel, even if the checker rejects it. The exit status is 0 if both
+//! `ping` and the checker accept every reply, 1 if they don't, and 3 if the test could not run.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _, Write as _};
@@ -23,7 +24,7 @@ use super::{dissect, rules};
 pub type Attach = fn(&File, &mut [u8; 40]) -> io::Result<()>;
 
 const NAMESPACE: [&str; 3] = ["--user", "--map-root-user", "--net"];
-/// The argument of the program in the namespace.
+/// The argument that tells the program that it is already inside the namespace.
 const INSIDE: &str = "inside";
 /// The name of the device, and the kernel's address on it.
 const NAME: &str = "wire0";
@@ -106,7 +107,7 @@ struct Cable {
 }
 
 impl Cable {
-    /// Runs one `ping` with so many bytes of data. Returns its failure, if it has one.
+    /// Runs `ping` once with a payload of `size` bytes. Returns the reason if it fails.
     #[expect(clippy::disallowed_methods, reason = "it waits for a real process")]
     fn ping(&mut self, size: &str) -> io::Result<Option<&'static str>> {
         let words = ["-c", "1", "-W", "2", "-s", size, &dissect::address(&self.card.ip)];
@@ -135,7 +136,8 @@ impl Cable {
         }
     }
 
-    /// Hands a frame to the host, and its answer to the kernel. Returns whether that is right.
+    /// Passes a frame to the host and its reply to the kernel. Returns whether the reply is
+    /// correct.
     fn answer(&mut self, frame: &[u8]) -> io::Result<bool> {
         let card = self.card;
         let show =
@@ -156,7 +158,7 @@ impl Cable {
     }
 }
 
-/// A program of the system. The path of an ordinary user often lacks the folder of `ip`.
+/// Finds a system tool. `ip` is often missing from a regular user's `PATH`.
 fn tool(name: &str, package: &str) -> io::Result<Command> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let folders = std::env::split_paths(&path).chain(["/usr/sbin", "/sbin"].map(PathBuf::from));

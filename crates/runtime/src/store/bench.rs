@@ -1,7 +1,7 @@
-//! Measures the speed of real servers on this machine.
+//! Benchmarks real servers on the local machine.
 //!
-//! CAVEATS     Each client waits for its answer before it asks again. So a pause of the servers
-//!             delays only one request of each client, and the latencies show little of it.
+//! The load is closed-loop: each client waits for a response before sending its next request. A
+//! server stall therefore delays only one request per client, and the latencies understate it.
 
 use std::io::{self, Write};
 use std::net::{SocketAddr, TcpListener};
@@ -14,13 +14,13 @@ const CLIENTS: usize = 48;
 const KEYS: usize = 1_000;
 const VALUE_BYTES: usize = 100;
 
-/// Prints a table in Markdown, and the machine.
+/// Prints the results as a Markdown table, followed by a description of the machine.
 pub(super) fn run(count: u16, seconds: u16) -> io::Result<()> {
     let listeners = (0..2 * count).map(|_| TcpListener::bind("127.0.0.1:0"));
     let listeners = listeners.collect::<io::Result<Vec<_>>>()?;
     let free = listeners.iter().map(TcpListener::local_addr).collect::<io::Result<Vec<_>>>()?;
     drop(listeners);
-    // The folder for temporary files may be in memory, where a sync costs nothing.
+    // The temporary directory may be in memory, where a sync costs nothing.
     let data = std::env::current_exe()?.with_file_name(format!("bench-{}", std::process::id()));
     let addresses = free.as_chunks().0;
     let mut servers = Servers {
@@ -48,7 +48,7 @@ pub(super) fn run(count: u16, seconds: u16) -> io::Result<()> {
     )
 }
 
-/// Sends one kind of command for this time.
+/// Benchmarks one command for the given duration, and returns a table row.
 #[expect(clippy::disallowed_methods, reason = "it measures real time")]
 fn row(
     addresses: &[[SocketAddr; 2]],

@@ -1,11 +1,11 @@
-//! Runs a node of the store outside the simulator, for a server with sockets and files of its own.
+//! Runs a store's node outside the simulator, in a server that does its own I/O.
 //!
-//! PROBLEM     A node needs a context, names for its requests, and bytes for its messages and its
-//!             disk. None of this teaches anything about servers.
-//! IDEA        A [`Host`] takes an input, calls the node, and returns [`Action`]s. It reads the
-//!             clocks, but touches no socket and no file, and never waits.
-//! RULES       The server does all actions in their order, before the next input.
-//! READ NEXT   host/place.rs → host/clients.rs
+//! A node needs a context, request IDs, and serialization for its messages and disk. [`Host`]
+//! provides these, so that you can focus on the server itself. It passes each input to the node and
+//! returns a list of [`Action`]s. It reads the clocks, but never blocks or touches a socket or
+//! file.
+//!
+//! The server must perform all actions in order before it passes in the next input.
 
 mod clients;
 mod place;
@@ -24,42 +24,45 @@ use splitbrain_core::{
 use clients::Clients;
 pub use place::Place;
 
-/// The response to a request, or an error code and a text for people.
+/// A successful response, or an error code and message.
 pub type Answer = Result<Response, (ErrorCode, String)>;
 
-/// What a server must do for its node. It may ignore the kinds that later versions add.
+/// An action that the server must perform for its node. Variants added later can be ignored.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Action<Timer> {
     /// Append this record to the log, and sync the log before the next action.
     Sync(Vec<u8>),
-    /// Send these bytes to [`Host::on_message`] of a machine, perhaps this one. They may be lost.
+    /// Deliver these bytes to [`Host::on_message`] on the given node, which may be this one.
+    /// Delivery does not have to be reliable.
     Send(NodeId, Vec<u8>),
-    /// Answer the client of this request.
+    /// Send a response to the client that made this request.
     Reply(RequestId, Answer),
-    /// Call [`Host::on_timer`] after this time. It replaces an earlier time of the same timer.
+    /// Call [`Host::on_timer`] after this delay. If the timer is already set, replace its deadline.
     SetTimer(Timer, Duration),
-    /// Forget this timer, if it is set.
+    /// Cancel this timer, if it is set.
     CancelTimer(Timer),
-    /// Print this line for people: a note of the node, or its new role.
+    /// Print this log line, which is either a note from the node or a role change.
     Print(String),
 }
 
-/// A running node. Its methods panic if the node does, if an assertion of `cx.always` fails, or if
-/// a message or a write does not survive its encoding with serde.
+/// A running node.
+///
+/// Its methods panic if the node panics, if a `cx.always` assertion fails, or if a message or disk
+/// write does not round-trip through serde.
 pub struct Host<N: Node> {
     node: N,
     cx: Context<N>,
-    /// The place in words, as the log has it.
+    /// The node's identity, as it is recorded in the log.
     owner: String,
     clients: Clients,
     role: &'static str,
     rng: Rng,
-    /// `cx.now()` begins at the time of day, so that it goes on after a restart.
+    /// `cx.now()` starts at the wall-clock time, so that it keeps advancing across restarts.
     started: (Instant, Time),
 }
 
-/// A record of the log.
+/// A log record.
 #[derive(PartialEq, Serialize, Deserialize)]
 enum Record<R, E> {
     Owner(String),
@@ -76,10 +79,10 @@ where
     R: Serialize + DeserializeOwned,
     E: Serialize + DeserializeOwned,
 {
-    /// Starts the node with the records of its log, and returns its first actions.
+    /// Recovers the node from its log records, and returns it with its initial actions.
     ///
     /// # Errors
-    /// When the records were written in another place, or by a node with other types.
+    /// If the records were written with a different node ID, initial membership or disk type.
     #[expect(clippy::disallowed_methods, reason = "a real server has real clocks")]
     pub fn start(place: &Place, records: &[Vec<u8>]) -> io::Result<(Self, Vec<Action<N::Timer>>)> {
         let (mut disk, mut used, owner) = (Wal::default(), 0, place.to_string());
@@ -108,8 +111,8 @@ where
         Ok((host, actions))
     }
 
-    /// Gives the node a request, under an id that no machine has used before. Its reply may be
-    /// among these actions, come later, or never come.
+    /// Passes a request to the node, and returns its cluster-wide unique ID. The reply may be among
+    /// the returned actions, arrive later, or never arrive.
     pub fn on_request(&mut self, request: Request) -> (RequestId, Vec<Action<N::Timer>>) {
         let reserved = self.clients.reserve().map(|count| Self::sync(&Record::Clients(count)));
         let id = self.clients.begin();
@@ -118,15 +121,15 @@ where
         (id, self.actions(reserved))
     }
 
-    /// Gives up a request, which may still be executed. It gets no reply any more.
+    /// Abandons a request. It may still be executed, but its reply is discarded.
     pub fn give_up(&mut self, id: RequestId) {
         self.clients.end(id);
     }
 
-    /// Gives the node the bytes of an [`Action::Send`].
+    /// Passes the bytes from an [`Action::Send`] to the node.
     ///
     /// # Errors
-    /// When they are no message, or the cluster has no such machine. The node is then unchanged.
+    /// If the bytes are not a valid message or the sender is unknown. The node is left unchanged.
     pub fn on_message(&mut self, from: NodeId, bytes: &[u8]) -> io::Result<Vec<Action<N::Timer>>> {
         if from.index() >= self.cx.node_count() {
             return Err(invalid(format!("{from} is not a machine in this cluster")));
@@ -145,7 +148,7 @@ where
         self.actions(None)
     }
 
-    /// Records that can replace all records so far. Do the actions of the last input first.
+    /// Returns records that can replace the entire log. Perform all pending actions first.
     pub fn snapshot(&self) -> Vec<Vec<u8>> {
         let mut synced = self.cx.disk.clone();
         synced.crash(0, false);
@@ -162,7 +165,7 @@ where
         Action::Sync(encoded(record))
     }
 
-    /// `first`, and then the effects of the last handler.
+    /// Converts the last handler's effects to actions, preceded by `first`.
     fn actions(&mut self, first: Option<Action<N::Timer>>) -> Vec<Action<N::Timer>> {
         let mut actions = Vec::from_iter(first);
         for effect in std::mem::take(self.cx.effects()) {
@@ -183,7 +186,7 @@ where
                 Effect::Note(text) => Action::Print(text.into()),
                 Effect::Role(role) if role != self.role => {
                     self.role = role;
-                    // With these words, `splitbrain chaos` finds the leader.
+                    // `splitbrain chaos` looks for this wording to find the leader.
                     let verb = if role == "leader" { "is the" } else { "is now a" };
                     Action::Print(format!("{} {verb} {role}", self.cx.id()))
                 }

@@ -1,4 +1,4 @@
-//! The `main` function of a store that stands alone: it starts a cluster, or measures one.
+//! The `main` function for a standalone store, which starts or benchmarks a local cluster.
 
 use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -16,12 +16,14 @@ usage: cargo run --release -- [--port 7001] [--data data]   start the store on t
        cargo run --release -- bench [--seconds 5]           benchmark it
        cargo run --release -- serve OPTIONS                 run one server manually";
 
-/// The port of a server for its peers is so much higher than that for its clients.
+/// The offset from a server's client port to its peer port.
 const PEER_PORTS: u16 = 100;
 
-/// Starts three servers, and starts each one again when it has ended. With the argument `bench`,
-/// measures their speed. The log `L` and the node `N` matter only to the simulator, which has a
-/// function of the same name.
+/// Starts three servers and restarts any that exit. With the `bench` argument, benchmarks them
+/// instead.
+///
+/// The log type `L` and node type `N` are unused here. They match the signature of the simulator's
+/// `main`.
 pub fn main<L, N>() -> ExitCode {
     launch(3)
 }

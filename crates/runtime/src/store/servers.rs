@@ -8,11 +8,11 @@ use std::thread::sleep;
 
 use splitbrain_core::ms;
 
-/// How often a cluster is asked before it counts as broken, with a tenth of a second in between.
+/// How many times to poll a starting cluster, at 100 ms intervals, before giving up.
 const TRIES: u32 = 300;
 
 pub(super) struct Servers {
-    /// For each server, its address for clients and that for peers.
+    /// Each server's client address and peer address.
     pub(super) addresses: Vec<[SocketAddr; 2]>,
     pub(super) data: PathBuf,
     pub(super) is_quiet: bool,
@@ -27,7 +27,7 @@ pub(super) struct Process {
     guard: Option<Child>,
 }
 
-/// A client that speaks the protocol of Redis.
+/// A minimal Redis client.
 pub(super) struct Client(BufReader<TcpStream>);
 
 impl Servers {
@@ -78,7 +78,7 @@ impl Servers {
         Ok(Process { server, guard })
     }
 
-    /// The first server that has ended, if one has.
+    /// Returns the index of the first server that has exited, if any.
     pub(super) fn ended(&mut self) -> io::Result<Option<usize>> {
         for (at, child) in self.children.iter_mut().enumerate() {
             if child.server.try_wait()?.is_some() {

@@ -1,4 +1,4 @@
-//! A write-ahead log: the files that it may use, and the calls that it must answer.
+//! The interface that a write-ahead log implements, and the file system that it runs on.
 
 mod checksum;
 
@@ -6,62 +6,68 @@ use std::io;
 
 pub use checksum::checksum;
 
-/// A folder of files, with no more guarantees than POSIX gives.
+/// A directory that provides only the durability that POSIX guarantees.
 ///
-/// Each change is visible at once, also to the next process. But when the power fails, only this is
-/// certain: a file has its bytes as of [`sync`](Self::sync), except those that were truncated
-/// since, and the folder has its names as of [`sync_folder`](Self::sync_folder). Later changes may
-/// survive in part. Changes of different names may survive in any order.
+/// Every change is visible immediately, and survives a process restart. After a power failure, only
+/// two things are guaranteed:
 ///
-/// A missing file is the error [`io::ErrorKind::NotFound`], except in `append`.
+/// - A file has its contents from the last [`sync`](Self::sync), except for any bytes that were
+///   truncated afterwards.
+/// - The directory has its entries from the last [`sync_folder`](Self::sync_folder).
+///
+/// Later changes may be partly preserved, and changes to different file names may reach the disk in
+/// any order.
+///
+/// Except for `append`, operations on a missing file fail with [`io::ErrorKind::NotFound`].
 pub trait Folder: Send {
-    /// The names of all files, sorted.
+    /// Returns all file names in sorted order.
     fn list(&mut self) -> io::Result<Vec<String>>;
 
-    /// All bytes of a file.
+    /// Reads an entire file.
     fn read(&mut self, name: &str) -> io::Result<Vec<u8>>;
 
-    /// Adds bytes at the end of a file. A missing file is created, even for no bytes.
+    /// Appends to a file. Creates the file if it is missing, even if `bytes` is empty.
     fn append(&mut self, name: &str, bytes: &[u8]) -> io::Result<()>;
 
-    /// Sets the length of a file. A shorter file is filled with zeros.
+    /// Sets a file's length, padding it with zeros if it is too short.
     fn truncate(&mut self, name: &str, length: u64) -> io::Result<()>;
 
-    /// Makes the bytes and the length of a file durable, but not its name.
+    /// Makes a file's contents and length durable, but not its directory entry.
     fn sync(&mut self, name: &str) -> io::Result<()>;
 
-    /// Gives a file another name, in one atomic step. It replaces a file with that name.
+    /// Atomically renames a file, replacing `to` if it exists.
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()>;
 
     /// Deletes a file.
     fn remove(&mut self, name: &str) -> io::Result<()>;
 
-    /// Makes it durable that files were created, renamed and removed, but not their bytes.
+    /// Makes file creations, renames and removals durable, but not file contents.
     fn sync_folder(&mut self) -> io::Result<()>;
 }
 
-/// A list of records that survives crashes. A record is any bytes, or none.
+/// A sequence of records that survives crashes. A record is any byte string, and may be empty.
 ///
-/// After a call has returned an error, the log is not used again until it is opened anew.
+/// Once a method returns an error, the log is not used again until it is reopened.
 pub trait WriteAheadLog {
-    /// Recovers the log, and returns it with its records. An empty folder is an empty log.
+    /// Recovers the log and returns it with its records. An empty directory is an empty log.
     ///
-    /// The records are a prefix of those that were appended, and include all that were synced.
-    /// From now on, all of them count as synced.
+    /// The records must be a prefix of those that were appended, and must include every synced
+    /// record. All returned records count as synced from then on.
     ///
     /// # Errors
-    /// If the folder fails, or synced bytes are damaged. What a crash leaves behind is no error.
+    /// If an I/O operation fails or synced data is corrupt. An incomplete write left by a crash is
+    /// not an error.
     fn open(folder: Box<dyn Folder>) -> io::Result<(Self, Vec<Vec<u8>>)>
     where
         Self: Sized;
 
-    /// Adds a record at the end. Until the next `sync`, a crash may lose it.
+    /// Appends a record, which may be lost in a crash until the next `sync`.
     fn append(&mut self, record: &[u8]) -> io::Result<()>;
 
     /// Makes all records durable.
     fn sync(&mut self) -> io::Result<()>;
 
-    /// Replaces all records, synced or not, and makes the new ones durable. A crash in this call
-    /// leaves either the old log or exactly the new records.
+    /// Atomically replaces all records, synced or not, and makes the new ones durable. A crash
+    /// during this call must leave either the old log or exactly the new records.
     fn replace(&mut self, records: &[Vec<u8>]) -> io::Result<()>;
 }

@@ -1,7 +1,8 @@
-//! The given node of the workload `rollout`: a store, its lagging cache, a lease, and the machines.
+//! The provided API server, which simulates a store, a lagging cache, a leader lease and the pods.
 //!
-//! MESSAGES    `Acquire` → `Granted`, `Renew`, and `Write` → `Done`, from a controller and back.
-//!             `Deposed` answers a token that is not the newest. `View` goes to all controllers.
+//! Controllers send `Acquire`, `Renew` and `Write`. The server responds to `Acquire` with
+//! `Granted`, to `Write` with `Done`, and to a stale token with `Deposed`. It broadcasts each
+//! `View` to all controllers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,69 +15,70 @@ use super::store::{Effect, Store};
 use super::view::{BROKEN, Verb, View, Write};
 use super::{Request, Response, Rollout};
 
-/// For how long after a grant or a renewal nobody gets the lease.
+/// How long the leader lease lasts after it is granted or renewed.
 pub const LEASE: Duration = ms(500);
-/// The longest time between two views.
+/// The maximum interval between views.
 const RESYNC: Duration = ms(250);
-/// The longest `wait` of an operator.
+/// The timeout for an operator's `wait`.
 const PATIENCE: Duration = ms(8_000);
-/// After so long, every controller knows that a rollout has ended, unless there are faults.
+/// How long it takes every controller to learn that a rollout has ended, if there are no faults.
 const IDLE: Duration = ms(500);
 
 /// The messages between controllers and the [`ApiServer`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Message {
-    /// From the server: the state as it was a while ago.
+    /// From the server: a snapshot of the state, which may be stale.
     View(View),
-    /// To the server: ask for the lease. There is no answer while anybody has it, even the sender.
+    /// To the server: request the lease. It is ignored while any node holds the lease, including
+    /// the sender.
     Acquire,
-    /// From the server: the receiver leads. It is sent once.
+    /// From the server: the receiver is now the leader. This message is sent only once.
     Granted {
-        /// The revision at which it became the leader.
+        /// The fencing token, which is the revision at which the lease was granted.
         token: u64,
     },
-    /// To the server: keep the lease. There is no answer if that succeeds.
+    /// To the server: extend the lease. A successful renewal gets no response.
     Renew {
-        /// The token of the grant.
+        /// The fencing token from `Granted`.
         token: u64,
     },
     /// To the server: change the pods.
     Write {
         /// The change.
         write: Write,
-        /// With a token, the write happens only if no newer one was granted.
+        /// An optional fencing token. The write is rejected if a newer one has been granted.
         token: Option<u64>,
     },
-    /// From the server: a write was carried out or ignored. Its copies will change nothing.
+    /// From the server: a write was applied or ignored. Retrying it has no effect.
     Done {
         /// The write.
         write: Write,
-        /// Views from this revision on include its effect.
+        /// Views at this revision or later reflect the write.
         revision: u64,
     },
-    /// From the server: a `Renew` or a `Write` was refused, because there is a newer token.
+    /// From the server: a `Renew` or `Write` was rejected because its token is stale.
     Deposed {
-        /// The refused token.
+        /// The rejected token.
         token: u64,
     },
 }
 
-/// The store of the spec and the pods, in the part `api` of a cluster. It also runs the pods.
+/// The node in the `api` part, which stores the spec and runs the pods.
 ///
-/// A view leaves it after half to all of the parameter `api.lag-ms`, by default 60, and later on a
-/// slow machine. It reports the gauge `stall-ms`, and the counters `writes`, `step`, `idle-writes`
-/// and `takeovers`.
+/// Each view is delayed by 50% to 100% of the `api.lag-ms` parameter (60 by default), or longer on
+/// a slow machine. The server reports the `stall-ms` gauge and the `writes`, `step`, `idle-writes`
+/// and `takeovers` counters.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct ApiServer {
     store: Store,
     is_leased: bool,
-    /// The views that have not left yet, by their numbers.
+    /// The views that have not been sent yet, by sequence number.
     cache: BTreeMap<u64, View>,
     views: u64,
     waiting: BTreeSet<RequestId>,
     changed: Option<Time>,
-    /// Since when only a write can bring the rollout forward.
+    /// When the rollout started waiting for a controller's next write.
     stalled: Option<Time>,
 }
 
@@ -231,7 +233,7 @@ impl ApiServer {
         self.observe(cx);
     }
 
-    /// Measures the progress, and tells those who wait for its end.
+    /// Records progress, and responds to waiting clients once the rollout has settled.
     fn observe(&mut self, cx: &mut Context<Self>) {
         let (now, view) = (cx.now(), &self.store.view);
         let since = self.stalled.unwrap_or(now);
@@ -252,7 +254,7 @@ impl ApiServer {
     }
 }
 
-/// A verdict shows how the fields change, so only those appear that explain a rollout.
+/// Reports show how fields change, so this includes only the fields that explain a rollout.
 impl fmt::Debug for ApiServer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Store { view, leader, .. } = &self.store;

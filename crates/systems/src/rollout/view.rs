@@ -1,4 +1,4 @@
-//! What a controller sees, and the writes that it can base on this.
+//! A controller's view of the cluster, and the writes that it can make from that view.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,38 +9,38 @@ use splitbrain_core::Shapes;
 /// The version whose pods never become ready.
 pub(super) const BROKEN: u64 = 5;
 
-/// The spec and the pods, as they were at one moment.
+/// A snapshot of the spec and the pods.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct View {
-    /// It grows with each change, and with each new leader.
+    /// Increases with every change and every new leader.
     pub revision: u64,
-    /// The number of pods that should run.
+    /// The desired number of pods.
     pub replicas: usize,
-    /// The version that they should have.
+    /// The desired version.
     pub version: u64,
-    /// The pods that exist, the oldest first.
+    /// The existing pods, oldest first.
     pub pods: Vec<Pod>,
 }
 
-/// A running copy of the service.
+/// A running instance of the service.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Pod {
-    /// No other pod ever has this name.
+    /// A unique name, which is never reused.
     pub name: u64,
     /// Its version, which never changes.
     pub version: u64,
-    /// Whether it has finished starting, and serves users.
+    /// Whether the pod has finished starting and is serving traffic.
     pub ready: bool,
 }
 
-/// A change of the pods. It has no effect if the spec has changed since its view.
+/// Creates or deletes a pod. It has no effect if the spec has changed since the view was taken.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Write {
     pub(super) verb: Verb,
     pub(super) name: u64,
-    /// The revision of its view.
+    /// The revision of the view that this write is based on.
     pub(super) seen: u64,
 }
 
@@ -51,30 +51,31 @@ pub(super) enum Verb {
 }
 
 impl View {
-    /// The write that creates a pod of the spec's version, unless a pod has ever had this name.
+    /// Returns a write that creates a pod with the desired version, unless `name` has been used
+    /// before.
     pub const fn create(&self, name: u64) -> Write {
         Write { verb: Verb::Create, name, seen: self.revision }
     }
 
-    /// The write that deletes this pod, if it still exists.
+    /// Returns a write that deletes the pod, if it still exists.
     pub const fn delete(&self, name: u64) -> Write {
         Write { verb: Verb::Delete, name, seen: self.revision }
     }
 
-    /// Draws the view, so that it stands beside the true state.
+    /// Displays this view in the viewer, where it can be compared with the actual state.
     pub fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.table("pods", self.pods.iter().map(|pod| (format!("p{}", pod.name), pod.state())));
         shapes.value("spec", self.spec());
         shapes.value("revision", self.revision);
     }
 
-    /// The smallest number of writes that leads to the spec.
+    /// The minimum number of writes needed to match the spec.
     pub(super) fn distance(&self) -> usize {
         let new = self.pods.iter().filter(|pod| pod.version == self.version).count();
         self.pods.len() - new + new.abs_diff(self.replicas)
     }
 
-    /// Whether the rollout has ended, or has come to a halt at a pod of the broken version.
+    /// Whether the rollout has finished, or is blocked by a pod that runs the broken version.
     pub(super) fn is_settled(&self) -> bool {
         match self.is_starting() {
             true => self.version == BROKEN,
@@ -82,7 +83,7 @@ impl View {
         }
     }
 
-    /// Whether there is a pod for which a controller may wait.
+    /// Whether a pod with the desired version is still starting.
     pub(super) fn is_starting(&self) -> bool {
         self.pods.iter().any(|pod| pod.version == self.version && !pod.ready)
     }

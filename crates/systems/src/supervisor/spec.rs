@@ -1,49 +1,50 @@
-//! What a supervisor is told: its children, its strategy, and why a process has exited.
+//! A supervisor's configuration, and the reasons why a process can exit.
 
-/// The settings of a supervisor.
+/// A supervisor's configuration.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub struct Spec {
     /// Which children are restarted together.
     pub strategy: Strategy,
-    /// The children, in the order in which they start. A child is named by its position, from 0.
+    /// Each child's restart policy, in start order. Children are identified by their index.
     pub children: Vec<Restart>,
-    /// The number of restarts that are allowed within the period.
+    /// The maximum number of restarts within `period`.
     pub intensity: usize,
-    /// For how many seconds a restart counts. One that is exactly so old still does.
+    /// The window for counting restarts, in seconds. A restart that is exactly this old still
+    /// counts.
     pub period: u64,
 }
 
-/// Which children are restarted with one that has exited.
+/// Which children to restart when one exits.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Strategy {
-    /// No others.
+    /// Restart only the child that exited.
     OneForOne,
-    /// All others.
+    /// Restart all children.
     OneForAll,
-    /// Those after it in the list.
+    /// Restart the child that exited and all children after it.
     RestForOne,
 }
 
-/// Which exits of a child cause a restart.
+/// A child's restart policy.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Restart {
-    /// All.
+    /// Always restart the child.
     Permanent,
-    /// Only a crash.
+    /// Restart the child if it crashes, but not if it exits cleanly.
     Transient,
-    /// None. It is not started again with other children, either.
+    /// Never restart the child, even when its siblings are restarted.
     Temporary,
 }
 
-/// Why a process has exited.
+/// Why a process exited.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Reason {
-    /// It has finished its work.
+    /// The process finished its work.
     Normal,
-    /// It has ended early, on purpose.
+    /// The process deliberately stopped early.
     Shutdown,
-    /// It has failed.
+    /// The process failed.
     Crash,
 }
 

@@ -1,13 +1,13 @@
-//! The machine in which a supervisor runs: it has the processes, and records what is done to them.
+//! The virtual machine that runs a supervisor's processes and records its actions.
 
 use super::life::{Action, Incident, take};
 use super::spec::Reason;
 
-/// The id of a process. Each start gives a new one.
+/// A process ID. A restarted child gets a new one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Pid(u64);
 
-/// Starts and stops processes, and tells the time.
+/// Starts and stops processes, and provides a clock.
 #[derive(Debug)]
 pub struct Vm {
     children: usize,
@@ -19,14 +19,14 @@ pub struct Vm {
     has_given_up: bool,
 }
 
-/// More actions in one step are taken for an endless loop.
+/// A step with more actions than this is treated as an infinite loop.
 const ACTIONS_MAX: usize = 10_000;
 
 impl Vm {
-    /// Starts a process for the child at this position. Returns `None` if the start fails.
+    /// Starts a process for the child at this index. Returns `None` if it fails to start.
     ///
     /// # Panics
-    /// If there is no such child, or in an endless loop of starts.
+    /// If there is no such child, or if the supervisor appears to be in an infinite loop.
     #[track_caller]
     pub fn start(&mut self, child: usize) -> Option<Pid> {
         assert!(child < self.children, "there is no child {child}");
@@ -40,7 +40,7 @@ impl Vm {
         Some(Pid(self.started))
     }
 
-    /// Stops a process, without a call of `on_exit`. If it has already ended, nothing happens.
+    /// Stops a process without calling `on_exit`. Does nothing if it has already exited.
     #[track_caller]
     pub fn stop(&mut self, pid: Pid) {
         if let Some(at) = self.running.iter().position(|(it, _)| *it == pid) {
@@ -49,14 +49,14 @@ impl Vm {
         }
     }
 
-    /// Ends the supervisor: it is not called again. This does not stop its children.
+    /// Terminates the supervisor, which receives no more calls. This does not stop its children.
     #[track_caller]
     pub fn give_up(&mut self) {
         self.record(Action::GiveUp);
         self.has_given_up = true;
     }
 
-    /// The whole seconds since the supervisor started.
+    /// Returns the time since the supervisor started, in whole seconds.
     pub const fn now(&self) -> u64 {
         self.second
     }

@@ -1,4 +1,4 @@
-//! The requests and responses of the workload, and their words.
+//! The workload's requests and responses, and their text formats.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,57 +7,57 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::ms;
 use splitbrain_core::workload::{Spelling, key_name};
 
-/// The most events in one answer, unless they all belong to one revision.
+/// The maximum number of events in a response, unless they all belong to one revision.
 pub const EVENTS_MAX: usize = 4;
 /// How long a watch waits for an event.
 pub const WAIT: Duration = ms(200);
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Changes some keys at once. Gets `Written` or `NoLease`.
+    /// Changes several keys atomically. The response is `Written` or `NoLease`.
     Write {
-        /// Different keys, each with its new value, or with `None` to delete it.
+        /// Distinct keys, each with its new value or `None` to delete it.
         changes: Vec<(u64, Option<u64>)>,
-        /// The lease with which the new values end.
+        /// The lease to attach the new values to. They are deleted when it expires.
         lease: Option<u64>,
     },
-    /// Reads all keys. Gets `Listed`.
+    /// Reads all keys. The response is `Listed`.
     List,
-    /// Asks for the next events. Gets `Events` or `TooOld`.
+    /// Waits for the next events. The response is `Events` or `TooOld`.
     Watch {
-        /// The last revision that the client has.
+        /// The last revision that the client has seen.
         after: u64,
     },
-    /// Discards old events. Gets `Compacted`.
+    /// Discards old events. The response is `Compacted`.
     Compact {
         /// The last revision whose events are discarded.
         revision: u64,
     },
-    /// Begins a lease. Gets `Granted`.
+    /// Creates a lease. The response is `Granted`.
     Grant {
-        /// Its number, which no other lease has had.
+        /// The lease ID, which is never reused.
         lease: u64,
         /// Its time to live.
         ttl_ms: u64,
     },
-    /// Starts the time of a lease again. Gets `Renewed` or `NoLease`.
+    /// Resets a lease's time to live. The response is `Renewed` or `NoLease`.
     Renew {
-        /// Its number.
+        /// The lease ID.
         lease: u64,
     },
 }
 
-/// The answer to a request.
+/// A node's response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The write has happened.
+    /// The write was applied.
     Written {
-        /// The revision of the store after it.
+        /// The store's revision after the write.
         revision: u64,
-        /// The keys that existed, and that it has deleted, in any order.
+        /// The existing keys that the write deleted, in any order.
         deleted: Vec<u64>,
     },
     /// The whole store.
@@ -67,37 +67,37 @@ pub enum Response {
         /// Its keys and their values, in any order.
         rows: Vec<(u64, u64)>,
     },
-    /// The next revisions of a watch.
+    /// The next events for a watch.
     Events {
-        /// Their events; none if nothing has happened for [`WAIT`].
+        /// The events, or an empty list if nothing happened within [`WAIT`].
         events: Vec<Event>,
     },
-    /// The next revision of a watch is compacted.
+    /// The next revision that the watch needs has been compacted.
     TooOld,
-    /// The events are discarded.
+    /// The events were discarded.
     Compacted {
         /// The revision from the request.
         revision: u64,
     },
-    /// The lease has begun.
+    /// The lease was created.
     Granted {
-        /// The number from the request.
+        /// The lease ID from the request.
         lease: u64,
     },
-    /// The time of the lease has started again.
+    /// The lease's time to live was reset.
     Renewed,
-    /// The lease has ended, or has never begun. Nothing has changed.
+    /// The lease has expired or never existed. The request had no effect.
     NoLease,
 }
 
-/// A change of one key.
+/// A change to one key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Event {
-    /// The revision that has made it.
+    /// The revision in which the key changed.
     pub revision: u64,
     /// The key.
     pub key: u64,
-    /// Its new value; `None` if it is deleted.
+    /// The new value, or `None` if the key was deleted.
     pub value: Option<u64>,
 }
 
@@ -126,7 +126,7 @@ fn exactly<const N: usize>(numbers: &[u64]) -> Option<[u64; N]> {
     numbers.try_into().ok()
 }
 
-/// Changes in words: `x=1 -y`.
+/// Formats changes as `x=1 -y`.
 pub(super) fn words(changes: impl IntoIterator<Item = (u64, Option<u64>)>) -> String {
     let word = |(key, value)| match value {
         Some(value) => format!("{}={value}", key_name(key)),
@@ -136,7 +136,7 @@ pub(super) fn words(changes: impl IntoIterator<Item = (u64, Option<u64>)>) -> St
 }
 
 impl Request {
-    /// The lease whose time it starts.
+    /// Returns the lease that this request grants or renews.
     pub(super) const fn renews(&self) -> Option<u64> {
         match *self {
             Self::Grant { lease, .. } | Self::Renew { lease } => Some(lease),
@@ -146,7 +146,7 @@ impl Request {
 }
 
 impl Response {
-    /// The newest revision that the answer shows.
+    /// Returns the latest revision that a write, list or watch response reports.
     pub fn revision(&self) -> Option<u64> {
         match self {
             Self::Written { revision, .. } | Self::Listed { revision, .. } => Some(*revision),
@@ -201,7 +201,7 @@ impl fmt::Display for Event {
     }
 }
 
-/// Short enough for a verdict: `r3 x=1`.
+/// A short form for reports: `r3 x=1`.
 impl fmt::Debug for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "r{} {self}", self.revision)

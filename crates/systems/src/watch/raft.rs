@@ -1,12 +1,13 @@
-//! A replicated log for the store: Raft, with its messages, timers and disk.
+//! A Raft log to build the store on, with its messages, timers and storage.
 //!
-//! IDEA        A node keeps a [`Raft`] as a field, and passes on its messages and timers. Each
-//!             handler ends with [`Raft::next`], until that returns `None`.
-//! RULES       1. Any node may propose. It repeats the proposal until it is committed, or until
-//!                the node crashes.
-//!             2. A proposal is in a log at most once, because a leader looks for it first.
-//!             3. After a restart, the node gets all entries again.
-//! CAVEATS     There are no snapshots, so the log grows. Rule 2 depends on that.
+//! Keep a [`Raft`] in a field of your node, and forward its messages and timers to it. At the end
+//! of every handler, call [`Raft::next`] until it returns `None`.
+//!
+//! - Any node can propose. A proposal is retried until it commits or the node crashes.
+//! - A proposal appears in the log at most once, because the leader checks for duplicates.
+//! - After a restart, the node receives all committed entries again.
+//!
+//! There are no snapshots, so the log grows without bound. Duplicate detection relies on this.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,7 +28,7 @@ use super::api::Request;
 const ELECTION: Duration = ms(250);
 const HEARTBEAT: Duration = ms(60);
 const REPEAT: Duration = ms(100);
-/// The time in which writes are collected, so that one sync serves many.
+/// How long to batch writes, so that they can share one sync.
 const GATHER: Duration = us(500);
 const OPTIONS: Options = Options {
     pre_vote: true,
@@ -39,67 +40,67 @@ const OPTIONS: Options = Options {
     lease: None,
 };
 
-/// One server of Raft.
+/// A Raft server.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Raft {
     server: raft::Raft<Proposal>,
     out: Output<Proposal>,
     boot: u64,
     proposed: u64,
-    /// This node's proposals that are not committed, and their clients.
+    /// This node's uncommitted proposals, and their clients.
     open: BTreeMap<Name, (Command, Option<RequestId>)>,
-    /// Those that must be sent to the leader.
+    /// The proposals that still need to be sent to the leader.
     unsent: Vec<Name>,
     is_repeating: bool,
     writes: Writes,
-    /// The commit index of which the followers were told.
+    /// The last commit index sent to the followers.
     announced: Index,
     role: &'static str,
 }
 
-/// A committed entry of the log.
+/// A committed log entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Committed {
     /// From [`Raft::propose`].
     Request {
         /// The request.
         request: Request,
-        /// Its id, on the node that must answer it.
+        /// The request ID on the node that must respond, and `None` on all others.
         client: Option<RequestId>,
     },
     /// From [`Raft::propose_expiry`].
     Expiry {
-        /// The lease.
+        /// The lease ID.
         lease: u64,
-        /// The proposer's number.
+        /// The tag that was passed to [`Raft::propose_expiry`].
         tag: u64,
     },
-    /// The first entry of a new leader.
+    /// The no-op entry that a new leader appends.
     Election,
 }
 
-/// A message between the servers.
+/// A message between Raft servers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Message(Content);
 
-/// A timer of the server.
+/// A Raft timer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[non_exhaustive]
 pub enum Timer {
-    /// No leader was heard; on a leader, the check of its majority.
+    /// The election timeout. A leader uses it to check that it can still reach a majority.
     Election,
     /// Send the next heartbeat.
     Heartbeat,
-    /// Write what was collected.
+    /// Sync the batched writes to disk.
     Sync,
-    /// Send the open proposals again.
+    /// Resend uncommitted proposals.
     Repeat,
 }
 
-/// The disk of a node.
+/// A node's persistent state.
 pub type Disk = Wal<Ballot, Record>;
 
-/// The register of the disk.
+/// The persistent state outside the log: the boot count, current term and vote.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct Ballot {
     boot: u64,
@@ -107,12 +108,12 @@ pub struct Ballot {
     voted_for: Option<NodeId>,
 }
 
-/// An entry on the disk.
+/// A log entry on disk.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Record(Entry<Proposal>);
 
-/// The context of a node whose messages and timers can hold those of Raft. The trait hides the
-/// node's type, so that Raft is compiled only once.
+/// Implemented by the context of any node whose message and timer types can wrap Raft's. This trait
+/// erases the node's type, so that Raft is compiled only once.
 pub trait Host {
     #[doc(hidden)]
     fn place(&self) -> (NodeId, Vec<NodeId>);
@@ -134,7 +135,7 @@ enum Content {
     Propose(Vec<Proposal>),
 }
 
-/// The node of a proposal, its boot, and a number.
+/// A proposal's ID: the proposer, its boot count and a sequence number.
 type Name = (NodeId, u64, u64);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -157,7 +158,7 @@ enum Writes {
 }
 
 impl Raft {
-    /// Starts the server from its disk.
+    /// Starts the server, recovering its state from disk.
     pub fn start(cx: &mut dyn Host) -> Self {
         let Ballot { boot, term, voted_for } = *cx.disk().get();
         cx.disk().set(Ballot { boot: boot + 1, term, voted_for });
@@ -183,19 +184,20 @@ impl Raft {
         raft
     }
 
-    /// Puts a client's request into the log.
+    /// Proposes a client's request for the log.
     pub fn propose(&mut self, client: RequestId, request: Request) {
         self.add(Command::Request(request), Some(client));
     }
 
-    /// Puts the end of a lease into the log. The tag is any number.
+    /// Proposes that a lease expire. `tag` can be any number, and is returned in the committed
+    /// entry.
     #[track_caller]
     pub fn propose_expiry(&mut self, lease: u64, tag: u64) {
         story::decided(|| format!("proposes {}", self.expiry_in_words(lease, tag)));
         self.add(Command::Expiry { lease, tag }, None);
     }
 
-    /// Whether this node believes that it leads. It may have been deposed.
+    /// Returns whether this node believes that it is the leader. It may already have been deposed.
     pub const fn is_leader(&self) -> bool {
         self.server.is_leader()
     }
@@ -221,7 +223,7 @@ impl Raft {
         }
     }
 
-    /// Sends and writes what is due, and returns the next committed entry.
+    /// Performs pending sends and disk writes, then returns the next committed entry, if any.
     #[track_caller]
     pub fn next(&mut self, cx: &mut dyn Host) -> Option<Committed> {
         self.forward(cx);
@@ -266,7 +268,7 @@ impl Raft {
                 proposals.retain(|proposal| proposal.name != known.name);
             }
         }
-        // If this node does not lead, the proposer tries again.
+        // If this node is not the leader, the proposer will retry.
         _ = self.server.propose(proposals, &mut self.out);
     }
 
@@ -329,7 +331,7 @@ impl Raft {
         }
     }
 
-    /// Names the last grant or renewal that this node has executed, too: an expiry may cross one.
+    /// Describes an expiry and the last grant or renewal applied here, since the two can race.
     fn expiry_in_words(&self, lease: u64, tag: u64) -> String {
         let (mut after, mut renewals, applied) = (String::new(), 0, self.server.last_applied());
         for (_, entry) in self.server.log().tail(Index(1)).take_while(|it| it.0 <= applied) {
@@ -383,14 +385,14 @@ impl raft::Command for Proposal {
     }
 }
 
-/// Writes one number, so that the size of a node's state is that of its own fields.
+/// Hashes to a single number, so that Raft's log does not count towards the node's measured size.
 impl Hash for Raft {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.fingerprint().hash(state);
     }
 }
 
-/// Shows little, so that a verdict is about the store.
+/// Shows only the term, to keep reports focused on the store.
 impl fmt::Debug for Raft {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Raft").field("term", &self.server.current_term().0).finish()

@@ -1,10 +1,12 @@
-//! The ids of requests, with the properties that they have in the simulator.
+//! Allocates request IDs with the same guarantees as in the simulator.
 //!
-//! PROBLEM     A node may recognise repeated requests by their ids, and keep a session for each
-//!             client. An id that returns after a restart would then get an old answer.
-//! IDEA        A request borrows an idle client, and takes its next sequence number. New clients
-//!             are numbered in blocks, and the log has each block before it is used.
-//! CAVEATS     The numbers begin again after a million blocks. A start takes at least one.
+//! A node may deduplicate requests by ID and keep a session per client, so an ID that was reused
+//! after a restart would get a stale response. Each request borrows an idle client and uses its
+//! next sequence number. Client IDs are reserved in blocks, and each block is logged before it is
+//! used.
+//!
+//! IDs wrap around after about a million blocks. The first request after a restart starts a new
+//! block.
 
 use std::collections::BTreeSet;
 
@@ -16,9 +18,9 @@ const BLOCK: u32 = 16;
 
 pub(super) struct Clients {
     machine: NodeId,
-    /// The number of clients that this machine has ever had.
+    /// The total number of client IDs that this machine has reserved.
     pub(super) reserved: u32,
-    /// The next id of each client without an open request.
+    /// The next request ID for each idle client.
     idle: Vec<RequestId>,
     open: BTreeSet<RequestId>,
 }

@@ -1,4 +1,4 @@
-//! What a machine knows of its cluster before it starts.
+//! The cluster configuration that a server needs at startup.
 
 use std::{fmt, io};
 
@@ -7,10 +7,10 @@ use splitbrain_core::consensus::JUDGED;
 use splitbrain_core::place::Layout;
 
 pub(super) const MACHINES_MAX: u16 = 256;
-/// The parameter `shards` of real servers.
+/// The value of the `shards` parameter on real servers.
 const SHARDS: u64 = 18;
 
-/// The place of a machine in its cluster.
+/// A server's identity and its cluster's initial configuration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Place {
     pub(super) id: NodeId,
@@ -19,12 +19,13 @@ pub struct Place {
 }
 
 impl Place {
-    /// The place of `id` among so many machines: `n1`, `n2` and so on. `members` are those with
-    /// which the cluster began, whoever has joined or left since. The others are spare. The
-    /// parameter `shards` is 18.
+    /// Describes node `id` in a cluster of `machines` nodes, named `n1`, `n2` and so on.
+    ///
+    /// `members` must be the initial membership, even if nodes have since joined or left. All other
+    /// nodes are spares. The `shards` parameter is always 18.
     ///
     /// # Errors
-    /// When a name is not among the machines, there is no member, or more than 256 machines.
+    /// If a node ID is out of range, `members` is empty, or `machines` is not between 1 and 256.
     pub fn new(id: NodeId, machines: usize, members: &[NodeId]) -> io::Result<Self> {
         let invalid = |why: String| Err(io::Error::new(io::ErrorKind::InvalidInput, why));
         let Ok(machines @ 1..=MACHINES_MAX) = u16::try_from(machines) else {
@@ -52,7 +53,7 @@ impl Place {
     }
 }
 
-/// All that must stay the same between two starts. Logs contain this text.
+/// Describes everything that must stay the same across restarts. This string is stored in the log.
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} of a cluster that began with {:?}", self.id, self.members)

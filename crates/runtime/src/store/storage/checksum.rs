@@ -1,4 +1,4 @@
-//! The checksum CRC-32C, which the standard library does not have.
+//! The CRC-32C checksum, which the standard library does not provide.
 
 /// Castagnoli's polynomial, with its bits reversed.
 const POLYNOMIAL: u32 = 0x82F6_3B78;
@@ -19,7 +19,7 @@ static REMAINDERS: [u32; 256] = {
     table
 };
 
-/// The CRC-32C of these bytes. A flipped bit always changes it. That of no bytes is 0.
+/// Computes a CRC-32C checksum, which detects any single-bit error. Returns 0 for empty input.
 ///
 /// ```
 /// # use splitbrain_runtime::store::storage::checksum;
