@@ -1,5 +1,7 @@
-//! Load shedding with a queue in the gateway: the newest request goes first, and one that has
-//! waited too long is refused. The number of open requests follows the latency, as in TCP.
+//! Load shedding with a LIFO queue in the gateway.
+//!
+//! The newest request is sent first, and requests that wait too long are rejected. The concurrency
+//! limit adapts to the latency, much like a TCP congestion window.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -8,81 +10,87 @@ use splitbrain::load::Both;
 use splitbrain::workload::service::{Backend, Message, Request, Service};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, ms};
 
-/// A slower answer shrinks the window, and a faster one lets it grow.
-const TARGET: Duration = ms(100);
+/// Slower responses shrink the window, and faster ones let it grow.
+const TARGET_LATENCY: Duration = ms(100);
 /// How long a request may wait in the gateway.
-const WAIT: Duration = ms(150);
-/// After this time, a request counts as lost.
-const LOST: Duration = ms(1_000);
-/// The smallest window.
-const LEAST: usize = 4;
+const QUEUE_TIMEOUT: Duration = ms(150);
+/// How long to wait for the backend before treating a request as lost.
+const REQUEST_TIMEOUT: Duration = ms(1_000);
+/// The window never shrinks below this many requests.
+const MIN_WINDOW: usize = 4;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Gateway {
     backend: NodeId,
-    /// The window: how many requests may be open, in quarters of a request.
-    quarters: usize,
+    /// The concurrency limit, measured in quarters of a request.
+    window_quarters: usize,
     /// The requests at the backend, and when they were sent.
     open: BTreeMap<RequestId, Time>,
-    /// The requests that wait, the oldest first, and when they came.
+    /// The queued requests and their arrival times, oldest first.
     queue: VecDeque<(RequestId, Request, Time)>,
 }
 
 impl Node for Gateway {
     type Api = Service;
     type Message = Message;
-    /// Time to look for requests that are too old.
+    /// Fires periodically to expire old requests.
     type Timer = ();
     type Disk = ();
 
     fn start(cx: &mut Context<Self>) -> Self {
         cx.set_timer((), ms(20));
         let backend = cx.part("backend")[0];
-        Self { backend, quarters: 4 * LEAST, open: BTreeMap::new(), queue: VecDeque::new() }
+        Self {
+            backend,
+            window_quarters: 4 * MIN_WINDOW,
+            open: BTreeMap::new(),
+            queue: VecDeque::new(),
+        }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         self.queue.push_back((id, request, cx.now()));
-        self.fill(cx);
+        self.fill_window(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, _from: NodeId, message: Message) {
         let Message::Answer { id, response } = message else { return };
         let Some(sent) = self.open.remove(&id) else { return };
         cx.reply(id, response);
-        // Slow answers come in a row. With whole steps, they would close the window entirely.
-        if cx.now().since(sent) > TARGET {
-            self.quarters = (self.quarters - 1).max(4 * LEAST);
+        // Slow responses arrive in bursts, so shrinking by a whole request for each one would
+        // collapse the window.
+        if cx.now().since(sent) > TARGET_LATENCY {
+            self.window_quarters = (self.window_quarters - 1).max(4 * MIN_WINDOW);
         } else if !self.queue.is_empty() {
-            self.quarters += 2;
+            self.window_quarters += 2;
         }
-        self.fill(cx);
+        self.fill_window(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, (): ()) {
         let now = cx.now();
-        while let Some(&(id, _, came)) = self.queue.front()
-            && now.since(came) > WAIT
+        while let Some(&(id, _, arrived)) = self.queue.front()
+            && now.since(arrived) > QUEUE_TIMEOUT
         {
             self.queue.pop_front();
             cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "overloaded");
         }
-        self.open.retain(|_, sent| now.since(*sent) < LOST);
-        self.fill(cx);
+        self.open.retain(|_, sent| now.since(*sent) < REQUEST_TIMEOUT);
+        self.fill_window(cx);
         cx.set_timer((), ms(20));
     }
 
     fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
         shapes.value("open", self.open.len());
-        shapes.value("bound", self.quarters / 4);
+        shapes.value("bound", self.window_quarters / 4);
         shapes.value("queue", self.queue.len());
     }
 }
 
 impl Gateway {
     /// Sends requests until the window is full.
-    fn fill(&mut self, cx: &mut Context<Self>) {
-        while self.open.len() < self.quarters / 4
+    fn fill_window(&mut self, cx: &mut Context<Self>) {
+        while self.open.len() < self.window_quarters / 4
             && let Some((id, request, _)) = self.queue.pop_back()
         {
             cx.send(self.backend, Message::Ask { id, request });

@@ -1,11 +1,11 @@
 //! Overload: a gateway that protects a backend from more work than it can finish in time.
 //!
 //<
-//! Load shedding by Little's law: a gateway keeps only as many requests open as its backend has
-//! answered in the last 200 ms, and a few more. So a new request waits about that long, however
-//! fast the backend is.
+//! The gateway sheds load with an adaptive concurrency limit, which is the number of responses in
+//! the last 200 ms plus some headroom. By Little's law, an admitted request then waits about 200
+//! ms, regardless of how fast the backend is.
 //>
-//| //! Read README.md in this folder first. There are three TODOs.
+//| //! Read README.md in this directory first. There are three TODOs.
 
 //<
 use std::collections::{BTreeSet, VecDeque};
@@ -19,21 +19,21 @@ use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, ms};
 //| use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes};
 
 //<
-/// How long a request should take when the backend has too much to do.
-const TARGET: Duration = ms(200);
-/// The requests that may be open without any recent answer. They find out what the backend can do.
-const PROBES: usize = 4;
-/// How long a user waits. A request that takes longer may have been lost.
-const PATIENCE: Duration = ms(1_000);
+/// The latency to aim for while the backend is overloaded.
+const TARGET_LATENCY: Duration = ms(200);
+/// Extra requests that probe for spare capacity, so that the limit can grow from zero.
+const HEADROOM: usize = 4;
+/// How long a user waits for a response. A request that takes longer may have been lost.
+const REQUEST_TIMEOUT: Duration = ms(1_000);
 
 //>
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Gateway {
     backend: NodeId,
-    /// The requests that were sent to the backend, and are not answered.
+    /// The requests that are waiting for a response from the backend.
     open: BTreeSet<RequestId>,
     //<
-    /// The times of the recent answers, the oldest first.
+    /// The arrival times of recent responses, oldest first.
     answers: VecDeque<Time>,
     //>
 }
@@ -42,9 +42,9 @@ impl Node for Gateway {
     type Api = Service;
     type Message = Message;
     //<
-    /// The end of the wait for a request.
+    /// Fires when a request times out.
     //>
-    //| /// TODO 3: a backend that crashes never answers. How long does a request stay open?
+    //| /// TODO 3: a crashed backend never responds. How long should a request stay open?
     type Timer = RequestId;
     type Disk = ();
 
@@ -58,12 +58,12 @@ impl Node for Gateway {
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         //<
-        if !self.has_room(cx.now()) {
-            return refuse(cx, id);
+        if !self.has_capacity(cx.now()) {
+            return reject(cx, id);
         }
-        cx.set_timer(id, PATIENCE);
+        cx.set_timer(id, REQUEST_TIMEOUT);
         //>
-        //| // TODO 1: will the backend finish this request while its user still waits?
+        //| // TODO 1: will the backend finish this request before the user times out?
         cx.send(self.backend, Message::Ask { id, request });
         self.open.insert(id);
         cx.gauge("open", self.open.len());
@@ -75,41 +75,41 @@ impl Node for Gateway {
                 //<
                 self.answers.push_back(cx.now());
                 //>
-                //| // TODO 2: what do the answers tell about the speed of the backend?
+                //| // TODO 2: what do the responses tell you about the backend's capacity?
                 cx.reply(id, response);
             }
-            Message::Refused { id } if self.close(cx, id) => refuse(cx, id),
+            Message::Refused { id } if self.close(cx, id) => reject(cx, id),
             _ => {}
         }
     }
 
     //<
     fn on_timer(&mut self, cx: &mut Context<Self>, id: RequestId) {
-        // The backend may still execute the request, so the error must promise nothing.
+        // The backend may still execute the request, so report the outcome as unknown.
         self.close(cx, id);
         cx.reply_error(id, ErrorCode::TIMEOUT, "no answer");
     }
 
     //>
-    /// The state that verdicts and pictures show. It has no effect on the run.
+    /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
         shapes.value("open", self.open.len());
-        shapes.value("bound", PROBES + self.answers.len()); //<
+        shapes.value("bound", HEADROOM + self.answers.len()); //<
     }
 }
 
 impl Gateway {
     //<
-    /// Little's law: the open requests are the answers per second, times the seconds of each.
-    fn has_room(&mut self, now: Time) -> bool {
-        while self.answers.front().is_some_and(|at| *at + TARGET < now) {
+    /// Returns whether another request fits. By Little's law, concurrency = throughput × latency.
+    fn has_capacity(&mut self, now: Time) -> bool {
+        while self.answers.front().is_some_and(|at| *at + TARGET_LATENCY < now) {
             self.answers.pop_front();
         }
-        self.open.len() < PROBES + self.answers.len()
+        self.open.len() < HEADROOM + self.answers.len()
     }
 
     //>
-    /// Ends a request. Returns whether it was open.
+    /// Stops tracking a request, and returns whether it was open.
     fn close(&mut self, cx: &mut Context<Self>, id: RequestId) -> bool {
         let was_open = self.open.remove(&id);
         cx.cancel_timer(id); //<
@@ -119,7 +119,7 @@ impl Gateway {
 }
 
 /// Tells a user that the request was not executed, and never will be.
-fn refuse(cx: &mut Context<Gateway>, id: RequestId) {
+fn reject(cx: &mut Context<Gateway>, id: RequestId) {
     cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "overloaded");
 }
 

@@ -1,9 +1,9 @@
 //! Synchronous training without a ring, and without repeating a step.
 //!
-//! Worker i owns chunk i: it gets this chunk from everybody, and sends everybody the sum. That
-//! takes the bytes of a ring, in two rounds. A worker stores its gradients before it sends them,
-//! and resumes in the middle of its step. So the servers keep no old products. Nothing is
-//! acknowledged: a node that lacks a value asks for it.
+//! Worker i owns chunk i. It collects that chunk from every worker and sends the sum back, which
+//! transfers as many bytes as a ring but takes only two rounds. Workers persist their gradients
+//! before sending them and can resume mid-step, so the servers don't need to cache products. There
+//! are no acknowledgements. Instead, a node requests any value that it is missing.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,12 +14,12 @@ use splitbrain_computing::training::{
     Chunk, Gradient, Inputs, Product, Replica, Request, Response, Shard, Training,
 };
 
-const PATIENCE: Duration = ms(100);
+const RETRY_INTERVAL: Duration = ms(100);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Trainer {
     role: Role,
-    /// The clients that wait for the last step.
+    /// The `Finish` requests that are waiting for training to end.
     waiting: Vec<RequestId>,
 }
 
@@ -33,13 +33,13 @@ enum Role {
 struct Worker {
     journal: Journal,
     products: BTreeMap<NodeId, Product>,
-    /// The parts of this worker's chunk, by step and sender.
+    /// The contributions to this worker's chunk, by step and sender.
     parts: BTreeMap<u32, BTreeMap<NodeId, Chunk>>,
-    /// The complete chunks of the present step, by owner.
+    /// The fully summed chunks for the current step, by owner.
     sums: BTreeMap<NodeId, Chunk>,
 }
 
-/// What a worker keeps on its disk.
+/// A worker's persistent state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Journal {
     replica: Replica,
@@ -57,9 +57,9 @@ struct Results {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Server {
     shard: Shard,
-    /// Each worker's inputs for the present step.
+    /// Each worker's inputs for the current step.
     inputs: BTreeMap<NodeId, Inputs>,
-    /// The inputs for the next step, which are not answered yet.
+    /// Inputs for the next step, which have to wait until the current one completes.
     early: BTreeMap<NodeId, Inputs>,
     updates: BTreeMap<NodeId, (Inputs, Gradient)>,
 }
@@ -71,7 +71,7 @@ enum Message {
     Gradient { step: u32, gradient: Gradient },
     Part { step: u32, chunk: Chunk },
     Sum { step: u32, chunk: Chunk },
-    Lacks { step: u32, value: Value },
+    Resend { step: u32, value: Value },
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -100,7 +100,7 @@ impl Node for Trainer {
             Request::Read => cx.reply(id, self.weights()),
             Request::Finish => self.waiting.push(id),
         }
-        self.answer_if_finished(cx);
+        self.reply_if_finished(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -108,13 +108,13 @@ impl Node for Trainer {
             Role::Worker(worker) => worker.on_message(cx, from, message),
             Role::Server(server) => server.on_message(cx, from, message),
         }
-        self.answer_if_finished(cx);
+        self.reply_if_finished(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, (): ()) {
         match &self.role {
-            Role::Worker(worker) => worker.ask(cx),
-            Role::Server(server) => server.ask(cx),
+            Role::Worker(worker) => worker.request_missing(cx),
+            Role::Server(server) => server.request_missing(cx),
         }
     }
 
@@ -132,7 +132,7 @@ impl Node for Trainer {
 }
 
 impl Trainer {
-    fn answer_if_finished(&mut self, cx: &mut Context<Self>) {
+    fn reply_if_finished(&mut self, cx: &mut Context<Self>) {
         let is_finished = match &self.role {
             Role::Worker(worker) => worker.journal.replica.is_finished(),
             Role::Server(server) => server.shard.is_finished(),
@@ -153,7 +153,7 @@ impl Trainer {
 
 impl Server {
     fn start(cx: &mut Context<Trainer>) -> Self {
-        cx.set_timer((), PATIENCE);
+        cx.set_timer((), RETRY_INTERVAL);
         Self {
             shard: Shard::new(cx),
             inputs: BTreeMap::new(),
@@ -163,13 +163,13 @@ impl Server {
     }
 
     fn on_message(&mut self, cx: &mut Context<Trainer>, from: NodeId, message: Message) {
-        let present = self.shard.step();
+        let current = self.shard.step();
         match message {
-            Message::Inputs { step, inputs } if step == present => self.multiply(cx, from, inputs),
-            Message::Inputs { step, inputs } if step > present => {
+            Message::Inputs { step, inputs } if step == current => self.multiply(cx, from, inputs),
+            Message::Inputs { step, inputs } if step > current => {
                 self.early.insert(from, inputs);
             }
-            Message::Gradient { step, gradient } if step == present => {
+            Message::Gradient { step, gradient } if step == current => {
                 if let Some(inputs) = self.inputs.get(&from) {
                     self.updates.insert(from, (inputs.clone(), gradient));
                     self.apply_if_complete(cx);
@@ -195,17 +195,17 @@ impl Server {
         for (worker, inputs) in std::mem::take(&mut self.early) {
             self.multiply(cx, worker, inputs);
         }
-        cx.set_timer((), PATIENCE);
+        cx.set_timer((), RETRY_INTERVAL);
     }
 
-    fn ask(&self, cx: &mut Context<Trainer>) {
+    fn request_missing(&self, cx: &mut Context<Trainer>) {
         if self.shard.is_finished() {
             return;
         }
         for &worker in self.inputs.keys().filter(|worker| !self.updates.contains_key(worker)) {
-            cx.send(worker, Message::Lacks { step: self.shard.step(), value: Value::Gradient });
+            cx.send(worker, Message::Resend { step: self.shard.step(), value: Value::Gradient });
         }
-        cx.set_timer((), PATIENCE);
+        cx.set_timer((), RETRY_INTERVAL);
     }
 }
 
@@ -218,26 +218,26 @@ impl Worker {
             parts: BTreeMap::new(),
             sums: BTreeMap::new(),
         };
-        worker.ask(cx);
+        worker.request_missing(cx);
         worker
     }
 
     fn on_message(&mut self, cx: &mut Context<Trainer>, from: NodeId, message: Message) {
-        let present = self.journal.replica.step();
+        let current = self.journal.replica.step();
         match message {
-            Message::Product { step, product } if step == present => {
+            Message::Product { step, product } if step == current => {
                 self.products.insert(from, product);
                 self.backward_if_complete(cx, step);
             }
-            Message::Part { step, chunk } if step >= present => {
+            Message::Part { step, chunk } if step >= current => {
                 self.parts.entry(step).or_default().insert(from, chunk);
                 self.sum_if_complete(cx, step);
             }
-            Message::Sum { step, chunk } if step == present => {
+            Message::Sum { step, chunk } if step == current => {
                 self.sums.insert(from, chunk);
                 self.apply_if_complete(cx, step);
             }
-            Message::Lacks { step, value } => self.supply(cx, &[from], step, value),
+            Message::Resend { step, value } => self.send_value(cx, &[from], step, value),
             _ => {}
         }
     }
@@ -250,9 +250,9 @@ impl Worker {
         let products: Vec<_> = self.products.values().cloned().collect();
         let (gradient, chunks) = self.journal.replica.backward(cx, &products);
         self.journal.results.insert(step, Results { gradient, chunks, sum: None });
-        self.store(cx);
-        self.supply(cx, &workers, step, Value::Part);
-        self.supply(cx, &servers, step, Value::Gradient);
+        self.persist(cx);
+        self.send_value(cx, &workers, step, Value::Part);
+        self.send_value(cx, &servers, step, Value::Gradient);
     }
 
     fn sum_if_complete(&mut self, cx: &mut Context<Trainer>, step: u32) {
@@ -265,8 +265,8 @@ impl Worker {
             sum.add(&part);
             sum
         });
-        // No sync: after a crash, the stored parts give the same sum.
-        self.supply(cx, &workers, step, Value::Sum);
+        // No sync is needed, because the persisted parts produce the same sum after a crash.
+        self.send_value(cx, &workers, step, Value::Sum);
     }
 
     fn apply_if_complete(&mut self, cx: &mut Context<Trainer>, step: u32) {
@@ -276,19 +276,19 @@ impl Worker {
         let sums: Vec<_> = std::mem::take(&mut self.sums).into_values().collect();
         self.journal.replica.apply(cx, &sums);
         self.journal.results.retain(|&old, _| old == step);
-        self.store(cx);
+        self.persist(cx);
         self.products.clear();
         self.parts.remove(&step);
-        self.ask(cx);
+        self.request_missing(cx);
     }
 
-    fn store(&self, cx: &mut Context<Trainer>) {
+    fn persist(&self, cx: &mut Context<Trainer>) {
         cx.disk.set(Some(self.journal.clone()));
         cx.sync();
     }
 
     /// Sends a stored value to these nodes, if it exists yet.
-    fn supply(&self, cx: &mut Context<Trainer>, nodes: &[NodeId], step: u32, value: Value) {
+    fn send_value(&self, cx: &mut Context<Trainer>, nodes: &[NodeId], step: u32, value: Value) {
         let Some(Results { gradient, chunks, sum }) = self.journal.results.get(&step) else {
             return;
         };
@@ -303,13 +303,14 @@ impl Worker {
         }
     }
 
-    /// Asks for all that the present step lacks. After a restart, it asks this worker, too.
-    fn ask(&self, cx: &mut Context<Trainer>) {
+    /// Requests every value that the current step is missing. After a restart, that includes this
+    /// worker's own values.
+    fn request_missing(&self, cx: &mut Context<Trainer>) {
         let replica = &self.journal.replica;
         if replica.is_finished() {
             return;
         }
-        cx.set_timer((), PATIENCE);
+        cx.set_timer((), RETRY_INTERVAL);
         let step = replica.step();
         let Some(results) = self.journal.results.get(&step) else {
             for server in cx.part("server") {
@@ -322,10 +323,10 @@ impl Worker {
         for worker in cx.part("worker") {
             let has_part = self.parts.get(&step).is_some_and(|parts| parts.contains_key(&worker));
             if results.sum.is_none() && !has_part {
-                cx.send(worker, Message::Lacks { step, value: Value::Part });
+                cx.send(worker, Message::Resend { step, value: Value::Part });
             }
             if !self.sums.contains_key(&worker) {
-                cx.send(worker, Message::Lacks { step, value: Value::Sum });
+                cx.send(worker, Message::Resend { step, value: Value::Sum });
             }
         }
     }

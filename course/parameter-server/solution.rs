@@ -1,4 +1,4 @@
-//! Synchronous training: servers share the sparse layer, and workers sum the rest around a ring.
+//! Synchronous training: parameter servers for the sparse layer, and ring all-reduce for the rest.
 
 //<
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,8 +12,8 @@ use splitbrain_computing::training::{
     Chunk, Gradient, Inputs, Product, Replica, Request, Response, Shard, Training,
 };
 
-/// How long a worker waits before it asks again for what it lacks.
-const RETRY: Duration = ms(100);
+/// How long a worker waits before it requests missing data again.
+const RETRY_INTERVAL: Duration = ms(100);
 //>
 //| use splitbrain::{Context, Node, NodeId, RequestId, Shapes};
 //| use splitbrain_computing::training::{
@@ -23,7 +23,7 @@ const RETRY: Duration = ms(100);
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Trainer {
     role: Role,
-    /// The clients that wait for the last step.
+    /// The `Finish` requests that are waiting for training to end.
     waiting: Vec<RequestId>,
 }
 
@@ -38,13 +38,13 @@ struct Worker {
     replica: Replica,
     //<
     work: Work,
-    /// The chunks from the previous worker, by step and round. They may come early.
+    /// Chunks from the previous worker in the ring, by step and round. They may arrive early.
     inbox: BTreeMap<(u32, usize), Chunk>,
     //>
 }
 
 //<
-/// What a worker has done in its present step. After a crash, it does all of this again.
+/// A worker's progress in the current step. After a crash, it repeats the whole step.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Work {
     products: BTreeMap<NodeId, Product>,
@@ -52,17 +52,17 @@ struct Work {
     /// The servers that have applied this step.
     applied: BTreeSet<NodeId>,
     chunks: Vec<Chunk>,
-    /// The round of the ring whose chunk it waits for.
+    /// The all-reduce round that this worker is waiting to complete.
     round: usize,
-    /// The chunk that it has sent in each round.
+    /// The chunk sent in each round, kept for retransmission.
     sent: Vec<Chunk>,
 }
 
-/// What a worker stores after each step.
+/// The state that a worker persists after each step.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Checkpoint {
     replica: Option<Replica>,
-    /// The next worker may still be in that step, and need these chunks again.
+    /// The chunks sent in the completed step, which the next worker may still need.
     sent: Vec<Chunk>,
 }
 
@@ -73,7 +73,7 @@ struct Server {
     //<
     /// Each worker's latest step, with its inputs and their product.
     latest: BTreeMap<NodeId, (u32, Inputs, Product)>,
-    /// The gradients of the present step.
+    /// The gradients received for the current step.
     updates: BTreeMap<NodeId, (Inputs, Gradient)>,
     //>
 }
@@ -81,18 +81,18 @@ struct Server {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     //<
-    // From a worker to a server, each with its answer.
+    // Requests from a worker to a server, each followed by its response.
     Inputs { step: u32, inputs: Inputs },
     Product { step: u32, product: Product },
     Gradient { step: u32, gradient: Gradient },
     Applied { step: u32 },
-    // To the next worker in the ring, and to the previous one.
+    // `Chunk` goes to the next worker in the ring, and `Resend` to the previous one.
     Chunk { step: u32, round: usize, chunk: Chunk },
     Resend { step: u32, round: usize },
     //>
     //| Inputs { inputs: Inputs },
     //| Product { product: Product },
-    //| // TODO: messages for a `Gradient` and for a `Chunk`, and whatever else you need.
+    //| // TODO: add messages that carry a `Gradient` and a `Chunk`, and any others you need.
 }
 
 impl Node for Trainer {
@@ -118,7 +118,7 @@ impl Node for Trainer {
             Request::Read => cx.reply(id, self.weights()),
             Request::Finish => self.waiting.push(id),
         }
-        self.answer_if_finished(cx);
+        self.reply_if_finished(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -126,14 +126,14 @@ impl Node for Trainer {
             Role::Worker(worker) => worker.on_message(cx, from, message),
             Role::Server(server) => server.on_message(cx, from, message),
         }
-        self.answer_if_finished(cx);
+        self.reply_if_finished(cx);
     }
 
     //<
     fn on_timer(&mut self, cx: &mut Context<Self>, _: &'static str) {
         if let Role::Worker(worker) = &self.role {
-            worker.ask_servers(cx);
-            worker.ask_previous(cx);
+            worker.send_to_servers(cx);
+            worker.request_resend(cx);
         }
     }
 
@@ -153,7 +153,7 @@ impl Node for Trainer {
 }
 
 impl Trainer {
-    fn answer_if_finished(&mut self, cx: &mut Context<Self>) {
+    fn reply_if_finished(&mut self, cx: &mut Context<Self>) {
         let is_finished = match &self.role {
             Role::Worker(worker) => worker.replica.is_finished(),
             Role::Server(server) => server.shard.is_finished(),
@@ -191,7 +191,7 @@ impl Server {
             _ => {}
         }
         //>
-        //| // TODO: mind the step. Collect the workers' gradients, and apply them.
+        //| // TODO: check which step a message is for. Collect and apply the workers' gradients.
         //| if let Message::Inputs { inputs } = message {
         //|     cx.send(from, Message::Product { product: self.shard.multiply(&inputs) });
         //| }
@@ -203,7 +203,7 @@ impl Server {
             let product = self.shard.multiply(&inputs);
             self.latest.insert(from, (step, inputs, product));
         }
-        // A worker that repeats a step gets the old product: the rows may have changed since.
+        // A worker that repeats a step gets the cached product, since the rows may have changed.
         if let Some((step, _, product)) = self.latest.get(&from) {
             cx.send(from, Message::Product { step: *step, product: product.clone() });
         }
@@ -213,7 +213,7 @@ impl Server {
         let Some((_, inputs, _)) = self.latest.get(&from) else { return };
         self.updates.insert(from, (inputs.clone(), gradient));
         let (step, workers) = (self.shard.step(), cx.part("worker"));
-        // [pslite Synchronized SGD] The rows change once all workers' gradients are there.
+        // [pslite Synchronized SGD] Update the rows only once every worker's gradient has arrived.
         if self.updates.len() == workers.len() {
             let updates: Vec<_> = std::mem::take(&mut self.updates).into_values().collect();
             self.shard.apply(cx, &updates);
@@ -230,10 +230,10 @@ impl Worker {
         //<
         let replica = cx.disk.get().replica.clone().unwrap_or_else(|| Replica::new(cx));
         let worker = Self { replica, work: Work::default(), inbox: BTreeMap::new() };
-        worker.ask_servers(cx);
+        worker.send_to_servers(cx);
         worker
         //>
-        //| // TODO: after a crash, go on from a checkpoint.
+        //| // TODO: resume from a checkpoint after a crash.
         //| let replica = Replica::new(cx);
         //| for server in cx.part("server") {
         //|     cx.send(server, Message::Inputs { inputs: replica.inputs(server) });
@@ -243,26 +243,26 @@ impl Worker {
 
     fn on_message(&mut self, cx: &mut Context<Trainer>, from: NodeId, message: Message) {
         //<
-        let present = self.replica.step();
+        let current = self.replica.step();
         match message {
-            Message::Product { step, product } if step == present => {
+            Message::Product { step, product } if step == current => {
                 self.on_product(cx, from, product);
             }
-            Message::Applied { step } if step == present => _ = self.work.applied.insert(from),
+            Message::Applied { step } if step == current => _ = self.work.applied.insert(from),
             Message::Chunk { step, round, chunk } => _ = self.inbox.insert((step, round), chunk),
             Message::Resend { step, round } => self.on_resend(cx, from, step, round),
             _ => {}
         }
         if self.work.gradient.is_some() {
-            self.turn_ring(cx);
+            self.advance_ring(cx);
             let is_applied = self.work.applied.len() == cx.part("server").len();
             if is_applied && self.work.round == self.rounds() {
-                self.end_step(cx);
+                self.finish_step(cx);
             }
         }
         //>
-        //| // TODO: collect the products, and compute the gradients. Send one to the servers,
-        //| // and sum the other around the ring. Apply it, and begin the next step.
+        //| // TODO: collect the products and compute the gradients. Send the `Gradient` to the
+        //| // servers, and sum the chunks around the ring. Apply them, and start the next step.
         //| let _ = (cx, from, message);
     }
     //<
@@ -273,11 +273,12 @@ impl Worker {
             let products: Vec<_> = self.work.products.values().cloned().collect();
             let (gradient, chunks) = self.replica.backward(cx, &products);
             (self.work.gradient, self.work.chunks) = (Some(gradient), chunks);
-            self.ask_servers(cx);
+            self.send_to_servers(cx);
         }
     }
 
-    /// Nobody ends a step without everybody's gradient, so the asker is at most one step behind.
+    /// Resends chunks from round `first` onwards. The requester is at most one step behind, because
+    /// completing a step takes every worker's gradient.
     fn on_resend(&self, cx: &mut Context<Trainer>, from: NodeId, step: u32, first: usize) {
         let sent = match self.replica.step().checked_sub(step) {
             Some(0) => self.work.sent.clone(),
@@ -289,8 +290,8 @@ impl Worker {
         }
     }
 
-    /// Goes through as many rounds as the inbox allows.
-    fn turn_ring(&mut self, cx: &mut Context<Trainer>) {
+    /// Runs all-reduce rounds until it needs a chunk that has not arrived yet.
+    fn advance_ring(&mut self, cx: &mut Context<Trainer>) {
         let (workers, me, step) = (cx.part("worker"), cx.id().index(), self.replica.step());
         let count = workers.len();
         // The chunk that arrives in one round is the one to send in the next.
@@ -300,30 +301,30 @@ impl Worker {
                 let chunk = self.work.chunks[sent_in(round)].clone();
                 self.work.sent.push(chunk.clone());
                 cx.send(workers[(me + 1) % count], Message::Chunk { step, round, chunk });
-                cx.set_timer("retry", RETRY);
+                cx.set_timer("retry", RETRY_INTERVAL);
             }
-            let Some(theirs) = self.inbox.remove(&(step, round)) else { return };
-            let mine = &mut self.work.chunks[sent_in(round + 1)];
+            let Some(received) = self.inbox.remove(&(step, round)) else { return };
+            let local = &mut self.work.chunks[sent_in(round + 1)];
             match round < count - 1 {
-                true => mine.add(&theirs),
-                false => *mine = theirs,
+                true => local.add(&received),
+                false => *local = received,
             }
             self.work.round += 1;
         }
     }
 
-    fn end_step(&mut self, cx: &mut Context<Trainer>) {
+    fn finish_step(&mut self, cx: &mut Context<Trainer>) {
         let Work { chunks, sent, .. } = std::mem::take(&mut self.work);
         self.replica.apply(cx, &chunks);
         self.inbox.retain(|(step, _), _| *step >= self.replica.step());
-        // Once the others hear of the next step, they may forget this one.
+        // Checkpoint first, because the other nodes may discard this step once they see the next.
         cx.disk.set(Checkpoint { replica: Some(self.replica.clone()), sent });
         cx.sync();
-        self.ask_servers(cx);
+        self.send_to_servers(cx);
     }
 
-    /// Sends each server what it has not answered yet.
-    fn ask_servers(&self, cx: &mut Context<Trainer>) {
+    /// Sends each server the request that it has not responded to yet.
+    fn send_to_servers(&self, cx: &mut Context<Trainer>) {
         if self.replica.is_finished() {
             return;
         }
@@ -337,10 +338,10 @@ impl Worker {
                 cx.send(server, Message::Gradient { step, gradient: gradient.clone() });
             }
         }
-        cx.set_timer("retry", RETRY);
+        cx.set_timer("retry", RETRY_INTERVAL);
     }
 
-    fn ask_previous(&self, cx: &mut Context<Trainer>) {
+    fn request_resend(&self, cx: &mut Context<Trainer>) {
         let (workers, round) = (cx.part("worker"), self.work.round);
         if round < self.rounds() {
             let previous = workers[(cx.id().index() + workers.len() - 1) % workers.len()];
@@ -348,7 +349,7 @@ impl Worker {
         }
     }
 
-    /// [nccltests AllReduce] A chunk needs n − 1 hops to be summed, and as many to reach everybody.
+    /// [nccltests AllReduce] A chunk takes n − 1 hops to sum, and n − 1 more to reach every worker.
     fn rounds(&self) -> usize {
         2 * self.work.chunks.len().saturating_sub(1)
     }

@@ -1,9 +1,9 @@
-//! Paxos in which nodes only tell one another the state of their acceptors.
+//! A Paxos variant in which nodes exchange their acceptor states.
 //!
-//! Unlike the solution, it has no message for each phase. A proposer changes its own acceptor, and
-//! the others follow it. Each key has an owner, whose first ballot needs no phase 1. A ballot that
-//! nobody has beaten is repeated, not replaced. Every node counts votes, so three nodes need no
-//! announcement.
+//! Unlike the reference solution, it has no separate messages for the two phases. A proposer
+//! updates its own acceptor, and the others follow. Each key has an owner, whose first ballot skips
+//! phase 1. A proposer retries the same ballot until it sees a higher one. Every node counts votes,
+//! so a three-node cluster doesn't need to announce decisions.
 
 use std::collections::BTreeMap;
 
@@ -14,14 +14,14 @@ use splitbrain_replicas::decision::{Decision, Request, Response};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Paxos {
     acceptors: BTreeMap<u64, Acceptor>,
-    wishes: BTreeMap<u64, Wish>,
+    proposers: BTreeMap<u64, Proposer>,
     chosen: BTreeMap<u64, u64>,
 }
 
 /// A round and its proposer. Round 0 belongs to the owner of the key.
 type Ballot = (u64, NodeId);
 
-/// Later states of an acceptor are greater.
+/// An acceptor's state for one key. Later states compare greater.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -31,15 +31,15 @@ struct Acceptor {
 }
 
 impl Acceptor {
-    /// The value that is accepted in the promised ballot.
+    /// Returns the value accepted in the promised ballot, if any.
     fn vote(self) -> Option<u64> {
-        self.accepted.filter(|it| Some(it.0) == self.promised).map(|it| it.1)
+        self.accepted.filter(|(ballot, _)| Some(*ballot) == self.promised).map(|(_, value)| value)
     }
 }
 
-/// Clients that wait for a key.
+/// A proposer's state for a key that clients are waiting on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct Wish {
+struct Proposer {
     clients: Vec<RequestId>,
     value: u64,
     attempts: u32,
@@ -51,7 +51,7 @@ struct Wish {
 enum Message {
     /// The sender has promised its own ballot, and may have voted in it.
     Follow { key: u64, state: Acceptor },
-    /// The answer to `Follow`.
+    /// The response to `Follow`.
     State { key: u64, state: Acceptor },
     /// A majority has voted for this value in one ballot.
     Chosen { key: u64, value: u64 },
@@ -72,9 +72,10 @@ impl Node for Paxos {
         if let Some(&value) = self.chosen.get(&key) {
             return cx.reply(id, Response::ProposeOk { value });
         }
-        let wish = self.wishes.entry(key).or_insert(Wish { value, ..Wish::default() });
-        wish.clients.push(id);
-        if wish.attempts == 0 {
+        let proposer =
+            self.proposers.entry(key).or_insert(Proposer { value, ..Proposer::default() });
+        proposer.clients.push(id);
+        if proposer.attempts == 0 {
             self.on_timer(cx, key);
         }
     }
@@ -83,8 +84,8 @@ impl Node for Paxos {
         match message {
             Message::Follow { key, state } => self.follow(cx, from, key, state),
             Message::State { key, state } => {
-                let Some(wish) = self.wishes.get_mut(&key) else { return };
-                let known = wish.others.entry(from).or_default();
+                let Some(proposer) = self.proposers.get_mut(&key) else { return };
+                let known = proposer.others.entry(from).or_default();
                 *known = state.max(*known);
                 self.advance(cx, key);
             }
@@ -94,18 +95,19 @@ impl Node for Paxos {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, key: u64) {
         let mut state = self.acceptor(key);
-        let Some(wish) = self.wishes.get_mut(&key) else { return };
-        wish.attempts += 1;
-        let pause = ms(150) * wish.attempts.min(10);
-        cx.set_timer(key, pause..=pause * 2);
+        let Some(proposer) = self.proposers.get_mut(&key) else { return };
+        proposer.attempts += 1;
+        let backoff = ms(150) * proposer.attempts.min(10);
+        cx.set_timer(key, backoff..=backoff * 2);
         let me = cx.id();
-        match wish.others.values().map(|it| it.promised).fold(state.promised, Ord::max) {
+        match proposer.others.values().map(|it| it.promised).fold(state.promised, Ord::max) {
             None if key % cx.node_count() as u64 == u64::from(me.0) => {
-                state = Acceptor { promised: Some((0, me)), accepted: Some(((0, me), wish.value)) };
+                state =
+                    Acceptor { promised: Some((0, me)), accepted: Some(((0, me), proposer.value)) };
             }
             None => state.promised = Some((1, me)),
-            // This is safe after a crash, too: if the ballot has a value, it is on the disk.
-            Some((_, proposer)) if proposer == me => {}
+            // Reusing the ballot is safe even after a crash, because any value it has is on disk.
+            Some((_, node)) if node == me => {}
             Some((round, _)) => state.promised = Some((round + 1, me)),
         }
         self.lead(cx, key, state);
@@ -149,13 +151,14 @@ impl Paxos {
         }
     }
 
-    /// Ends a phase, if a majority has followed this node.
+    /// Completes the current phase once a majority has followed this node.
     fn advance(&mut self, cx: &mut Context<Self>, key: u64) {
         let own = self.acceptor(key);
-        let Some(wish) = self.wishes.get(&key) else { return };
-        let Some(ballot) = own.promised.filter(|it| it.1 == cx.id()) else { return };
-        let all = wish.others.values().chain(std::iter::once(&own));
-        let followers = all.filter(|it| it.promised == own.promised && it.vote() == own.vote());
+        let Some(proposer) = self.proposers.get(&key) else { return };
+        let Some(ballot) = own.promised.filter(|(_, node)| *node == cx.id()) else { return };
+        let all = proposer.others.values().chain(std::iter::once(&own));
+        let followers =
+            all.filter(|state| state.promised == own.promised && state.vote() == own.vote());
         if followers.clone().count() < cx.majority() {
             return;
         }
@@ -165,7 +168,8 @@ impl Paxos {
             }
             self.learn(cx, key, value);
         } else {
-            let value = followers.filter_map(|it| it.accepted).max().map_or(wish.value, |it| it.1);
+            let value =
+                followers.filter_map(|it| it.accepted).max().map_or(proposer.value, |it| it.1);
             self.lead(cx, key, Acceptor { accepted: Some((ballot, value)), ..own });
         }
     }
@@ -173,7 +177,7 @@ impl Paxos {
     fn learn(&mut self, cx: &mut Context<Self>, key: u64, value: u64) {
         self.chosen.insert(key, value);
         cx.cancel_timer(key);
-        for client in self.wishes.remove(&key).unwrap_or_default().clients {
+        for client in self.proposers.remove(&key).unwrap_or_default().clients {
             cx.reply(client, Response::ProposeOk { value });
         }
     }

@@ -1,6 +1,6 @@
-//! Paxos: each key gets one value, for ever (Lamport 2001).
+//! Single-decree Paxos: choose one value for each key, and never change it (Lamport 2001).
 //!
-//! Every node is a proposer, an acceptor and a learner. Keys have nothing to do with one another.
+//! Every node is a proposer, an acceptor and a learner. Each key is a separate Paxos instance.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet; //<
@@ -10,7 +10,7 @@ use splitbrain::workload::key_name;
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 use splitbrain_replicas::decision::{Decision, Request, Response};
 
-/// The three roles of a node, each by key.
+/// A node's state in each of its three roles, by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Paxos {
     proposers: BTreeMap<u64, Proposer>,
@@ -19,61 +19,61 @@ struct Paxos {
     chosen: BTreeMap<u64, u64>,
 }
 
-/// The number of an attempt: a round, and the proposer to break ties.
+/// A proposal number. It consists of a round and the proposer's ID, which breaks ties.
 type Ballot = (u64, NodeId);
-/// A ballot with its value.
+/// A ballot and the value proposed in it.
 type Proposal = (Ballot, u64);
 
-/// What a node has said about a key. `None` is lower than any `Some`.
+/// An acceptor's state for one key. Note that `None` compares lower than any `Some`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Acceptor {
     promised: Option<Ballot>,
     accepted: Option<Proposal>,
 }
 
-/// A node that wants a key to be decided.
+/// A proposer's state for a key that it is trying to get decided.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Proposer {
-    /// The requests that wait for the decision.
+    /// The client requests that are waiting for the decision.
     clients: Vec<RequestId>,
     /// The value to propose.
     value: u64,
     /// The number of attempts so far.
     attempts: u32,
     //<
-    /// The ballot of the present attempt.
+    /// The ballot of the current attempt.
     ballot: Option<Ballot>,
-    /// The highest ballot for which an acceptor has refused this node.
-    rival: Option<Ballot>,
-    /// The acceptors that have promised the ballot, with what they had accepted.
+    /// The highest competing ballot that an acceptor has reported in a rejection.
+    highest_seen: Option<Ballot>,
+    /// The acceptors that have promised this ballot, and the proposal that each last accepted.
     promises: BTreeMap<NodeId, Option<Proposal>>,
     /// The acceptors that have accepted the ballot.
     votes: BTreeSet<NodeId>,
     //>
-    //| // TODO 1: what must a proposer remember of its present attempt?
+    //| // TODO 1: what does a proposer need to remember about its current attempt?
 }
 
 /// The messages between nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 enum Message {
     //<
-    /// Phase 1a.
+    /// Phase 1a: asks an acceptor to reject all lower ballots from now on.
     Prepare { key: u64, ballot: Ballot },
-    /// Phase 1b.
+    /// Phase 1b: makes that promise, and reports the last accepted proposal.
     Promise { key: u64, ballot: Ballot, accepted: Option<Proposal> },
-    /// Phase 2a.
+    /// Phase 2a: asks an acceptor to accept a value.
     Accept { key: u64, ballot: Ballot, value: u64 },
-    /// Phase 2b.
+    /// Phase 2b: confirms that the value was accepted.
     Accepted { key: u64, ballot: Ballot },
     /// The acceptor has promised a higher ballot.
-    Refused { key: u64, promised: Option<Ballot> },
+    Rejected { key: u64, promised: Option<Ballot> },
     //>
-    //| // TODO 2: the messages of the two phases, and a refusal.
+    //| // TODO 2: add the messages for both phases, and one for rejecting a ballot.
     /// A majority has accepted this value.
     Chosen { key: u64, value: u64 },
 }
 
-/// The timer after which this key gets a new attempt.
+/// Fires when it is time to retry the proposal for a key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Retry(u64);
 
@@ -81,7 +81,7 @@ impl Node for Paxos {
     type Api = Decision;
     type Message = Message;
     type Timer = Retry;
-    /// A log of keys with their acceptors. The last entry of a key counts.
+    /// A log of acceptor states. The last entry for each key is the current one.
     type Disk = Wal<(), (u64, Acceptor)>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -99,7 +99,7 @@ impl Node for Paxos {
         } else {
             let proposer = self.proposers.entry(key).or_default();
             (proposer.clients, proposer.value) = (vec![id], value);
-            self.attempt(cx, key);
+            self.propose(cx, key);
         }
     }
 
@@ -117,55 +117,58 @@ impl Node for Paxos {
                 self.on_accept(cx, from, key, (ballot, value));
             }
             Message::Accepted { key, ballot } => self.on_accepted(cx, from, key, ballot),
-            Message::Refused { key, promised } => {
+            Message::Rejected { key, promised } => {
                 if let Some(proposer) = self.proposers.get_mut(&key) {
-                    proposer.rival = proposer.rival.max(promised);
+                    proposer.highest_seen = proposer.highest_seen.max(promised);
                 }
             }
             //>
-            //| // TODO 3: the acceptor's two rules, and its disk.
-            //| // TODO 4: the proposer counts answers, and picks the value.
+            //| // TODO 3: implement the acceptor's two rules, and persist its state.
+            //| // TODO 4: have the proposer count the responses and pick the value.
             Message::Chosen { key, value } => self.learn(cx, key, value),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Retry(key): Retry) {
-        self.attempt(cx, key);
+        self.propose(cx, key);
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
-        let words = |(round, node): Ballot| format!("{round}.{node}");
-        let all = || self.acceptors.iter().map(|(key, it)| (key_name(*key), it));
-        shapes.table("promised", all().filter_map(|(key, it)| Some((key, words(it.promised?)))));
-        let words = |(ballot, value)| format!("{value} @{}", words(ballot));
-        shapes.table("accepted", all().filter_map(|(key, it)| Some((key, words(it.accepted?)))));
+        let label = |(round, node): Ballot| format!("{round}.{node}");
+        let all = || self.acceptors.iter().map(|(key, state)| (key_name(*key), state));
+        let promised = all().filter_map(|(key, state)| Some((key, label(state.promised?))));
+        shapes.table("promised", promised);
+        let label = |(ballot, value)| format!("{value} @{}", label(ballot));
+        let accepted = all().filter_map(|(key, state)| Some((key, label(state.accepted?))));
+        shapes.table("accepted", accepted);
         shapes.table("chosen", self.chosen.iter().map(|(key, value)| (key_name(*key), value)));
     }
 }
 
 /// The proposer.
 impl Paxos {
-    /// Begins an attempt to get the key decided.
-    fn attempt(&mut self, cx: &mut Context<Self>, key: u64) {
+    /// Starts a new attempt to get a value chosen for `key`.
+    fn propose(&mut self, cx: &mut Context<Self>, key: u64) {
         let Some(proposer) = self.proposers.get_mut(&key) else { return };
-        // The pause is random, and grows until rivals on slow machines let each other finish.
+        // A growing, randomized backoff lets one of several competing proposers finish, even on
+        // slow machines.
         proposer.attempts += 1;
-        let pause = ms(150) * proposer.attempts.min(10);
-        cx.set_timer(Retry(key), pause..=pause * 2);
+        let backoff = ms(150) * proposer.attempts.min(10);
+        cx.set_timer(Retry(key), backoff..=backoff * 2);
         //<
-        // The node's own acceptor syncs each of its ballots before anybody else hears of it. So
-        // the next round is new, even after a crash.
+        // The local acceptor syncs each ballot before it is sent to any other node, so a round is
+        // never reused, even after a crash.
         let promised = self.acceptors.get(&key).and_then(|acceptor| acceptor.promised);
-        let round = promised.max(proposer.rival).map_or(0, |(round, _)| round);
+        let round = promised.max(proposer.highest_seen).map_or(0, |(round, _)| round);
         let ballot = (round + 1, cx.id());
         proposer.ballot = Some(ballot);
         proposer.promises.clear();
         proposer.votes.clear();
-        self.tell_all(cx, Message::Prepare { key, ballot });
+        self.send_to_all(cx, Message::Prepare { key, ballot });
         //>
-        //| // TODO 5: this node decides alone. Begin phase 1 with a new ballot instead.
+        //| // TODO 5: this node decides on its own. Start phase 1 with a new ballot instead.
         //| let value = proposer.value;
-        //| self.tell_all(cx, Message::Chosen { key, value });
+        //| self.send_to_all(cx, Message::Chosen { key, value });
     }
     //<
 
@@ -177,28 +180,29 @@ impl Paxos {
         ballot: Ballot,
         accepted: Option<Proposal>,
     ) {
-        let Some(proposer) = self.proposer_of(key, ballot) else { return };
+        let Some(proposer) = self.active_proposer(key, ballot) else { return };
         let is_new = proposer.promises.insert(from, accepted).is_none();
         if is_new && proposer.promises.len() == cx.majority() {
-            // [lamport2001 §2.2] If a value is chosen, it is that of the highest reported ballot.
+            // [lamport2001 §2.2] Adopt the value of the highest-numbered proposal reported, because
+            // it may already have been chosen.
             let highest = proposer.promises.values().flatten().max();
             let value = highest.map_or(proposer.value, |(_, value)| *value);
             proposer.value = value;
-            self.tell_all(cx, Message::Accept { key, ballot, value });
+            self.send_to_all(cx, Message::Accept { key, ballot, value });
         }
     }
 
     fn on_accepted(&mut self, cx: &mut Context<Self>, from: NodeId, key: u64, ballot: Ballot) {
-        let Some(proposer) = self.proposer_of(key, ballot) else { return };
+        let Some(proposer) = self.active_proposer(key, ballot) else { return };
         proposer.votes.insert(from);
         if proposer.votes.len() >= cx.majority() {
             let value = proposer.value;
-            self.tell_all(cx, Message::Chosen { key, value });
+            self.send_to_all(cx, Message::Chosen { key, value });
         }
     }
 
-    /// The proposer that waits for answers to this ballot, if there still is one.
-    fn proposer_of(&mut self, key: u64, ballot: Ballot) -> Option<&mut Proposer> {
+    /// Returns the proposer for `key`, if `ballot` is still its current ballot.
+    fn active_proposer(&mut self, key: u64, ballot: Ballot) -> Option<&mut Proposer> {
         self.proposers.get_mut(&key).filter(|proposer| proposer.ballot == Some(ballot))
     }
 }
@@ -208,24 +212,24 @@ impl Paxos {
     fn on_prepare(&mut self, cx: &mut Context<Self>, from: NodeId, key: u64, ballot: Ballot) {
         let Acceptor { promised, accepted } = *self.acceptors.entry(key).or_default();
         if Some(ballot) < promised {
-            return self.tell(cx, from, Message::Refused { key, promised });
+            return self.send(cx, from, Message::Rejected { key, promised });
         }
-        self.keep(cx, key, Acceptor { promised: Some(ballot), accepted });
-        self.tell(cx, from, Message::Promise { key, ballot, accepted });
+        self.persist(cx, key, Acceptor { promised: Some(ballot), accepted });
+        self.send(cx, from, Message::Promise { key, ballot, accepted });
     }
 
     fn on_accept(&mut self, cx: &mut Context<Self>, from: NodeId, key: u64, proposal: Proposal) {
         let (ballot, promised) = (proposal.0, self.acceptors.entry(key).or_default().promised);
         if promised > Some(ballot) {
-            return self.tell(cx, from, Message::Refused { key, promised });
+            return self.send(cx, from, Message::Rejected { key, promised });
         }
         // The `Prepare` may have been lost, so accepting a ballot also promises it.
-        self.keep(cx, key, Acceptor { promised: Some(ballot), accepted: Some(proposal) });
-        self.tell(cx, from, Message::Accepted { key, ballot });
+        self.persist(cx, key, Acceptor { promised: Some(ballot), accepted: Some(proposal) });
+        self.send(cx, from, Message::Accepted { key, ballot });
     }
 
     #[track_caller]
-    fn keep(&mut self, cx: &mut Context<Self>, key: u64, acceptor: Acceptor) {
+    fn persist(&mut self, cx: &mut Context<Self>, key: u64, acceptor: Acceptor) {
         if self.acceptors.insert(key, acceptor) != Some(acceptor) {
             cx.disk.append((key, acceptor));
             cx.sync();
@@ -234,7 +238,7 @@ impl Paxos {
     //>
 }
 
-/// The learner, and the way from one role to another.
+/// The learner, and message delivery between the roles.
 impl Paxos {
     fn learn(&mut self, cx: &mut Context<Self>, key: u64, value: u64) {
         self.chosen.insert(key, value);
@@ -246,9 +250,9 @@ impl Paxos {
         }
     }
 
-    /// Sends a message. One to this node is handled at once.
+    /// Sends a message, or handles it immediately if it is addressed to this node.
     #[track_caller]
-    fn tell(&mut self, cx: &mut Context<Self>, to: NodeId, message: Message) {
+    fn send(&mut self, cx: &mut Context<Self>, to: NodeId, message: Message) {
         if to == cx.id() {
             self.on_message(cx, to, message);
         } else {
@@ -256,10 +260,10 @@ impl Paxos {
         }
     }
 
-    /// Handles a message at this node, and then sends it to the others.
+    /// Handles a message locally, and then sends it to every peer.
     #[track_caller]
-    fn tell_all(&mut self, cx: &mut Context<Self>, message: Message) {
-        self.tell(cx, cx.id(), message);
+    fn send_to_all(&mut self, cx: &mut Context<Self>, message: Message) {
+        self.send(cx, cx.id(), message);
         cx.broadcast(message);
     }
 }

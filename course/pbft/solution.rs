@@ -1,6 +1,6 @@
-//! PBFT: a replicated store that works although some of its nodes lie, fewer than a third of all.
+//! PBFT: a replicated store that stays correct if fewer than a third of its nodes are Byzantine.
 //| //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,127 +9,127 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
-/// The time after which a node repeats what it has said.
-const ROUND: Duration = ms(100);
-/// The number of rounds that a primary has. In each view, it is this many more.
-const PATIENCE: u64 = 3;
+/// How often a node retransmits its messages.
+const TICK: Duration = ms(100);
+/// The number of ticks to wait for the primary of view 0. Each later view adds this many again.
+const VIEW_TIMEOUT_TICKS: u64 = 3;
 
 //<
-/// The votes that decide what comes at a place.
-const LAST: Step = Step::Commit;
+/// The phase in which a quorum of votes decides a block.
+const DECIDING_PHASE: Phase = Phase::Commit;
 //>
-//| /// The votes that decide what comes at a place. TODO 2: these are too early.
-//| const LAST: Step = Step::Prepare;
+//| /// The phase in which a quorum of votes decides a block. TODO 2: this one is too early.
+//| const DECIDING_PHASE: Phase = Phase::Prepare;
 
-/// A request of a client, with the client's signature.
+/// A client request, which is assumed to be signed by the client.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-struct Ask {
-    /// The node that the client has asked, and the number of the request there.
+struct SignedRequest {
+    /// The node that received the request, and the number that it assigned to it.
     node: NodeId,
     number: u64,
     request: Request,
 }
 
-/// The requests at one place of the log.
-type Block = Vec<Ask>;
+/// The batch of requests at one log index.
+type Block = Vec<SignedRequest>;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-enum Step {
-    /// The primary has proposed this block to me.
+enum Phase {
+    /// The voter has received the primary's proposal for this block.
     Prepare,
-    /// Enough nodes have told me the same.
+    /// The voter has seen a quorum of `Prepare` votes for this block.
     Commit,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Vote {
-    place: usize,
+    index: usize,
     view: u64,
-    step: Step,
+    phase: Phase,
     /// The hash of the block.
     digest: u64,
 }
 
-/// A block, and the nodes that have signed the same vote for it.
+/// A quorum certificate: a block and the nodes that signed the same vote for it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-struct Proof {
+struct Certificate {
     block: Block,
     vote: Vote,
     signers: BTreeSet<NodeId>,
 }
 
-/// A node leaves the earlier views of a place, and says what it had prepared there.
+/// Announces that a node has moved to `view`, and reports the block it last prepared at `index`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-struct Change {
-    place: usize,
+struct ViewChange {
+    index: usize,
     view: u64,
-    prepared: Option<Proof>,
+    prepared: Option<Certificate>,
 }
 
-/// The messages of enough nodes that a view begins with, each with the signature of its sender.
-type Changes = BTreeMap<NodeId, Change>;
+/// The signed `ViewChange` messages that justify a new view, by sender.
+type ViewChanges = BTreeMap<NodeId, ViewChange>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Execute this request.
-    Ask(Ask),
-    /// The primary proposes a block for a place.
-    Propose {
-        place: usize,
+    /// Forwards a client request to the other nodes.
+    Request(SignedRequest),
+    /// The primary's proposal for an index. After a view change, it also serves as `NEW-VIEW`.
+    PrePrepare {
+        index: usize,
         view: u64,
-        changes: Changes,
+        changes: ViewChanges,
         block: Block,
     },
     Vote(Vote),
-    Change(Change),
-    /// What comes at this place, and after it?
-    Missing {
-        place: usize,
+    ViewChange(ViewChange),
+    /// Requests the decided blocks from `index` onwards.
+    Fetch {
+        index: usize,
     },
-    /// These blocks were decided.
-    Decided(Vec<Proof>),
+    /// The response to `Fetch`.
+    Decided(Vec<Certificate>),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Round,
+    Tick,
 }
 
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 struct Pbft {
     me: NodeId,
-    /// The blocks that were decided, and the store after them.
-    log: Vec<Proof>,
+    /// The decided blocks, and the state that results from executing them.
+    log: Vec<Certificate>,
     store: BTreeMap<u64, u64>,
     /// The requests that were executed, by node and number.
-    done: BTreeSet<(NodeId, u64)>,
+    executed: BTreeSet<(NodeId, u64)>,
     /// The requests that are not in the log yet.
-    waiting: BTreeSet<Ask>,
-    /// The clients of this node that wait for an answer, and the number of their requests so far.
+    pending: BTreeSet<SignedRequest>,
+    /// This node's waiting clients by request number, and the last number assigned.
     clients: BTreeMap<u64, RequestId>,
-    asked: u64,
-    /// The current view of the next place, and the number of rounds that it has lasted.
+    last_number: u64,
+    /// The current view for the next index, and the number of ticks spent in it.
     view: u64,
-    rounds: u64,
-    /// The last block that was prepared at this place.
-    prepared: Option<Proof>,
-    /// What the others have said about the next places.
+    ticks: u64,
+    /// The block that this node last prepared at the next index.
+    prepared: Option<Certificate>,
+    /// The messages received for indexes that are not decided yet.
     proposals: BTreeMap<(usize, u64), Block>,
     votes: BTreeMap<Vote, BTreeSet<NodeId>>,
-    changes: BTreeMap<(usize, u64), Changes>,
-    /// What this node has said in this view. It is repeated, because messages are lost.
-    said: Vec<Message>,
+    changes: BTreeMap<(usize, u64), ViewChanges>,
+    /// The messages sent in this view, which are retransmitted in case they were lost.
+    sent: Vec<Message>,
 }
 
-/// A number that identifies a block.
-fn hash(block: &[Ask]) -> u64 {
+/// Returns the digest that identifies a block.
+fn hash(block: &[SignedRequest]) -> u64 {
     splitbrain::workload::ledger::hash(&block)
 }
 
 //<
-/// The number of nodes that must say the same: more than two thirds.
+/// Returns the number of nodes that must agree, which is more than two thirds of them.
 //>
-//| /// The number of nodes that must say the same. TODO 1: how many?
+//| /// Returns the number of nodes that must agree. TODO 1: how many are needed?
 fn quorum(cx: &Context<Pbft>) -> usize {
     //<
     cx.node_count() * 2 / 3 + 1
@@ -137,9 +137,9 @@ fn quorum(cx: &Context<Pbft>) -> usize {
     //| cx.node_count().div_ceil(2)
 }
 
-/// The node that may propose a block: all nodes take turns.
-fn primary(cx: &Context<Pbft>, place: usize, view: u64) -> NodeId {
-    let turn = (place as u64 + view) % cx.node_count() as u64;
+/// Returns the node that may propose a block. The role rotates with every index and view.
+fn primary(cx: &Context<Pbft>, index: usize, view: u64) -> NodeId {
+    let turn = (index as u64 + view) % cx.node_count() as u64;
     NodeId(u16::try_from(turn).unwrap_or(0))
 }
 
@@ -150,52 +150,53 @@ impl Node for Pbft {
     type Disk = ();
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Tick, TICK);
         Self { me: cx.id(), ..Self::default() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
-        self.asked += 1;
-        self.clients.insert(self.asked, id);
-        let ask = Message::Ask(Ask { node: cx.id(), number: self.asked, request });
-        cx.broadcast(ask.clone());
-        self.on_message(cx, cx.id(), ask);
+        self.last_number += 1;
+        self.clients.insert(self.last_number, id);
+        let message =
+            Message::Request(SignedRequest { node: cx.id(), number: self.last_number, request });
+        cx.broadcast(message.clone());
+        self.on_message(cx, cx.id(), message);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let next = self.log.len();
         match message {
-            Message::Ask(ask) if !self.done.contains(&(ask.node, ask.number)) => {
-                self.waiting.insert(ask);
+            Message::Request(signed) if !self.executed.contains(&(signed.node, signed.number)) => {
+                self.pending.insert(signed);
             }
             //<
-            Message::Propose { place, view, block, changes } if place >= next => {
-                let is_allowed =
-                    view == 0 || is_allowed(quorum(cx), (place, view), &block, &changes);
-                if from == primary(cx, place, view) && is_allowed {
-                    self.proposals.entry((place, view)).or_insert(block);
+            Message::PrePrepare { index, view, block, changes } if index >= next => {
+                let is_justified =
+                    view == 0 || is_justified(quorum(cx), (index, view), &block, &changes);
+                if from == primary(cx, index, view) && is_justified {
+                    self.proposals.entry((index, view)).or_insert(block);
                 }
             }
             //>
-            //| Message::Propose { place, view, block, .. } if place >= next => {
+            //| Message::PrePrepare { index, view, block, .. } if index >= next => {
             //|     // TODO 4: the primary of a later view may lie, too.
-            //|     if from == primary(cx, place, view) {
-            //|         self.proposals.entry((place, view)).or_insert(block);
+            //|     if from == primary(cx, index, view) {
+            //|         self.proposals.entry((index, view)).or_insert(block);
             //|     }
             //| }
-            Message::Vote(vote) if vote.place >= next => {
+            Message::Vote(vote) if vote.index >= next => {
                 self.votes.entry(vote).or_default().insert(from);
             }
-            Message::Change(change) if change.place >= next && change.is_right(quorum(cx)) => {
-                self.on_change(cx, from, change);
+            Message::ViewChange(change) if change.index >= next && change.is_valid(quorum(cx)) => {
+                self.on_view_change(cx, from, change);
             }
-            Message::Missing { place } if place < next => {
-                cx.send(from, Message::Decided(self.log[place..].to_vec()));
+            Message::Fetch { index } if index < next => {
+                cx.send(from, Message::Decided(self.log[index..].to_vec()));
             }
             Message::Decided(blocks) => {
-                for proof in blocks {
-                    if proof.is_right(quorum(cx), self.log.len(), LAST) {
-                        self.decide(cx, proof);
+                for cert in blocks {
+                    if cert.is_valid(quorum(cx), self.log.len(), DECIDING_PHASE) {
+                        self.decide(cx, cert);
                     }
                 }
             }
@@ -204,201 +205,211 @@ impl Node for Pbft {
         self.advance(cx);
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
-        cx.set_timer(Timer::Round, ROUND);
-        if self.waiting.is_empty() && self.proposals.is_empty() && self.said.is_empty() {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Tick: Timer) {
+        cx.set_timer(Timer::Tick, TICK);
+        if self.pending.is_empty() && self.proposals.is_empty() && self.sent.is_empty() {
             return;
         }
         let me = cx.id();
-        for ask in self.waiting.iter().filter(|ask| ask.node == me) {
-            cx.broadcast(Message::Ask(ask.clone()));
+        for signed in self.pending.iter().filter(|signed| signed.node == me) {
+            cx.broadcast(Message::Request(signed.clone()));
         }
-        for message in &self.said {
+        for message in &self.sent {
             cx.broadcast(message.clone());
         }
-        cx.broadcast(Message::Missing { place: self.log.len() });
-        self.rounds += 1;
-        if self.rounds > PATIENCE * (self.view + 1) {
-            self.enter(cx, self.view + 1);
+        cx.broadcast(Message::Fetch { index: self.log.len() });
+        self.ticks += 1;
+        if self.ticks > VIEW_TIMEOUT_TICKS * (self.view + 1) {
+            self.start_view_change(cx, self.view + 1);
         }
     }
 
-    /// What this node says when it lies: that this place is empty. It can repeat or leave out what
-    /// others have signed, but it cannot sign for them.
+    /// Returns the false messages that this node may send when it is Byzantine, which claim that
+    /// the block is empty. It can replay or omit signed messages, but cannot forge signatures.
     fn lies(&self, message: &Message) -> Vec<Message> {
-        let nothing = |vote: Vote| {
+        let empty_cert = |vote: Vote| {
             let block = Block::new();
             let vote = Vote { digest: hash(&block), ..vote };
-            Proof { block, vote, signers: BTreeSet::new() }
+            Certificate { block, vote, signers: BTreeSet::new() }
         };
-        let invented = |place, view: u64| {
-            let vote = Vote { place, view: view.saturating_sub(1), step: Step::Prepare, digest: 0 };
-            Change { place, view, prepared: Some(nothing(vote)) }
+        let forged = |index, view: u64| {
+            let vote =
+                Vote { index, view: view.saturating_sub(1), phase: Phase::Prepare, digest: 0 };
+            ViewChange { index, view, prepared: Some(empty_cert(vote)) }
         };
         match message.clone() {
-            Message::Propose { place, view, changes, .. } => {
+            Message::PrePrepare { index, view, changes, .. } => {
                 let propose = |changes| {
                     let block = Block::new();
-                    Message::Propose { place, view, block, changes }
+                    Message::PrePrepare { index, view, block, changes }
                 };
-                let with = |change, changes: &Changes| {
+                let with = |change, changes: &ViewChanges| {
                     let mut changes = changes.clone();
                     changes.insert(self.me, change);
                     changes
                 };
-                // Of these views, only the messages of nodes that had prepared nothing yet.
+                // Picks the view changes from view `since` onwards that report no prepared block.
                 let unprepared = |since: u64| {
-                    let known = self.changes.range((place, since)..=(place, view));
+                    let known = self.changes.range((index, since)..=(index, view));
                     let all = known.flat_map(|(_, changes)| changes.clone());
-                    let some = all.filter(|(_, change)| change.prepared.is_none()).collect();
-                    with(Change { place, view, prepared: None }, &some)
+                    let selected = all.filter(|(_, change)| change.prepared.is_none()).collect();
+                    with(ViewChange { index, view, prepared: None }, &selected)
                 };
-                let changed = with(invented(place, view), &changes);
-                [changes, changed, unprepared(view), unprepared(0)].map(propose).into()
+                let tampered = with(forged(index, view), &changes);
+                [changes, tampered, unprepared(view), unprepared(0)].map(propose).into()
             }
             Message::Vote(vote) => {
-                let vote = nothing(vote).vote;
-                [Step::Prepare, Step::Commit]
-                    .map(|step| Message::Vote(Vote { step, ..vote }))
+                let vote = empty_cert(vote).vote;
+                [Phase::Prepare, Phase::Commit]
+                    .map(|phase| Message::Vote(Vote { phase, ..vote }))
                     .into()
             }
-            Message::Change(Change { place, view, .. }) => {
-                let nothing = Change { place, view, prepared: None };
-                vec![Message::Change(nothing), Message::Change(invented(place, view))]
+            Message::ViewChange(ViewChange { index, view, .. }) => {
+                let unprepared = ViewChange { index, view, prepared: None };
+                vec![Message::ViewChange(unprepared), Message::ViewChange(forged(index, view))]
             }
             Message::Decided(blocks) => {
-                vec![Message::Decided(blocks.iter().map(|proof| nothing(proof.vote)).collect())]
+                vec![Message::Decided(blocks.iter().map(|cert| empty_cert(cert.vote)).collect())]
             }
-            Message::Ask(_) | Message::Missing { .. } => Vec::new(),
+            Message::Request(_) | Message::Fetch { .. } => Vec::new(),
         }
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("view", self.view);
-        // A block is named by the first digits of its hash.
-        let entry = |it: &Proof| (it.vote.view, format!("{:.4}", it.vote.digest.to_string()));
+        // Label each block with the first digits of its hash.
+        let entry =
+            |cert: &Certificate| (cert.vote.view, format!("{:.4}", cert.vote.digest.to_string()));
         shapes.log("log", 0, self.log.iter().map(entry), self.log.len() as u64);
     }
 }
 
-impl Proof {
-    /// Whether enough nodes have signed this vote for this block.
-    fn is_right(&self, quorum: usize, place: usize, step: Step) -> bool {
-        let Vote { place: at, step: said, digest, .. } = self.vote;
-        (at, said, digest) == (place, step, hash(&self.block)) && self.signers.len() >= quorum
+impl Certificate {
+    /// Returns whether a quorum voted for this block at the given index and phase.
+    fn is_valid(&self, quorum: usize, index: usize, phase: Phase) -> bool {
+        let vote = self.vote;
+        (vote.index, vote.phase, vote.digest) == (index, phase, hash(&self.block))
+            && self.signers.len() >= quorum
     }
 }
 
-impl Change {
-    /// Whether this node had really prepared what it says.
-    fn is_right(&self, quorum: usize) -> bool {
-        self.prepared.as_ref().is_none_or(|proof| {
-            proof.vote.view < self.view && proof.is_right(quorum, self.place, Step::Prepare)
+impl ViewChange {
+    /// Returns whether the reported block, if any, was really prepared in an earlier view.
+    fn is_valid(&self, quorum: usize) -> bool {
+        self.prepared.as_ref().is_none_or(|cert| {
+            cert.vote.view < self.view && cert.is_valid(quorum, self.index, Phase::Prepare)
         })
     }
 }
 
 //<
-/// The block that was prepared in the latest view.
-fn latest(changes: &Changes) -> Option<&Proof> {
-    changes.values().filter_map(|it| it.prepared.as_ref()).max_by_key(|proof| proof.vote.view)
+/// Returns the prepared certificate with the highest view.
+fn highest_prepared(changes: &ViewChanges) -> Option<&Certificate> {
+    changes.values().filter_map(|change| change.prepared.as_ref()).max_by_key(|cert| cert.vote.view)
 }
 
-/// Whether the primary of a new view may propose this block. The primary may lie, too.
-fn is_allowed(quorum: usize, at: (usize, u64), block: &[Ask], changes: &Changes) -> bool {
+/// Returns whether `changes` justify proposing `block`. The new primary may be Byzantine too.
+fn is_justified(
+    quorum: usize,
+    slot: (usize, u64),
+    block: &[SignedRequest],
+    changes: &ViewChanges,
+) -> bool {
     changes.len() >= quorum
-        && changes.values().all(|it| (it.place, it.view) == at && it.is_right(quorum))
-        && latest(changes).is_none_or(|proof| proof.block == *block)
+        && changes
+            .values()
+            .all(|change| (change.index, change.view) == slot && change.is_valid(quorum))
+        && highest_prepared(changes).is_none_or(|cert| cert.block == *block)
 }
 
 //>
 impl Pbft {
-    /// Tells all nodes, and this one, too.
-    fn say(&mut self, cx: &mut Context<Self>, message: Message) {
-        self.said.push(message.clone());
+    /// Sends a message to every node, including this one, and keeps it for retransmission.
+    fn multicast(&mut self, cx: &mut Context<Self>, message: Message) {
+        self.sent.push(message.clone());
         cx.broadcast(message.clone());
         self.on_message(cx, cx.id(), message);
     }
 
-    /// Takes the next step, if there have been enough messages for it.
+    /// Takes the next protocol step, if the messages that it needs have arrived.
     fn advance(&mut self, cx: &mut Context<Self>) {
-        let (place, view) = (self.log.len(), self.view);
-        if let Some(proof) = self.decided(quorum(cx)) {
-            self.decide(cx, proof);
+        let (index, view) = (self.log.len(), self.view);
+        if let Some(cert) = self.decided(quorum(cx)) {
+            self.decide(cx, cert);
             return self.advance(cx);
         }
-        let Some(block) = self.proposals.get(&(place, view)) else { return self.propose(cx) };
-        let prepare = Vote { place, view, step: Step::Prepare, digest: hash(block) };
-        if !self.said.contains(&Message::Vote(prepare)) {
-            //| self.say(cx, Message::Vote(prepare));
-            return self.say(cx, Message::Vote(prepare)); //<
+        let Some(block) = self.proposals.get(&(index, view)) else { return self.propose(cx) };
+        let prepare = Vote { index, view, phase: Phase::Prepare, digest: hash(block) };
+        if !self.sent.contains(&Message::Vote(prepare)) {
+            //| self.multicast(cx, Message::Vote(prepare));
+            return self.multicast(cx, Message::Vote(prepare)); //<
         }
         //<
-        let commit = Message::Vote(Vote { step: Step::Commit, ..prepare });
+        let commit = Message::Vote(Vote { phase: Phase::Commit, ..prepare });
         let signers = self.votes.get(&prepare).cloned().unwrap_or_default();
-        if signers.len() >= quorum(cx) && !self.said.contains(&commit) {
-            self.prepared = Some(Proof { block: block.clone(), vote: prepare, signers });
-            self.say(cx, commit);
+        if signers.len() >= quorum(cx) && !self.sent.contains(&commit) {
+            self.prepared = Some(Certificate { block: block.clone(), vote: prepare, signers });
+            self.multicast(cx, commit);
         }
         //>
-        //| // TODO 2: what if enough nodes have sent the same vote?
+        //| // TODO 2: what should happen once a quorum has sent the same vote?
     }
 
-    /// Proposes a block, if it is this node's turn.
+    /// Proposes a block if this node is the primary and the view is ready to start.
     fn propose(&mut self, cx: &mut Context<Self>) {
-        let (place, view) = (self.log.len(), self.view);
-        let changes = self.changes.get(&(place, view)).cloned().unwrap_or_default();
-        let may_begin =
-            if view == 0 { !self.waiting.is_empty() } else { changes.len() >= quorum(cx) };
-        if may_begin && primary(cx, place, view) == cx.id() {
+        let (index, view) = (self.log.len(), self.view);
+        let changes = self.changes.get(&(index, view)).cloned().unwrap_or_default();
+        let is_ready =
+            if view == 0 { !self.pending.is_empty() } else { changes.len() >= quorum(cx) };
+        if is_ready && primary(cx, index, view) == cx.id() {
             //<
-            let waiting = || self.waiting.iter().cloned().collect();
-            let block = latest(&changes).map_or_else(waiting, |proof| proof.block.clone());
+            let pending = || self.pending.iter().cloned().collect();
+            let block = highest_prepared(&changes).map_or_else(pending, |cert| cert.block.clone());
             //>
-            //| // TODO 3: perhaps somebody has prepared a block in an earlier view.
-            //| let block = self.waiting.iter().cloned().collect();
-            self.say(cx, Message::Propose { place, view, block, changes });
+            //| // TODO 3: a block may already have been prepared in an earlier view.
+            //| let block = self.pending.iter().cloned().collect();
+            self.multicast(cx, Message::PrePrepare { index, view, block, changes });
         }
     }
 
-    /// The block at the next place, if enough nodes have prepared it, in whichever view.
-    fn decided(&self, quorum: usize) -> Option<Proof> {
+    /// Returns the block for the next index, if it has a quorum of deciding votes in any view.
+    fn decided(&self, quorum: usize) -> Option<Certificate> {
         let next = self.log.len();
-        let is_enough = |vote: &Vote, signers: &BTreeSet<NodeId>| {
-            (vote.place, vote.step) == (next, LAST) && signers.len() >= quorum
+        let has_quorum = |vote: &Vote, signers: &BTreeSet<NodeId>| {
+            (vote.index, vote.phase) == (next, DECIDING_PHASE) && signers.len() >= quorum
         };
-        let (vote, signers) = self.votes.iter().find(|(vote, by)| is_enough(vote, by))?;
+        let (vote, signers) = self.votes.iter().find(|(vote, nodes)| has_quorum(vote, nodes))?;
         let block = self.proposals.get(&(next, vote.view))?.clone();
-        let proof = Proof { block, vote: *vote, signers: signers.clone() };
-        proof.is_right(quorum, next, LAST).then_some(proof)
+        let cert = Certificate { block, vote: *vote, signers: signers.clone() };
+        cert.is_valid(quorum, next, DECIDING_PHASE).then_some(cert)
     }
 
-    /// Executes the requests of the next block, and begins with the place after it.
-    fn decide(&mut self, cx: &mut Context<Self>, proof: Proof) {
-        let (place, digest) = (self.log.len() as u64, proof.vote.digest);
-        cx.agree("one block for each place: block {value} is at place {subject}", place, digest);
-        for ask in &proof.block {
-            self.waiting.remove(ask);
-            if self.done.insert((ask.node, ask.number)) {
-                let answer = self.execute(&ask.request);
-                if ask.node == cx.id()
-                    && let Some(id) = self.clients.remove(&ask.number)
+    /// Executes a decided block, and moves on to the next index.
+    fn decide(&mut self, cx: &mut Context<Self>, cert: Certificate) {
+        let (index, digest) = (self.log.len() as u64, cert.vote.digest);
+        cx.agree("one block per index: block {value} is at index {subject}", index, digest);
+        for signed in &cert.block {
+            self.pending.remove(signed);
+            if self.executed.insert((signed.node, signed.number)) {
+                let result = self.execute(&signed.request);
+                if signed.node == cx.id()
+                    && let Some(id) = self.clients.remove(&signed.number)
                 {
-                    match answer {
+                    match result {
                         Ok(response) => cx.reply(id, response),
-                        Err(code) => cx.reply_error(id, code, "the store refuses this request"),
+                        Err(code) => cx.reply_error(id, code, "the store rejected the request"),
                     }
                 }
             }
         }
-        self.log.push(proof);
-        (self.view, self.rounds, self.prepared) = (0, 0, None);
-        self.said.clear();
+        self.log.push(cert);
+        (self.view, self.ticks, self.prepared) = (0, 0, None);
+        self.sent.clear();
         let next = self.log.len();
-        self.proposals.retain(|(place, _), _| *place >= next);
-        self.votes.retain(|vote, _| vote.place >= next);
-        self.changes.retain(|(place, _), _| *place >= next);
+        self.proposals.retain(|(index, _), _| *index >= next);
+        self.votes.retain(|vote, _| vote.index >= next);
+        self.changes.retain(|(index, _), _| *index >= next);
     }
 
     fn execute(&mut self, request: &Request) -> Result<Response, ErrorCode> {
@@ -414,22 +425,22 @@ impl Pbft {
         Ok(if matches!(request, Request::Cas { .. }) { Response::CasOk } else { Response::WriteOk })
     }
 
-    /// Leaves the earlier views of this place for good.
-    fn enter(&mut self, cx: &mut Context<Self>, view: u64) {
-        (self.view, self.rounds) = (view, 0);
-        self.said.clear();
-        let (place, prepared) = (self.log.len(), self.prepared.clone());
-        self.say(cx, Message::Change(Change { place, view, prepared }));
+    /// Moves to `view`. This node will never again vote in an earlier view for this index.
+    fn start_view_change(&mut self, cx: &mut Context<Self>, view: u64) {
+        (self.view, self.ticks) = (view, 0);
+        self.sent.clear();
+        let (index, prepared) = (self.log.len(), self.prepared.clone());
+        self.multicast(cx, Message::ViewChange(ViewChange { index, view, prepared }));
     }
 
-    fn on_change(&mut self, cx: &mut Context<Self>, from: NodeId, change: Change) {
-        let (place, view) = (change.place, change.view);
-        let changes = self.changes.entry((place, view)).or_default();
+    fn on_view_change(&mut self, cx: &mut Context<Self>, from: NodeId, change: ViewChange) {
+        let (index, view) = (change.index, change.view);
+        let changes = self.changes.entry((index, view)).or_default();
         changes.insert(from, change);
-        // Of so many nodes, at least one is honest.
-        let is_wanted = changes.len() > cx.node_count() - quorum(cx);
-        if is_wanted && place == self.log.len() && view > self.view {
-            self.enter(cx, view);
+        // Join the view change once enough nodes want it that at least one must be honest.
+        let should_join = changes.len() > cx.node_count() - quorum(cx);
+        if should_join && index == self.log.len() && view > self.view {
+            self.start_view_change(cx, view);
         }
     }
 }

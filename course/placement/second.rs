@@ -1,11 +1,11 @@
-//! A placement by rendezvous hashing: the member with the highest score for a key owns it.
+//! Rendezvous hashing: a key belongs to the member with the highest score for it.
 //!
-//! A member that joins can only win keys, and one that leaves frees only its own.
+//! The only keys that move are those that a new member wins or a departing member owned.
 
 use splitbrain::task::placement::{self, Placement, hash, mix};
 
 struct Rendezvous {
-    /// Each member, after the hash of its name.
+    /// The hash and name of each member.
     members: Vec<(u64, String)>,
 }
 
@@ -16,7 +16,7 @@ impl Placement for Rendezvous {
 
     fn owner(&self, key: &str) -> &str {
         let key = hash(key);
-        let best = self.members.iter().max_by_key(|(name, _)| mix(*name, key));
+        let best = self.members.iter().max_by_key(|(name_hash, _)| mix(*name_hash, key));
         &best.expect("there is at least one member").1
     }
 }

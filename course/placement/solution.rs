@@ -1,22 +1,22 @@
 //! Placement: each key has an owner, and few keys move when a member joins or leaves.
 //!
 //<
-//! This is consistent hashing. The points of a member depend only on its name, so they stay where
-//! they are when other members come and go.
+//! This solution uses consistent hashing. A member's points on the ring depend only on its name, so
+//! they don't move when other members join or leave.
 
 use splitbrain::task::placement::{self, Placement, hash, mix};
 
-/// The virtual nodes of each member. Its share then differs from the mean by about 3 %.
-const POINTS: u64 = 1_000;
+/// The number of virtual nodes per member. With this many, shares vary by about 3%.
+const VIRTUAL_NODES: u64 = 1_000;
 //>
-//| //! Read README.md in this folder first. There are two TODOs.
+//| //! Read README.md in this directory first. There are two TODOs.
 //|
-//| // The module `placement` also has the functions `hash` and `mix`.
+//| // The `placement` module also provides the `hash` and `mix` functions.
 //| use splitbrain::task::placement::{self, Placement};
 
 struct Shards {
     //<
-    /// The points of the ring in ascending order, each with its member.
+    /// The points on the ring and their members, in ascending order.
     ring: Vec<(u64, String)>,
     //>
     //| members: Vec<String>,
@@ -27,21 +27,21 @@ impl Placement for Shards {
         //<
         let mut ring = Vec::new();
         for member in members {
-            let name = hash(member);
-            ring.extend((0..POINTS).map(|number| (mix(name, number), member.clone())));
+            let name_hash = hash(member);
+            ring.extend((0..VIRTUAL_NODES).map(|number| (mix(name_hash, number), member.clone())));
         }
         ring.sort_unstable();
         Self { ring }
         //>
-        //| // TODO 1: what can be computed once, from the names of the members?
+        //| // TODO 1: what can you precompute from the member names?
         //| Self { members: members.to_vec() }
     }
 
     fn owner(&self, key: &str) -> &str {
         //<
-        let place = hash(key);
-        let next = self.ring.partition_point(|(point, _)| *point < place);
-        // After the last point comes the first.
+        let key_hash = hash(key);
+        let next = self.ring.partition_point(|(point, _)| *point < key_hash);
+        // The ring wraps around from the last point to the first.
         let (_, member) = &self.ring[next % self.ring.len()];
         member
         //>

@@ -1,9 +1,8 @@
-//! Proof of work with all branches: each node keeps every block that it hears of, and follows the
-//! longest chain among them.
+//! Proof of work with a block tree: each node keeps every branch, and follows the longest.
 //!
-//! Bitcoin also keeps branches, but compares their total work. A node that changes to another
-//! branch needs only the blocks that it has never seen, and not a whole chain. The price is a
-//! little bookkeeping: which block is in the chain, and which coins does this chain spend?
+//! Bitcoin also keeps branches, but compares their total work. To switch branches, a node only has
+//! to fetch the blocks that it is missing instead of a whole chain. In exchange, it has to track
+//! which blocks are on the main chain and which coins they spend.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,24 +11,24 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::ledger::{self, Ledger, Payment, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The average time between two blocks of the whole network.
-const INTERVAL: Duration = ms(500);
-/// How many blocks confirm a payment: its own, and those after it.
+/// The average time between blocks across the whole network.
+const BLOCK_INTERVAL: Duration = ms(500);
+/// The number of blocks needed to confirm a payment, including the one that contains it.
 const CONFIRMATIONS: usize = 7;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Branches {
-    /// All known blocks, each with the length of the chain up to it.
+struct BlockTree {
+    /// Every known block and its height, by hash.
     blocks: BTreeMap<u64, (usize, Block)>,
     /// The hashes of the blocks in the longest chain.
     chain: Vec<u64>,
-    /// Payments that are not in this chain: the receiver for each coin.
-    waiting: BTreeMap<u64, u64>,
+    /// Payments that are not in that chain yet, as a map from coin to recipient.
+    mempool: BTreeMap<u64, u64>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Block {
-    /// The hash of the block before this one; 0 for the first block.
+    /// The hash of the previous block, or 0 for the first block.
     parent: u64,
     miner: NodeId,
     payments: Vec<Payment>,
@@ -37,12 +36,12 @@ struct Block {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Put these payments into a block.
+    /// Payments to include in a future block.
     Pay { payments: Vec<Payment> },
-    /// These blocks exist, each after the one before it.
+    /// Consecutive blocks, oldest first.
     Blocks { blocks: Vec<Block> },
-    /// Send me the blocks up to this one. I know these.
-    Ask { block: u64, known: Vec<u64> },
+    /// Requests `block` and its ancestors, back to the first one that is listed in `known`.
+    GetBlocks { block: u64, known: Vec<u64> },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -56,7 +55,7 @@ enum Record {
     Block(Block),
 }
 
-impl Node for Branches {
+impl Node for BlockTree {
     type Api = Ledger;
     type Message = Message;
     type Timer = Timer;
@@ -64,11 +63,11 @@ impl Node for Branches {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let mut node =
-            Self { blocks: BTreeMap::new(), chain: Vec::new(), waiting: BTreeMap::new() };
+            Self { blocks: BTreeMap::new(), chain: Vec::new(), mempool: BTreeMap::new() };
         for record in cx.disk.log() {
             match record {
-                Record::Payment(payment) => node.wait(&[*payment]),
-                Record::Block(block) => node.keep(block),
+                Record::Payment(payment) => node.add_pending(&[*payment]),
+                Record::Block(block) => node.insert_block(block),
             }
         }
         mine(cx);
@@ -80,7 +79,7 @@ impl Node for Branches {
             Request::Pay(payment) => {
                 cx.disk.append(Record::Payment(payment));
                 cx.sync();
-                self.wait(&[payment]);
+                self.add_pending(&[payment]);
                 cx.broadcast(Message::Pay { payments: vec![payment] });
                 cx.reply(id, Response::PayOk);
             }
@@ -95,28 +94,28 @@ impl Node for Branches {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Pay { payments } => self.wait(&payments),
+            Message::Pay { payments } => self.add_pending(&payments),
             Message::Blocks { blocks } => {
-                let is_news = blocks.len() == 1;
+                let is_announcement = blocks.len() == 1;
                 for block in blocks {
                     if block.parent != 0 && !self.blocks.contains_key(&block.parent) {
-                        if !is_news {
-                            return; // an answer with a gap is forged
+                        if !is_announcement {
+                            return; // A response with a gap must be forged.
                         }
-                        // The last blocks of the chain, and then ever older ones.
-                        let back = std::iter::successors(Some(1), |back| Some(back * 2));
-                        let known = back.map_while(|back| self.chain.len().checked_sub(back));
+                        // Sample the chain at exponentially growing distances from the tip.
+                        let depth = std::iter::successors(Some(1), |depth| Some(depth * 2));
+                        let known = depth.map_while(|depth| self.chain.len().checked_sub(depth));
                         let known = known.map(|at| self.chain[at]).collect();
-                        cx.send(from, Message::Ask { block: ledger::hash(&block), known });
+                        cx.send(from, Message::GetBlocks { block: ledger::hash(&block), known });
                         return;
                     }
-                    self.learn(cx, block);
+                    self.accept_block(cx, block);
                 }
-                if !self.waiting.is_empty() {
-                    cx.send(from, Message::Pay { payments: self.waiting() });
+                if !self.mempool.is_empty() {
+                    cx.send(from, Message::Pay { payments: self.pending_payments() });
                 }
             }
-            Message::Ask { block, known } => {
+            Message::GetBlocks { block, known } => {
                 let (mut at, mut blocks) = (block, Vec::new());
                 while let Some((_, block)) = self.blocks.get(&at).filter(|_| !known.contains(&at)) {
                     blocks.push(block.clone());
@@ -130,8 +129,8 @@ impl Node for Branches {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Mine: Timer) {
         let parent = self.chain.last().copied().unwrap_or(0);
-        let block = Block { parent, miner: cx.id(), payments: self.waiting() };
-        self.learn(cx, block.clone());
+        let block = Block { parent, miner: cx.id(), payments: self.pending_payments() };
+        self.accept_block(cx, block.clone());
         cx.broadcast(Message::Blocks { blocks: vec![block] });
         mine(cx);
     }
@@ -139,43 +138,44 @@ impl Node for Branches {
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let mut blocks: Vec<_> = self.blocks.iter().collect();
         blocks.sort_by_key(|(_, (length, _))| *length);
-        let blocks =
-            blocks.iter().map(|(id, (_, it))| (**id, it.parent, format!("by {}", it.miner)));
+        let blocks = blocks
+            .iter()
+            .map(|(id, (_, block))| (**id, block.parent, format!("by {}", block.miner)));
         let confirmed = self.chain.iter().rev().nth(CONFIRMATIONS - 1).copied();
         shapes.tree("chain", blocks, self.chain.last().copied().unwrap_or(0), confirmed);
     }
 }
 
-fn mine(cx: &mut Context<Branches>) {
+fn mine(cx: &mut Context<BlockTree>) {
     let nodes = u32::try_from(cx.node_count()).unwrap_or(1);
-    let wait = cx.exponential(INTERVAL * nodes);
+    let wait = cx.exponential(BLOCK_INTERVAL * nodes);
     cx.set_timer(Timer::Mine, wait);
 }
 
-impl Branches {
-    /// Stores a block that is new and valid.
-    fn learn(&mut self, cx: &mut Context<Self>, block: Block) {
-        if !self.blocks.contains_key(&ledger::hash(&block)) && self.spends_once(&block) {
+impl BlockTree {
+    /// Persists a block if it is new and valid.
+    fn accept_block(&mut self, cx: &mut Context<Self>, block: Block) {
+        if !self.blocks.contains_key(&ledger::hash(&block)) && self.has_no_double_spend(&block) {
             cx.disk.append(Record::Block(block.clone()));
             cx.sync();
-            self.keep(&block);
+            self.insert_block(&block);
         }
     }
 
-    /// Whether each coin of a block is spent only once in the block's branch.
-    fn spends_once(&self, block: &Block) -> bool {
-        let parent = |it: &&Block| self.blocks.get(&it.parent).map(|(_, parent)| parent);
-        let all = || std::iter::successors(Some(block), parent).flat_map(|it| &it.payments);
-        block.payments.iter().all(|new| all().filter(|it| it.coin == new.coin).count() == 1)
+    /// Returns whether every coin in `block` is spent only once on its branch.
+    fn has_no_double_spend(&self, block: &Block) -> bool {
+        let parent = |block: &&Block| self.blocks.get(&block.parent).map(|(_, parent)| parent);
+        let all = || std::iter::successors(Some(block), parent).flat_map(|block| &block.payments);
+        block.payments.iter().all(|new| all().filter(|other| other.coin == new.coin).count() == 1)
     }
 
-    /// Keeps a block, and changes to its branch if this is now the longest one.
-    fn keep(&mut self, block: &Block) {
+    /// Adds a block to the tree, and switches to its branch if that is now the longest.
+    fn insert_block(&mut self, block: &Block) {
         let length = 1 + self.blocks.get(&block.parent).map_or(0, |(length, _)| *length);
         let id = ledger::hash(block);
         self.blocks.insert(id, (length, block.clone()));
         if length <= self.chain.len() {
-            self.wait(&block.payments); // the message with one of these payments may be lost
+            self.add_pending(&block.payments); // Their `Pay` messages may have been lost.
             return;
         }
         let (mut at, mut branch) = (id, Vec::new());
@@ -185,32 +185,32 @@ impl Branches {
             branch.push(at);
             at = block.parent;
         }
-        let left = self.chain.split_off(length - branch.len());
+        let abandoned = self.chain.split_off(length - branch.len());
         self.chain.extend(branch.into_iter().rev());
-        self.wait(&[]);
-        for id in left {
+        self.add_pending(&[]);
+        for id in abandoned {
             let payments = self.blocks[&id].1.payments.clone();
-            self.wait(&payments);
+            self.add_pending(&payments);
         }
     }
 
-    /// Lets payments wait for a block, if the chain does not spend their coins.
-    fn wait(&mut self, payments: &[Payment]) {
+    /// Adds payments to the mempool, and drops any whose coins are already spent in the chain.
+    fn add_pending(&mut self, payments: &[Payment]) {
         for payment in payments {
-            self.waiting.entry(payment.coin).or_insert(payment.to);
+            self.mempool.entry(payment.coin).or_insert(payment.to);
         }
         for id in &self.chain {
             for payment in &self.blocks[id].1.payments {
-                self.waiting.remove(&payment.coin);
+                self.mempool.remove(&payment.coin);
             }
         }
     }
 
-    fn waiting(&self) -> Vec<Payment> {
-        self.waiting.iter().map(|(coin, to)| Payment { coin: *coin, to: *to }).collect()
+    fn pending_payments(&self) -> Vec<Payment> {
+        self.mempool.iter().map(|(coin, to)| Payment { coin: *coin, to: *to }).collect()
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::encoded::exercise::<Branches>()
+    splitbrain::encoded::exercise::<BlockTree>()
 }

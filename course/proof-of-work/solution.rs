@@ -1,9 +1,9 @@
 //<
-//! Proof of work: each node keeps one chain of blocks, and replaces it if it hears of a longer one.
+//! Proof of work: each node keeps one chain, and switches whenever it sees a longer valid one.
 //>
 //| //! Proof of work: a ledger without a leader.
 //| //!
-//| //! Read README.md in this folder first. There are five TODOs.
+//| //! Read README.md in this directory first. There are five TODOs.
 
 //| use std::collections::BTreeSet;
 use std::collections::BTreeMap; //<
@@ -13,30 +13,31 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::ledger::{self, Ledger, Payment, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The average time between two blocks of the whole network. Do not change it: nobody can make
-/// computers faster.
-const INTERVAL: Duration = ms(500);
+/// The average time between blocks across the whole network. It models the miners' computing power,
+/// so do not change it.
+const BLOCK_INTERVAL: Duration = ms(500);
 //<
-/// How many blocks confirm a payment: its own, and those after it.
+/// The number of blocks needed to confirm a payment, including the one that contains it.
 const CONFIRMATIONS: usize = 7;
 //>
-//| /// How many blocks confirm a payment: its own, and those after it. TODO 4: one block is not enough.
+//| /// The number of blocks needed to confirm a payment, including the one that contains it.
+//| /// TODO 4: one block is not enough.
 //| const CONFIRMATIONS: usize = 1;
 
-/// The chain is the log on the disk, and nowhere else.
+/// A node's in-memory state. The chain itself is stored in the log on disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct ProofOfWork {
     //<
-    /// Payments that are not in the chain: the receiver for each coin.
-    waiting: BTreeMap<u64, u64>,
+    /// Payments that are not in the chain yet, as a map from coin to recipient.
+    mempool: BTreeMap<u64, u64>,
     //>
     //| /// Payments for the next block. TODO 1: two of them may spend the same coin.
-    //| waiting: BTreeSet<Payment>,
+    //| mempool: BTreeSet<Payment>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Block {
-    /// The hash of the block before this one; 0 for the first block.
+    /// The hash of the previous block, or 0 for the first block.
     parent: u64,
     miner: NodeId,
     payments: Vec<Payment>,
@@ -44,21 +45,21 @@ struct Block {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Put these payments into a block.
+    /// Payments to include in a future block.
     Pay { payments: Vec<Payment> },
-    /// I have found this block. It is the last one of a chain with this length.
-    Found { length: usize, block: Block },
+    /// Announces a newly mined block, and the length of the chain that ends in it.
+    NewBlock { length: usize, block: Block },
     //<
-    /// Send me your chain.
-    Ask,
-    /// My chain.
+    /// Requests the receiver's whole chain.
+    GetChain,
+    /// The response to `GetChain`.
     Chain { blocks: Vec<Block> },
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    /// This node finds a block.
+    /// Fires when this node has mined a block.
     Mine,
 }
 
@@ -66,12 +67,12 @@ impl Node for ProofOfWork {
     type Api = Ledger;
     type Message = Message;
     type Timer = Timer;
-    /// The payments that clients made at this node, and the chain.
+    /// The payments submitted to this node, and the chain.
     //| type Disk = Wal<BTreeSet<Payment>, Block>;
     type Disk = Wal<BTreeMap<u64, u64>, Block>; //<
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let mut node = Self { waiting: cx.disk.get().clone() };
+        let mut node = Self { mempool: cx.disk.get().clone() };
         node.remove_spent(cx.disk.log());
         mine(cx);
         node
@@ -85,7 +86,7 @@ impl Node for ProofOfWork {
                 accepted.entry(payment.coin).or_insert(payment.to); //<
                 cx.disk.set(accepted);
                 cx.sync();
-                self.add(&[payment], cx.disk.log());
+                self.add_pending(&[payment], cx.disk.log());
                 cx.broadcast(Message::Pay { payments: vec![payment] });
                 cx.reply(id, Response::PayOk);
             }
@@ -100,33 +101,33 @@ impl Node for ProofOfWork {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Pay { payments } => self.add(&payments, cx.disk.log()),
-            Message::Found { length, block } => {
+            Message::Pay { payments } => self.add_pending(&payments, cx.disk.log()),
+            Message::NewBlock { length, block } => {
                 //<
                 if length > cx.disk.log().len() {
-                    if may_follow(cx.disk.log(), &block) {
+                    if can_extend(cx.disk.log(), &block) {
                         self.append(cx, block);
                     } else {
-                        cx.send(from, Message::Ask);
+                        cx.send(from, Message::GetChain);
                     }
                 }
                 //>
-                //| // TODO 5: the sender may lie, about this block and about its chain.
-                //| if block.parent == last(cx.disk.log()) {
+                //| // TODO 5: the sender may be lying about this block or about its chain.
+                //| if block.parent == tip_hash(cx.disk.log()) {
                 //|     self.append(cx, block);
                 //| } else if length > cx.disk.log().len() {
-                //|     // TODO 2: there is a longer chain than mine.
+                //|     // TODO 2: the sender has a longer chain than this node.
                 //| }
-                if !self.waiting.is_empty() {
-                    // The miner did not know these payments.
-                    cx.send(from, Message::Pay { payments: self.waiting() });
+                if !self.mempool.is_empty() {
+                    // The miner may not have received these payments.
+                    cx.send(from, Message::Pay { payments: self.pending_payments() });
                 }
             }
             //<
-            Message::Ask => cx.send(from, Message::Chain { blocks: cx.disk.log().to_vec() }),
+            Message::GetChain => cx.send(from, Message::Chain { blocks: cx.disk.log().to_vec() }),
             Message::Chain { blocks } => {
                 if blocks.len() > cx.disk.log().len() && is_valid(&blocks, cx.disk.log()) {
-                    self.replace(cx, blocks);
+                    self.reorganize(cx, blocks);
                 }
                 //>
             } //<
@@ -134,47 +135,48 @@ impl Node for ProofOfWork {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Mine: Timer) {
-        let parent = last(cx.disk.log());
-        let block = Block { parent, miner: cx.id(), payments: self.waiting() };
+        let parent = tip_hash(cx.disk.log());
+        let block = Block { parent, miner: cx.id(), payments: self.pending_payments() };
         self.append(cx, block.clone());
-        cx.broadcast(Message::Found { length: cx.disk.log().len(), block });
+        cx.broadcast(Message::NewBlock { length: cx.disk.log().len(), block });
         mine(cx);
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let chain = disk.log();
         let confirmed = &chain[..(chain.len() + 1).saturating_sub(CONFIRMATIONS)];
-        let block = |it: &Block| (ledger::hash(it), it.parent, format!("by {}", it.miner));
-        shapes.tree("chain", chain.iter().map(block), last(chain), Some(last(confirmed)));
+        let entry =
+            |block: &Block| (ledger::hash(block), block.parent, format!("by {}", block.miner));
+        shapes.tree("chain", chain.iter().map(entry), tip_hash(chain), Some(tip_hash(confirmed)));
     }
 }
 
-/// Begins to mine. Every attempt finds a block with the same small probability, so it makes no
-/// difference how long the node has tried before.
+/// Starts mining. Every attempt succeeds with the same small probability, regardless of how long
+/// the node has been trying, so the time to the next block is exponentially distributed.
 fn mine(cx: &mut Context<ProofOfWork>) {
     let nodes = u32::try_from(cx.node_count()).unwrap_or(1);
-    let wait = cx.exponential(INTERVAL * nodes);
+    let wait = cx.exponential(BLOCK_INTERVAL * nodes);
     cx.set_timer(Timer::Mine, wait);
 }
 
-/// The hash of the last block.
-fn last(chain: &[Block]) -> u64 {
+/// Returns the hash of the last block, or 0 if the chain is empty.
+fn tip_hash(chain: &[Block]) -> u64 {
     chain.last().map_or(0, ledger::hash)
 }
 
 //<
-/// Whether a block names the last one of this chain, and spends only coins that are not spent yet.
-fn may_follow(chain: &[Block], block: &Block) -> bool {
+/// Returns whether `block` builds on the tip of `chain` without spending any coin twice.
+fn can_extend(chain: &[Block], block: &Block) -> bool {
     let all = || payments(chain).chain(&block.payments);
-    let is_single = |new: &Payment| all().filter(|it| it.coin == new.coin).count() == 1;
-    block.parent == last(chain) && block.payments.iter().all(is_single)
+    let is_spent_once = |new: &Payment| all().filter(|other| other.coin == new.coin).count() == 1;
+    block.parent == tip_hash(chain) && block.payments.iter().all(is_spent_once)
 }
 
-/// Whether each block may follow those before it. The blocks of the own chain were checked before.
+/// Returns whether `blocks` is a valid chain. The prefix it shares with `own` was already checked.
 fn is_valid(blocks: &[Block], own: &[Block]) -> bool {
-    let known = own.iter().zip(blocks).take_while(|(mine, new)| mine == new).count();
-    (known..blocks.len()).all(|at| may_follow(&blocks[..at], &blocks[at]))
+    let known = own.iter().zip(blocks).take_while(|(old, new)| old == new).count();
+    (known..blocks.len()).all(|index| can_extend(&blocks[..index], &blocks[index]))
 }
 
 //>
@@ -183,7 +185,7 @@ fn payments(chain: &[Block]) -> impl Iterator<Item = &Payment> {
 }
 
 impl ProofOfWork {
-    /// Adds a block after the last one.
+    /// Appends a block to the chain.
     fn append(&mut self, cx: &mut Context<Self>, block: Block) {
         cx.disk.append(block);
         cx.sync();
@@ -191,48 +193,50 @@ impl ProofOfWork {
     }
 
     //<
-    /// Replaces the chain by a longer one.
-    fn replace(&mut self, cx: &mut Context<Self>, blocks: Vec<Block>) {
-        let equal = cx.disk.log().iter().zip(&blocks).take_while(|(mine, new)| mine == new).count();
-        let removed = cx.disk.log()[equal..].to_vec();
-        cx.disk.truncate(equal);
-        for block in &blocks[equal..] {
+    /// Switches to a longer chain, and returns the abandoned blocks' payments to the mempool.
+    fn reorganize(&mut self, cx: &mut Context<Self>, blocks: Vec<Block>) {
+        let fork_point =
+            cx.disk.log().iter().zip(&blocks).take_while(|(old, new)| old == new).count();
+        let removed = cx.disk.log()[fork_point..].to_vec();
+        cx.disk.truncate(fork_point);
+        for block in &blocks[fork_point..] {
             cx.disk.append(block.clone());
         }
         cx.sync();
         let removed: Vec<Payment> = payments(&removed).copied().collect();
-        self.add(&removed, cx.disk.log());
+        self.add_pending(&removed, cx.disk.log());
     }
 
-    /// Lets payments wait for a block. Of two payments with the same coin, the first one counts.
+    /// Adds payments to the mempool. The first payment to spend a coin wins.
     //>
-    //| /// Lets payments wait for a block.
-    fn add(&mut self, payments: &[Payment], chain: &[Block]) {
+    //| /// Adds payments to the mempool, where they wait to be included in a block.
+    fn add_pending(&mut self, payments: &[Payment], chain: &[Block]) {
         //<
         for payment in payments {
-            self.waiting.entry(payment.coin).or_insert(payment.to);
+            self.mempool.entry(payment.coin).or_insert(payment.to);
         }
         //>
-        //| self.waiting.extend(payments);
+        //| self.mempool.extend(payments);
         self.remove_spent(chain);
     }
 
     //<
-    /// Removes payments whose coins the chain spends.
+    /// Drops pending payments whose coins are already spent in the chain.
     //>
-    //| /// Removes the payments that are in the chain. TODO 3: some blocks may leave the chain again.
+    //| /// Drops pending payments that are already in the chain.
+    //| /// TODO 3: their blocks may later be replaced by a longer chain.
     fn remove_spent(&mut self, chain: &[Block]) {
         for payment in payments(chain) {
-            //| self.waiting.remove(payment);
-            self.waiting.remove(&payment.coin); //<
+            //| self.mempool.remove(payment);
+            self.mempool.remove(&payment.coin); //<
         }
     }
 
-    fn waiting(&self) -> Vec<Payment> {
+    fn pending_payments(&self) -> Vec<Payment> {
         //<
-        self.waiting.iter().map(|(coin, to)| Payment { coin: *coin, to: *to }).collect()
+        self.mempool.iter().map(|(coin, to)| Payment { coin: *coin, to: *to }).collect()
         //>
-        //| self.waiting.iter().copied().collect()
+        //| self.mempool.iter().copied().collect()
     }
 }
 

@@ -9,29 +9,29 @@ use splitbrain::workload::lin_kv::{Request, Response};
 use splitbrain::workload::sharded_kv::{self, Configuration, Directory, Message, ShardedKv};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// How long a server waits for an answer before it sends a message again.
-const RETRY: Duration = ms(150);
-/// How often a server usually forwards one request. After that, the client has given up.
-const FORWARDS: u64 = 7;
+/// How long a server waits for a response before it resends a message.
+const RETRY_INTERVAL: Duration = ms(150);
+/// How many times a server forwards a request by default. By then, the client has timed out.
+const MAX_FORWARDS: u64 = 7;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Server {
-    /// What must survive a crash. `save` writes it to disk.
+    /// The state that must survive a crash. `save` writes it to disk.
     saved: Saved,
-    /// The configurations after `saved.configuration` that have arrived, by their numbers.
+    /// Received configurations that are newer than `saved.configuration`, by number.
     later: BTreeMap<u64, Configuration>,
-    /// The clients' requests that wait for an answer, and how often each was forwarded.
+    /// Pending client requests, and how many times each has been forwarded.
     open: BTreeMap<RequestId, (Request, u64)>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 struct Saved {
-    /// The configuration that this server is in.
+    /// This server's current configuration.
     configuration: Configuration,
-    /// The shards that it serves.
+    /// The shards that this server serves.
     shards: BTreeMap<usize, Shard>,
     //<
-    /// The shards that it has given up, until their new owners have them on disk.
+    /// Shards being handed off, which are kept until their new owners have persisted them.
     outgoing: BTreeMap<usize, Shard>,
     //>
 }
@@ -39,24 +39,24 @@ struct Saved {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 struct Shard {
     values: BTreeMap<u64, u64>,
-    /// For each client, the number of its last executed update, and the result.
+    /// The sequence number and result of each client's last update, used to deduplicate retries.
     executed: BTreeMap<u32, (u32, Result<Response, ErrorCode>)>,
 }
 
 /// The messages between servers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-enum Own {
-    /// A client's request, to the owner of its key.
+enum PeerMessage {
+    /// Forwards a client request to the server that owns its key.
     Ask { id: RequestId, request: Request },
-    /// Its result, back to the server that the client has asked.
+    /// Returns the result to the server that forwarded the request.
     Answer { id: RequestId, result: Result<Response, ErrorCode> },
     //<
-    /// A shard, to its owner in the configuration with this number.
+    /// Hands a shard to its owner in configuration `number`.
     Move { number: u64, shard: usize, data: Shard },
-    /// Back to the old owner: the shard is on disk.
+    /// Tells the old owner that the new owner has persisted the shard.
     Moved { number: u64, shard: usize },
     //>
-    //| // TODO: the messages that move a shard.
+    //| // TODO: add the messages that move a shard.
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -67,7 +67,7 @@ enum Timer {
 
 impl Node for Server {
     type Api = ShardedKv;
-    type Message = Message<Own>;
+    type Message = Message<PeerMessage>;
     type Timer = Timer;
     type Disk = Wal<Saved, ()>;
 
@@ -75,8 +75,8 @@ impl Node for Server {
         let mut saved = cx.disk.get().clone();
         if saved == Saved::default() {
             saved.configuration = Configuration::first(cx);
-            let mine = saved.configuration.shards_of(cx.id());
-            saved.shards = mine.into_iter().map(|shard| (shard, Shard::default())).collect();
+            let owned = saved.configuration.shards_of(cx.id());
+            saved.shards = owned.into_iter().map(|shard| (shard, Shard::default())).collect();
         }
         //<
         let server = Self { saved, later: BTreeMap::new(), open: BTreeMap::new() };
@@ -94,7 +94,7 @@ impl Node for Server {
         self.forward(cx, id);
     }
 
-    fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message<Own>) {
+    fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message<PeerMessage>) {
         match message {
             Message::Configuration(configuration) => {
                 if configuration.number > self.saved.configuration.number {
@@ -102,13 +102,13 @@ impl Node for Server {
                 }
                 self.advance(cx);
             }
-            Message::Own(Own::Ask { id, request }) => self.on_ask(cx, from, id, &request),
-            Message::Own(Own::Answer { id, result }) => self.on_answer(cx, id, result),
+            Message::Own(PeerMessage::Ask { id, request }) => self.on_ask(cx, from, id, &request),
+            Message::Own(PeerMessage::Answer { id, result }) => self.on_answer(cx, id, result),
             //<
-            Message::Own(Own::Move { number, shard, data }) => {
+            Message::Own(PeerMessage::Move { number, shard, data }) => {
                 self.on_move(cx, from, number, shard, data);
             }
-            Message::Own(Own::Moved { number, shard }) => self.on_moved(cx, number, shard),
+            Message::Own(PeerMessage::Moved { number, shard }) => self.on_moved(cx, number, shard),
             //>
             Message::Done { .. } => {}
         }
@@ -132,9 +132,9 @@ impl Node for Server {
 /// Moving shards.
 impl Server {
     //<
-    /// Enters one configuration after another, each only when the one before is done.
+    /// Applies configurations in order, finishing each one's migration before starting the next.
     fn advance(&mut self, cx: &mut Context<Self>) {
-        while self.is_done(cx.id()) {
+        while self.is_migration_done(cx.id()) {
             let number = self.saved.configuration.number;
             let Some(next) = self.later.remove(&(number + 1)) else {
                 return cx.send(cx.part("directory")[0], Message::Done { number });
@@ -147,26 +147,30 @@ impl Server {
                 }
             }
             self.saved.configuration = next;
-            // Once a shard is on its way, not even a crash may make this server its owner again.
+            // Persist before sending, so that a crash cannot make this server the owner again.
             self.save(cx);
             self.send_shards(cx);
         }
     }
 
-    /// Whether all shards of the present configuration have come and gone.
-    fn is_done(&self, me: NodeId) -> bool {
+    /// Returns whether every incoming and outgoing shard of the current configuration has moved.
+    fn is_migration_done(&self, me: NodeId) -> bool {
         let Saved { configuration, shards, outgoing } = &self.saved;
-        outgoing.is_empty() && configuration.shards_of(me).iter().all(|it| shards.contains_key(it))
+        outgoing.is_empty()
+            && configuration.shards_of(me).iter().all(|shard| shards.contains_key(shard))
     }
 
-    /// Sends the outgoing shards, for the first time or again.
+    /// Sends or resends every outgoing shard.
     fn send_shards(&self, cx: &mut Context<Self>) {
         let Configuration { number, ref owners, .. } = self.saved.configuration;
         for (&shard, data) in &self.saved.outgoing {
-            cx.send(owners[shard], Message::Own(Own::Move { number, shard, data: data.clone() }));
+            cx.send(
+                owners[shard],
+                Message::Own(PeerMessage::Move { number, shard, data: data.clone() }),
+            );
         }
         if !self.saved.outgoing.is_empty() {
-            cx.set_timer(Timer::Resend, RETRY);
+            cx.set_timer(Timer::Resend, RETRY_INTERVAL);
         }
     }
 
@@ -178,16 +182,16 @@ impl Server {
         shard: usize,
         data: Shard,
     ) {
-        // A shard that comes too early will come again.
+        // Ignore a shard for a future configuration. The sender will retry.
         if number > self.saved.configuration.number {
             return;
         }
-        // A second copy is older than the shard that this server has, or has already passed on.
+        // Don't install a duplicate, since the shard may have been updated or handed off since.
         if number == self.saved.configuration.number && !self.saved.shards.contains_key(&shard) {
             self.saved.shards.insert(shard, data);
             self.save(cx);
         }
-        cx.send(from, Message::Own(Own::Moved { number, shard }));
+        cx.send(from, Message::Own(PeerMessage::Moved { number, shard }));
         self.advance(cx);
     }
 
@@ -199,13 +203,13 @@ impl Server {
         }
     }
     //>
-    //| /// Goes on to later configurations, and tells the directory how far this server is.
+    //| /// Applies newer configurations, and reports this server's progress to the directory.
     //| fn advance(&mut self, cx: &mut Context<Self>) {
-    //|     // TODO: no data moves. The old owner forgets a shard, and the new one begins empty.
+    //|     // TODO: move the data. For now, the old owner drops it and the new one starts empty.
     //|     while let Some((_, next)) = self.later.pop_first() {
-    //|         let mine = next.shards_of(cx.id());
-    //|         self.saved.shards.retain(|shard, _| mine.contains(shard));
-    //|         for shard in mine {
+    //|         let owned = next.shards_of(cx.id());
+    //|         self.saved.shards.retain(|shard, _| owned.contains(shard));
+    //|         for shard in owned {
     //|             self.saved.shards.entry(shard).or_default();
     //|         }
     //|         self.saved.configuration = next;
@@ -218,19 +222,22 @@ impl Server {
 
 /// Serving clients. This part is complete.
 impl Server {
-    /// Sends a request to the owner of its key in the newest configuration that has arrived.
+    /// Forwards a request to the owner of its key, according to the newest known configuration.
     fn forward(&mut self, cx: &mut Context<Self>, id: RequestId) {
-        let most = cx.parameter("forwards", FORWARDS);
-        let Some((request, tries)) = self.open.remove(&id).filter(|it| it.1 < most) else { return };
+        let max_tries = cx.parameter("forwards", MAX_FORWARDS);
+        let Some((request, tries)) = self.open.remove(&id).filter(|(_, tries)| *tries < max_tries)
+        else {
+            return;
+        };
         let newest = self.later.values().next_back().unwrap_or(&self.saved.configuration);
         let owner = newest.owners[newest.shard_of(request.key())];
         self.open.insert(id, (request.clone(), tries + 1));
-        cx.send(owner, Message::Own(Own::Ask { id, request }));
-        cx.set_timer(Timer::Forward(id), RETRY);
+        cx.send(owner, Message::Own(PeerMessage::Ask { id, request }));
+        cx.set_timer(Timer::Forward(id), RETRY_INTERVAL);
     }
 
-    /// Executes a request once, if this server has its shard. If not, the request will come again,
-    /// here or elsewhere.
+    /// Executes a request if this server has its shard, without applying any update twice.
+    /// Otherwise it ignores the request, and the sender retries here or at another server.
     fn on_ask(&mut self, cx: &mut Context<Self>, from: NodeId, id: RequestId, request: &Request) {
         let shard = self.saved.configuration.shard_of(request.key());
         let Some(data) = self.saved.shards.get_mut(&shard) else { return };
@@ -245,7 +252,7 @@ impl Server {
                 result
             }
         };
-        cx.send(from, Message::Own(Own::Answer { id, result }));
+        cx.send(from, Message::Own(PeerMessage::Answer { id, result }));
     }
 
     fn on_answer(
@@ -263,7 +270,7 @@ impl Server {
         }
     }
 
-    /// Writes `saved` to disk, in one piece. Later messages are sent only when it is there.
+    /// Writes `saved` to disk atomically. Later messages are held back until it is durable.
     fn save(&self, cx: &mut Context<Self>) {
         cx.disk.set(self.saved.clone());
         cx.sync();
@@ -289,5 +296,5 @@ impl Shard {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::encoded::exercise::<Both<Directory<Own>, Server>>()
+    splitbrain::encoded::exercise::<Both<Directory<PeerMessage>, Server>>()
 }

@@ -1,8 +1,8 @@
-//! Supervisor, a second design: an agenda of steps, and permits in place of a history.
+//! A supervisor that works through a queue of steps, and limits restarts with permits.
 //!
-//! A restart is planned as a list of steps, and a failed start replaces the rest of the plan.
-//! Only running children are recorded. Nothing counts restarts: there are `intensity` permits, each
-//! restart takes one, and it can be taken again when the period has passed.
+//! Each restart is planned as a list of steps, and a failed start replaces the rest of the plan.
+//! Only running children are tracked. Instead of a restart history, there are `intensity` permits.
+//! Each restart takes one, which becomes available again once the period has passed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -13,7 +13,7 @@ use splitbrain_systems::supervisor::{self, Pid, Reason, Restart, Spec, Strategy,
 struct Parent {
     spec: Spec,
     running: BTreeMap<usize, Pid>,
-    /// For each permit, the second from which it is free.
+    /// The time at which each permit becomes available, in seconds.
     permits: Vec<u64>,
 }
 
@@ -25,10 +25,10 @@ enum Step {
 
 impl Supervisor for Parent {
     fn new(vm: &mut Vm, spec: Spec) -> Self {
-        let agenda = (0..spec.children.len()).map(Step::Start).collect();
+        let steps = (0..spec.children.len()).map(Step::Start).collect();
         let permits = vec![0; spec.intensity];
         let mut parent = Self { spec, running: BTreeMap::new(), permits };
-        parent.carry_out(vm, agenda);
+        parent.execute(vm, steps);
         parent
     }
 
@@ -40,15 +40,15 @@ impl Supervisor for Parent {
         if let (Restart::Permanent, _) | (Restart::Transient, Reason::Crash) =
             (self.spec.children[child], reason)
         {
-            let agenda = self.plan(child, vm.now());
-            self.carry_out(vm, agenda);
+            let steps = self.plan(child, vm.now());
+            self.execute(vm, steps);
         }
     }
 }
 
 impl Parent {
-    fn carry_out(&mut self, vm: &mut Vm, mut agenda: VecDeque<Step>) {
-        while let Some(step) = agenda.pop_front() {
+    fn execute(&mut self, vm: &mut Vm, mut steps: VecDeque<Step>) {
+        while let Some(step) = steps.pop_front() {
             match step {
                 Step::Stop(child) => {
                     if let Some(pid) = self.running.remove(&child) {
@@ -57,14 +57,14 @@ impl Parent {
                 }
                 Step::Start(child) => match vm.start(child) {
                     Some(pid) => _ = self.running.insert(child, pid),
-                    None => agenda = self.plan(child, vm.now()),
+                    None => steps = self.plan(child, vm.now()),
                 },
                 Step::GiveUp => vm.give_up(),
             }
         }
     }
 
-    /// The steps that answer a crash of `child`.
+    /// Plans the steps to take after `child` fails.
     fn plan(&mut self, child: usize, now: u64) -> VecDeque<Step> {
         let stops = |group: Range<usize>| group.rev().map(Step::Stop);
         let all = 0..self.spec.children.len();
@@ -76,15 +76,16 @@ impl Parent {
             Strategy::OneForAll => all,
             Strategy::RestForOne => child..all.end,
         };
-        let lasting = group.clone().filter(|&it| self.spec.children[it] != Restart::Temporary);
-        stops(group).chain(lasting.map(Step::Start)).collect()
+        let restartable =
+            group.clone().filter(|&index| self.spec.children[index] != Restart::Temporary);
+        stops(group).chain(restartable.map(Step::Start)).collect()
     }
 
     fn take_permit(&mut self, now: u64) -> bool {
-        let Some(free_from) = self.permits.iter_mut().find(|from| **from <= now) else {
+        let Some(available_at) = self.permits.iter_mut().find(|time| **time <= now) else {
             return false;
         };
-        *free_from = now + self.spec.period + 1;
+        *available_at = now + self.spec.period + 1;
         true
     }
 }

@@ -1,22 +1,22 @@
-//! Supervisor: restart what has crashed, with all that depends on it, and know when to give up.
+//! Supervisor: restart a crashed process and its dependents, and know when to give up.
 //| //!
-//| //! Read README.md in this folder first. There are three TODOs.
+//| //! Read README.md in this directory first. There are three TODOs.
 
 //<
 use std::ops::Range;
 
 use splitbrain_systems::supervisor::{self, Pid, Reason, Restart, Spec, Strategy, Supervisor, Vm};
 //>
-//| // The module `supervisor` also has the types `Restart` and `Strategy`.
+//| // The `supervisor` module also provides the `Restart` and `Strategy` types.
 //| use splitbrain_systems::supervisor::{self, Pid, Reason, Spec, Supervisor, Vm};
 
 #[derive(Hash)]
 struct Parent {
     spec: Spec,
-    /// The process of each child, if it has one.
+    /// The process ID of each child, or `None` if it is not running.
     pids: Vec<Option<Pid>>,
     //<
-    /// The times of the restarts that still count.
+    /// The times of recent restarts, which count towards the restart intensity.
     restarts: Vec<u64>,
     //>
 }
@@ -29,21 +29,21 @@ impl Supervisor for Parent {
     }
 
     //| fn on_exit(&mut self, _vm: &mut Vm, _pid: Pid, _reason: Reason) {
-    //|     // TODO 1: which child was this? Does its exit cause a restart?
-    //|     // TODO 2: stop and start its group. A start may fail.
+    //|     // TODO 1: find the child that exited, and decide whether to restart it.
+    //|     // TODO 2: stop and restart its group. Starting a child can fail.
     //|     // TODO 3: give up if there are too many restarts.
     //| }
     //<
     fn on_exit(&mut self, vm: &mut Vm, pid: Pid, reason: Reason) {
-        // The restart after an earlier exit may have replaced this process already.
-        let Some(child) = self.pids.iter().position(|it| *it == Some(pid)) else { return };
+        // An earlier restart may already have replaced this process.
+        let Some(child) = self.pids.iter().position(|known| *known == Some(pid)) else { return };
         self.pids[child] = None;
-        let is_needed = match self.spec.children[child] {
+        let should_restart = match self.spec.children[child] {
             Restart::Permanent => true,
             Restart::Transient => reason == Reason::Crash,
             Restart::Temporary => false,
         };
-        if is_needed {
+        if should_restart {
             self.restart(vm, child);
         }
     }
@@ -71,14 +71,14 @@ impl Parent {
         }
     }
 
-    /// A child may use the earlier ones until its end, so the last one stops first.
+    /// Stops children in reverse start order, since each may depend on the earlier ones.
     fn stop(&mut self, vm: &mut Vm, group: Range<usize>) {
         for pid in self.pids[group].iter_mut().rev().filter_map(Option::take) {
             vm.stop(pid);
         }
     }
 
-    /// The error is the first child that fails to start.
+    /// Starts all but the temporary children in order. If one fails, returns its index.
     fn start(&mut self, vm: &mut Vm, group: Range<usize>) -> Result<(), usize> {
         for child in group {
             if self.spec.children[child] != Restart::Temporary {

@@ -1,4 +1,4 @@
-//! SWIM: each node probes one other node per period, and the news travels with the probes.
+//! SWIM: each node probes one peer per period, and piggybacks membership updates on the probes.
 
 use std::collections::{BTreeMap, VecDeque}; //<
 //| use std::collections::BTreeMap;
@@ -10,18 +10,18 @@ use splitbrain::{Context, Node, NodeId, RequestId, Shapes, ms}; //<
 use splitbrain_replicas::membership::{Membership, PERIOD, Request, Response};
 
 //<
-/// How long a node waits for an ack before it asks others: more than one round trip.
-const PATIENCE: Duration = ms(50);
-/// The number of nodes that it asks.
-const HELPERS: usize = 3;
-/// The time in which a suspected node can refute the suspicion.
-const SUSPICION: Duration = ms(2_200);
-/// The number of new claims in one message.
-const NEWS_MAX: usize = 6;
+/// How long to wait for an ack before probing indirectly. This must exceed one round trip.
+const PROBE_TIMEOUT: Duration = ms(50);
+/// The number of peers to ask for an indirect probe.
+const INDIRECT_PROBES: usize = 3;
+/// How long a suspected node has to refute the suspicion.
+const SUSPICION_TIMEOUT: Duration = ms(2_200);
+/// The maximum number of recent claims to piggyback on a message.
+const MAX_PIGGYBACKED: usize = 6;
 
 //>
-/// What is said about a node.
-// The fields are compared in this order, so the larger of two claims wins. //<
+/// A claim that one incarnation of a node is alive, suspected or dead.
+// The derived `Ord` compares the fields in this order, and the greater claim wins. //<
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Claim {
     incarnation: u32,
@@ -35,41 +35,42 @@ enum State {
     Dead,
 }
 
-/// What everybody believes about everybody at the start.
-const FIRST: Claim = Claim { incarnation: 0, state: State::Alive };
+/// Every node starts out alive, in incarnation 0.
+const INITIAL_CLAIM: Claim = Claim { incarnation: 0, state: State::Alive };
 
-type News = Vec<(NodeId, Claim)>;
+type Updates = Vec<(NodeId, Claim)>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// Are you up? `asker` wants to know.
-    Ping { asker: NodeId, news: News },
-    /// `target` is up. This is for `asker`.
-    Ack { target: NodeId, asker: NodeId, news: News },
-    /// Ping `target` for me.
-    Probe { target: NodeId, news: News },
+    /// Checks whether the receiver is up, on behalf of `asker`.
+    Ping { asker: NodeId, news: Updates },
+    /// Tells `asker` that `target` is up, either directly or through a relay.
+    Ack { target: NodeId, asker: NodeId, news: Updates },
+    /// Asks the receiver to ping `target` for the sender. The paper calls this `ping-req`.
+    Probe { target: NodeId, news: Updates },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
     Period,
     //<
+    /// The deadline for the ack to a direct ping.
     Patience,
-    /// This node has had the time to refute the suspicion of this incarnation.
+    /// The deadline for a node to refute the suspicion about the given incarnation.
     Suspicion(NodeId, u32),
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Member {
-    /// The winning claim about each node, this one included.
+    /// The winning claim about each node, including this one.
     claims: BTreeMap<NodeId, Claim>,
     //<
-    /// The nodes whose claims are still new, and how often each claim was sent.
+    /// The nodes whose claims are still being gossiped, and how many times each has been sent.
     told: BTreeMap<NodeId, u32>,
-    /// All other nodes, in the order of their next probes.
+    /// All peers, in round-robin probe order.
     turns: VecDeque<NodeId>,
-    /// The node of this period's probe, until it answers.
+    /// The target of this period's probe, until its ack arrives.
     silent: Option<NodeId>,
     //>
 }
@@ -82,7 +83,7 @@ impl Node for Member {
 
     fn start(cx: &mut Context<Self>) -> Self {
         cx.set_timer(Timer::Period, PERIOD);
-        let claims = cx.peers().chain([cx.id()]).map(|node| (node, FIRST)).collect();
+        let claims = cx.peers().chain([cx.id()]).map(|node| (node, INITIAL_CLAIM)).collect();
         //<
         let mut turns: Vec<NodeId> = cx.peers().collect();
         cx.shuffle(&mut turns);
@@ -96,25 +97,25 @@ impl Node for Member {
     }
 
     //| fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, _message: Message) {
-    //|     // TODO: take in the news. Then answer a ping, ping for another node, or handle an ack.
+    //|     // TODO: apply the piggybacked claims, then handle the ping, probe request or ack.
     //| }
     //<
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let (Message::Ping { news, .. } | Message::Ack { news, .. } | Message::Probe { news, .. }) =
             &message;
         for &(node, claim) in news {
-            self.learn(cx, node, claim);
+            self.apply_claim(cx, node, claim);
         }
         let me = cx.id();
         match message {
             Message::Ping { asker, .. } => {
-                cx.send(from, Message::Ack { target: me, asker, news: self.news(me, from) });
+                cx.send(from, Message::Ack { target: me, asker, news: self.gossip(me, from) });
             }
             Message::Probe { target, .. } => self.ping(cx, target, from),
             Message::Ack { target, asker, .. } if asker != me => {
-                cx.send(asker, Message::Ack { target, asker, news: self.news(me, asker) });
+                cx.send(asker, Message::Ack { target, asker, news: self.gossip(me, asker) });
             }
-            Message::Ack { target, .. } => self.silent = self.silent.filter(|it| *it != target),
+            Message::Ack { target, .. } => self.silent = self.silent.filter(|node| *node != target),
         }
     }
     //>
@@ -122,14 +123,14 @@ impl Node for Member {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             //<
-            Timer::Patience => self.ask_helpers(cx),
-            // If the node has refuted the suspicion, this claim loses.
+            Timer::Patience => self.probe_indirectly(cx),
+            // This has no effect if the node has since moved to a higher incarnation.
             Timer::Suspicion(node, incarnation) => {
-                self.learn(cx, node, Claim { incarnation, state: State::Dead });
+                self.apply_claim(cx, node, Claim { incarnation, state: State::Dead });
             }
             //>
             Timer::Period => {
-                //| // TODO: has the last probe failed? Then probe the next node.
+                //| // TODO: check whether the previous probe failed, then probe the next node.
                 //<
                 self.suspect(cx);
                 self.probe(cx);
@@ -140,10 +141,14 @@ impl Node for Member {
     }
 
     fn show_shapes(&self, (): &(), shapes: &mut Shapes) {
-        let words = |it: &Claim| format!("{:?} {}", it.state, it.incarnation).to_lowercase();
-        // In a large cluster, there is only room for what has changed.
-        let shown = self.claims.iter().filter(|(_, it)| **it != FIRST || self.claims.len() <= 5);
-        shapes.table("claims", shown.map(|(node, claim)| (node, words(claim))));
+        let describe =
+            |claim: &Claim| format!("{:?} {}", claim.state, claim.incarnation).to_lowercase();
+        // To save space in a large cluster, show only the claims that have changed.
+        let shown = self
+            .claims
+            .iter()
+            .filter(|(_, claim)| **claim != INITIAL_CLAIM || self.claims.len() <= 5);
+        shapes.table("claims", shown.map(|(node, claim)| (node, describe(claim))));
     }
 }
 
@@ -154,67 +159,69 @@ impl Member {
     }
     //<
 
-    /// Pings the next node, even a dead one: it may only have been cut off.
+    /// Pings the next peer, even if it is considered dead, since it may only be partitioned.
     fn probe(&mut self, cx: &mut Context<Self>) {
         let Some(target) = self.turns.pop_front() else { return };
         self.turns.push_back(target);
         self.ping(cx, target, cx.id());
         if self.claims[&target].state != State::Dead {
             self.silent = Some(target);
-            cx.set_timer(Timer::Patience, PATIENCE);
+            cx.set_timer(Timer::Patience, PROBE_TIMEOUT);
         }
     }
 
-    fn ask_helpers(&mut self, cx: &mut Context<Self>) {
+    fn probe_indirectly(&mut self, cx: &mut Context<Self>) {
         let Some(target) = self.silent else { return };
-        let mut helpers = self.members();
-        helpers.retain(|node| ![cx.id(), target].contains(node));
-        cx.shuffle(&mut helpers);
-        for helper in helpers.into_iter().take(HELPERS) {
-            cx.send(helper, Message::Probe { target, news: self.news(cx.id(), helper) });
+        let mut relays = self.members();
+        relays.retain(|node| ![cx.id(), target].contains(node));
+        cx.shuffle(&mut relays);
+        for relay in relays.into_iter().take(INDIRECT_PROBES) {
+            cx.send(relay, Message::Probe { target, news: self.gossip(cx.id(), relay) });
         }
     }
 
     fn suspect(&mut self, cx: &mut Context<Self>) {
         let Some(node) = self.silent.take() else { return };
-        self.learn(cx, node, Claim { state: State::Suspected, ..self.claims[&node] });
-        // Gossip would take several periods to reach the one node that can refute this.
+        self.apply_claim(cx, node, Claim { state: State::Suspected, ..self.claims[&node] });
+        // Tell the suspect directly, because gossip would take several periods to reach it.
         self.ping(cx, node, cx.id());
     }
 
     #[track_caller]
     fn ping(&mut self, cx: &mut Context<Self>, to: NodeId, asker: NodeId) {
-        cx.send(to, Message::Ping { asker, news: self.news(cx.id(), to) });
+        cx.send(to, Message::Ping { asker, news: self.gossip(cx.id(), to) });
     }
 
-    /// Keeps a claim if it wins, and spreads it from now on.
-    fn learn(&mut self, cx: &mut Context<Self>, node: NodeId, mut claim: Claim) {
+    /// Records a claim and starts gossiping it, if it overrides the current one.
+    fn apply_claim(&mut self, cx: &mut Context<Self>, node: NodeId, mut claim: Claim) {
         if claim <= self.claims[&node] {
             return;
         }
         if node == cx.id() && claim.state != State::Alive {
+            // Start from the claim's number, because a restart resets this node's own.
             claim = Claim { incarnation: claim.incarnation + 1, state: State::Alive };
         }
         if claim.state == State::Suspected {
-            cx.set_timer(Timer::Suspicion(node, claim.incarnation), SUSPICION);
+            cx.set_timer(Timer::Suspicion(node, claim.incarnation), SUSPICION_TIMEOUT);
         }
         self.claims.insert(node, claim);
         self.told.insert(node, 0);
     }
 
-    /// The claims for one message: those that were sent least often, and those about its two ends.
-    fn news(&mut self, me: NodeId, to: NodeId) -> News {
+    /// Picks the claims to piggyback on a message: the ones sent least often so far, plus any about
+    /// its sender and receiver.
+    fn gossip(&mut self, me: NodeId, to: NodeId) -> Updates {
         let mut nodes: Vec<NodeId> = self.told.keys().copied().collect();
         nodes.sort_by_key(|node| self.told[node]);
-        nodes.truncate(NEWS_MAX);
+        nodes.truncate(MAX_PIGGYBACKED);
         for node in &nodes {
             *self.told.entry(*node).or_default() += 1;
         }
-        let enough = 3 * self.claims.len().ilog2();
-        self.told.retain(|_, times| *times < enough);
-        for end in [me, to] {
-            if self.claims[&end] != FIRST && !nodes.contains(&end) {
-                nodes.push(end);
+        let retransmit_limit = 3 * self.claims.len().ilog2();
+        self.told.retain(|_, count| *count < retransmit_limit);
+        for endpoint in [me, to] {
+            if self.claims[&endpoint] != INITIAL_CLAIM && !nodes.contains(&endpoint) {
+                nodes.push(endpoint);
             }
         }
         nodes.into_iter().map(|node| (node, self.claims[&node])).collect()

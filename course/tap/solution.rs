@@ -1,19 +1,19 @@
-//! TAP: a host that answers ARP requests and pings, from the bytes on the wire.
+//! TAP: a host that parses raw Ethernet frames and replies to ARP requests and pings.
 //!
 //<
-//! Each layer checks its own header, hands the rest to the next layer, and puts a new header in
-//! front of that layer's answer.
+//! Each layer validates its own header, passes the payload up to the next layer, and wraps that
+//! layer's reply in a new header.
 //>
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 use splitbrain_network::tap::{self, Host};
 
 //<
-const EVERYBODY: [u8; 6] = [0xff; 6];
+const BROADCAST_MAC: [u8; 6] = [0xff; 6];
 const IPV4: u16 = 0x0800;
 const ARP: u16 = 0x0806;
-/// The start of an ARP message about Ethernet and IPv4.
-const KINDS: [u8; 6] = [0, 1, 8, 0, 6, 4];
+/// The ARP hardware type, protocol type and address lengths for IPv4 over Ethernet.
+const ARP_PREFIX: [u8; 6] = [0, 1, 8, 0, 6, 4];
 const ICMP: u8 = 1;
 const DO_NOT_FRAGMENT: u8 = 0x40;
 const TTL: u8 = 64;
@@ -32,90 +32,90 @@ impl Host for Machine {
 
     //<
     fn on_frame(&mut self, frame: &[u8]) -> Option<Vec<u8>> {
-        let (header, content) = frame.split_at_checked(14)?;
-        let (to, from, kind) = (&header[..6], &header[6..12], &header[12..]);
-        require(to == self.mac || to == EVERYBODY)?;
-        let answer = match word(kind) {
-            ARP => self.on_arp(content)?,
-            IPV4 => self.on_packet(content)?,
+        let (header, payload) = frame.split_at_checked(14)?;
+        let (to, from, ether_type) = (&header[..6], &header[6..12], &header[12..]);
+        require(to == self.mac || to == BROADCAST_MAC)?;
+        let reply = match read_u16(ether_type) {
+            ARP => self.on_arp(payload)?,
+            IPV4 => self.on_packet(payload)?,
             _ => return None,
         };
-        Some([from, &self.mac, kind, &answer].concat())
+        Some([from, &self.mac, ether_type, &reply].concat())
     }
 
     fn on_packet(&mut self, packet: &[u8]) -> Option<Vec<u8>> {
         require(packet.len() >= 20 && packet[0] >> 4 == 4)?;
         let header_length = usize::from(packet[0] & 0x0f) * 4;
         require(header_length >= 20)?;
-        let unpadded = packet.get(..word(&packet[2..]).into())?;
+        let unpadded = packet.get(..read_u16(&packet[2..]).into())?;
         let (header, payload) = unpadded.split_at_checked(header_length)?;
         require(checksum(header) == 0)?;
         require(header[16..20] == self.ip)?;
-        let is_fragment = word(&header[6..]) & 0x3fff != 0;
+        let is_fragment = read_u16(&header[6..]) & 0x3fff != 0;
         require(!is_fragment && header[9] == ICMP)?;
 
-        let answer = on_icmp(payload)?;
-        let [high, low] = u16::try_from(20 + answer.len()).ok()?.to_be_bytes();
-        let mut reply = vec![0x45, 0, high, low, 0, 0, DO_NOT_FRAGMENT, 0, TTL, ICMP, 0, 0];
-        reply.extend(self.ip);
-        reply.extend(&header[12..16]);
-        Some([sealed(reply, 10), answer].concat())
+        let reply = on_icmp(payload)?;
+        let [high, low] = u16::try_from(20 + reply.len()).ok()?.to_be_bytes();
+        let mut ip_header = vec![0x45, 0, high, low, 0, 0, DO_NOT_FRAGMENT, 0, TTL, ICMP, 0, 0];
+        ip_header.extend(self.ip);
+        ip_header.extend(&header[12..16]);
+        Some([with_checksum(ip_header, 10), reply].concat())
     }
     //>
     //| fn on_frame(&mut self, frame: &[u8]) -> Option<Vec<u8>> {
-    //|     let (_header, _content) = frame.split_at_checked(14)?;
-    //|     // TODO 1: answer an ARP request for your address.
-    //|     // TODO 2: hand an IPv4 packet to `on_packet`, and put its answer into a frame.
+    //|     let (_header, _payload) = frame.split_at_checked(14)?;
+    //|     // TODO 1: reply to ARP requests for your IP address.
+    //|     // TODO 2: pass IPv4 packets to `on_packet`, and wrap its reply in a frame.
     //|     None
     //| }
     //|
     //| fn on_packet(&mut self, _packet: &[u8]) -> Option<Vec<u8>> {
-    //|     // TODO 3: answer a ping. You need a function for the checksum.
-    //|     // TODO 4: drop what is damaged, or not for you.
+    //|     // TODO 3: reply to pings. You will need a checksum function.
+    //|     // TODO 4: drop packets that are corrupted or addressed to another host.
     //|     None
     //| }
 }
 
 //<
 impl Machine {
-    fn on_arp(&self, content: &[u8]) -> Option<Vec<u8>> {
-        let arp = content.get(..28)?;
-        let is_request = word(&arp[6..]) == 1;
-        require(arp[..6] == KINDS && is_request)?;
+    fn on_arp(&self, payload: &[u8]) -> Option<Vec<u8>> {
+        let arp = payload.get(..28)?;
+        let is_request = read_u16(&arp[6..]) == 1;
+        require(arp[..6] == ARP_PREFIX && is_request)?;
         require(arp[24..] == self.ip)?;
-        let asker = &arp[8..18];
-        Some([&KINDS[..], &[0, 2], &self.mac, &self.ip, asker].concat())
+        let sender = &arp[8..18];
+        Some([&ARP_PREFIX[..], &[0, 2], &self.mac, &self.ip, sender].concat())
     }
 }
 
-/// The echo reply to an echo request: type, code and checksum are new, and the rest stays.
+/// Builds the reply to an echo request. Everything after the checksum is copied unchanged.
 fn on_icmp(icmp: &[u8]) -> Option<Vec<u8>> {
     require(icmp.len() >= 8 && checksum(icmp) == 0)?;
     require(icmp[..2] == [8, 0])?;
-    Some(sealed([&[0; 4], &icmp[4..]].concat(), 2))
+    Some(with_checksum([&[0; 4], &icmp[4..]].concat(), 2))
 }
 
-/// Fills in the checksum at this position, where the bytes still have two zeros.
-fn sealed(mut bytes: Vec<u8>, at: usize) -> Vec<u8> {
+/// Fills in the checksum field at `offset`, which must be zero on entry.
+fn with_checksum(mut bytes: Vec<u8>, offset: usize) -> Vec<u8> {
     let sum = checksum(&bytes);
-    bytes[at..at + 2].copy_from_slice(&sum.to_be_bytes());
+    bytes[offset..offset + 2].copy_from_slice(&sum.to_be_bytes());
     bytes
 }
 
 fn checksum(bytes: &[u8]) -> u16 {
-    let mut sum: u32 = bytes.chunks(2).map(|pair| u32::from(word(pair))).sum();
+    let mut sum: u32 = bytes.chunks(2).map(|pair| u32::from(read_u16(pair))).sum();
     while sum > 0xffff {
         sum = (sum & 0xffff) + (sum >> 16);
     }
     !((sum & 0xffff) as u16)
 }
 
-/// The number in the first two bytes. A single byte is followed by a zero.
-fn word(bytes: &[u8]) -> u16 {
+/// Reads a big-endian 16-bit word, padding a lone byte with a zero.
+fn read_u16(bytes: &[u8]) -> u16 {
     u16::from_be_bytes([bytes[0], bytes.get(1).copied().unwrap_or(0)])
 }
 
-/// With `?`, it drops the frame unless the condition holds.
+/// Returns `None` if the condition is false, so that `?` drops the frame.
 fn require(condition: bool) -> Option<()> {
     condition.then_some(())
 }

@@ -1,10 +1,10 @@
 //! Transport: a reliable stream that is as fast as its path allows, and no faster.
 //!
 //<
-//! The window is that of TCP Reno. Losses are found as in QUIC: each packet has a new number, even
-//! if it repeats a segment.
+//! Congestion control follows TCP Reno. Loss detection follows QUIC, in which every packet gets a
+//! new number even if it retransmits a segment.
 //>
-//| //! Read README.md in this folder first. There are five TODOs.
+//| //! Read README.md in this directory first. There are five TODOs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,33 +17,33 @@ use splitbrain_network::stream::{FIRST_LIMIT, Message, Receiver, Request, SEGMEN
 //| use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId};
 //| use splitbrain_network::stream::{Message, Receiver, Request, Stream};
 
-/// The segments that may wait to be sent.
-const BUFFER: usize = 64;
+/// The maximum number of segments that can be waiting to be sent.
+const SEND_BUFFER_SIZE: usize = 64;
 //<
-/// [rfc9002 §6.1.1] A packet is lost if one that was sent so much later has arrived.
-const OVERTAKEN: u64 = 3;
-const TIMEOUT_MAX: Duration = ms(2_000);
+/// [rfc9002 §6.1.1] A packet is lost once one sent at least this many packets later is acked.
+const PACKET_THRESHOLD: u64 = 3;
+const MAX_TIMEOUT: Duration = ms(2_000);
 //>
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Sender {
     receiver: NodeId,
-    /// The numbers of the last segment and of the last packet.
+    /// The last segment number and the last packet number assigned.
     written: u64,
     packets: u64,
-    /// The segments that wait to be sent, each with its write.
+    /// The segments waiting to be sent, and the `Write` request that each came from.
     waiting: BTreeMap<u64, RequestId>,
-    /// The requests that wait for a report.
+    /// The `Finish` requests that are waiting for the transfer to complete.
     finishes: Vec<RequestId>,
     //<
-    /// The packets that are neither acknowledged nor given up, each with its segment and write.
+    /// The segment and request of each packet in flight (neither acknowledged nor declared lost).
     flight: BTreeMap<u64, (u64, RequestId)>,
     delivered: u64,
     limit: u64,
     window: Window,
     round_trip: Option<RoundTrip>,
     timeout: Duration,
-    /// The times of the first packet, and of the last rise of `delivered`.
+    /// When the first packet was sent, and when `delivered` last increased.
     begun: Option<Time>,
     ended: Time,
     //>
@@ -80,7 +80,7 @@ impl Node for Sender {
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
-            Request::Write if self.waiting.len() >= BUFFER => {
+            Request::Write if self.waiting.len() >= SEND_BUFFER_SIZE => {
                 return cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "buffer is full");
             }
             Request::Write => {
@@ -106,11 +106,11 @@ impl Node for Sender {
             self.window.grow(packet, self.flight.len() + 1);
             cx.set_timer(Timeout, self.timeout);
         }
-        self.find_losses(packet);
+        self.detect_losses(packet);
         //>
         //| let Message::Ack { .. } = message else { return };
-        //| // TODO 2: what has arrived, and how long did it take? What is probably lost?
-        //| // TODO 5: let the window grow and shrink.
+        //| // TODO 2: record what arrived, measure the round-trip time, and detect lost packets.
+        //| // TODO 5: grow and shrink the congestion window.
         self.send(cx);
         self.report(cx);
     }
@@ -120,15 +120,15 @@ impl Node for Sender {
         let Some((&last, _)) = self.flight.last_key_value() else { return };
         self.window.halve(last, self.packets);
         self.window.size = 1;
-        self.timeout = (self.timeout * 2).min(TIMEOUT_MAX);
+        self.timeout = (self.timeout * 2).min(MAX_TIMEOUT);
         self.waiting.extend(std::mem::take(&mut self.flight).into_values());
         //>
-        //| // TODO 3: nothing sets this timer yet. What must be sent again?
+        //| // TODO 3: nothing sets this timer yet. What should be retransmitted when it fires?
         self.send(cx);
     }
     //<
 
-    /// The state that verdicts and pictures show. It has no effect on the run.
+    /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
         let segments: Vec<u64> = self.flight.values().map(|(segment, _)| *segment).collect();
         shapes.value("delivered", self.delivered);
@@ -140,7 +140,7 @@ impl Node for Sender {
 }
 
 impl Sender {
-    /// Sends waiting segments, the lowest first.
+    /// Sends waiting segments in order.
     fn send(&mut self, cx: &mut Context<Self>) {
         //<
         while self.flight.len() < self.window.size
@@ -162,7 +162,7 @@ impl Sender {
         }
         cx.gauge("window", self.window.size);
         //>
-        //| // TODO 1: this sends everything at once, and forgets it.
+        //| // TODO 1: this sends everything at once, and doesn't track what is in flight.
         //| while let Some((segment, write)) = self.waiting.pop_first() {
         //|     self.packets += 1;
         //|     let (packet, sent) = (self.packets, cx.now());
@@ -171,11 +171,11 @@ impl Sender {
     }
 
     //<
-    /// Ends the flight of the oldest packets, if they are delivered or have been overtaken.
-    fn find_losses(&mut self, arrived: u64) {
+    /// Stops tracking the oldest packets if they were delivered or lost, and requeues lost ones.
+    fn detect_losses(&mut self, acked: u64) {
         while let Some((&packet, &(segment, write))) = self.flight.first_key_value() {
             if segment > self.delivered {
-                if arrived < packet + OVERTAKEN {
+                if acked < packet + PACKET_THRESHOLD {
                     break;
                 }
                 self.waiting.insert(segment, write);
@@ -191,12 +191,12 @@ impl Sender {
         if self.delivered < self.written {
             return;
         }
-        let took = self.ended.since(self.begun.unwrap_or(self.ended));
-        let micros = u64::try_from(took.as_micros()).unwrap_or(u64::MAX).max(1);
+        let elapsed = self.ended.since(self.begun.unwrap_or(self.ended));
+        let micros = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX).max(1);
         let goodput = self.delivered * SEGMENT_BYTES * 1_000_000 / micros;
-        let round_trip = self.round_trip.map_or(Duration::ZERO, |it| it.shortest);
+        let round_trip = self.round_trip.map_or(Duration::ZERO, |rtt| rtt.shortest);
         //>
-        //| // TODO 4: wait until all segments are acknowledged, and measure.
+        //| // TODO 4: wait until every segment is acknowledged, then report real measurements.
         //| let (goodput, round_trip) = (0, Duration::ZERO);
         for finish in self.finishes.drain(..) {
             cx.send(self.receiver, Message::Report { finish, goodput, round_trip });
@@ -211,16 +211,17 @@ struct Window {
     size: usize,
     /// The size at which slow start ends.
     threshold: usize,
-    /// The acknowledgements since the size has changed.
+    /// The number of acknowledgements counted towards the next increase.
     acks: usize,
-    /// The last packet that was sent before the last halving.
+    /// The last packet sent before the window was most recently halved.
     halved_after: u64,
 }
 
 impl Window {
-    /// [rfc9002 §7.3] In each round trip, slow start doubles the window. Later it grows by one.
+    /// [rfc9002 §7.3] The window doubles every round trip during slow start, and grows by one
+    /// packet per round trip during congestion avoidance.
     fn grow(&mut self, packet: u64, in_flight: usize) {
-        // A window that is not used says nothing about the path.
+        // Don't grow an underused window, since its acks say nothing about the path's capacity.
         if packet > self.halved_after && 2 * in_flight >= self.size {
             self.acks += 1;
             if self.size < self.threshold || self.acks >= self.size {
@@ -229,7 +230,7 @@ impl Window {
         }
     }
 
-    /// [rfc9002 §7.3.2] All losses of one round trip have the same cause, and count once.
+    /// [rfc9002 §7.3.2] Losses within one round trip count as a single congestion event.
     fn halve(&mut self, lost: u64, last_sent: u64) {
         if lost > self.halved_after {
             self.threshold = (self.size / 2).max(2);
@@ -250,7 +251,7 @@ impl RoundTrip {
         Self { shortest: sample, mean: sample, deviation: sample / 2 }
     }
 
-    /// [rfc9002 §5.3] Adds a sample to the moving averages. Returns the new timeout.
+    /// [rfc9002 §5.3] Adds a sample to the moving averages, and returns the retransmission timeout.
     fn update(&mut self, sample: Duration) -> Duration {
         self.shortest = self.shortest.min(sample);
         self.deviation = (self.deviation * 3 + self.mean.abs_diff(sample)) / 4;

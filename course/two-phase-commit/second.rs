@@ -1,9 +1,9 @@
-//! Two-phase commit with a coordinator that may forget (Mohan, Lindsay and Obermarck 1986).
+//! Two-phase commit with acknowledged commits (Mohan, Lindsay and Obermarck 1986).
 //!
-//! The coordinator of the other solution remembers each commit for ever, because a participant may
-//! ask at any time. This one sends the decision to all participants until all have confirmed it,
-//! and then forgets the transfer. The price is one more message and one more sync on each
-//! participant.
+//! In the reference solution, the coordinator remembers every commit forever, because a participant
+//! could ask about it at any time. This coordinator resends a commit until every participant has
+//! acknowledged it, and then forgets the transfer. That costs one extra message and one extra sync
+//! per participant.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,91 +13,92 @@ use splitbrain::workload::bank::{Bank, Request, Response};
 use splitbrain::workload::key_name;
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// How long to wait before asking again.
-const RETRY: Duration = ms(200);
+/// How long to wait for a response before retrying.
+const RETRY_INTERVAL: Duration = ms(200);
 /// How many times the coordinator asks a participant for its vote.
-const ROUNDS: u8 = 3;
+const MAX_ATTEMPTS: u8 = 3;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Teller {
+struct BankNode {
     balances: BTreeMap<u64, i64>,
-    /// The transfers that concern this node's accounts.
-    parts: BTreeMap<Name, Part>,
-    /// The changes that must wait, because another transfer locks the account.
-    waiting: BTreeMap<Name, Changes>,
+    /// The transfers that involve this node's accounts.
+    participating: BTreeMap<TransferId, Participant>,
+    /// The changes that are waiting for another transfer to release a lock.
+    waiting: BTreeMap<TransferId, Changes>,
     /// The transfers that this node coordinates.
-    led: BTreeMap<Name, Led>,
+    coordinating: BTreeMap<TransferId, Coordinator>,
 }
 
-/// The name of a transfer: the coordinator, and the number of its client's request.
-type Name = (NodeId, RequestId);
+/// Identifies a transfer by its coordinator and the client's request ID.
+type TransferId = (NodeId, RequestId);
 
-/// The accounts, and the amount that is added to each.
+/// The accounts to change, and the amount to add to each.
 type Changes = Vec<(u64, i64)>;
 
 /// The state of a transfer at a participant.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-enum Part {
-    /// The participant has said yes to these changes.
-    Yes(Changes),
-    /// The participant has committed. It must not begin this transfer again.
-    Done,
+enum Participant {
+    /// The participant has voted yes to these changes.
+    Prepared(Changes),
+    /// The participant has committed, and must not prepare this transfer again.
+    Committed,
 }
 
 /// The state of a transfer at its coordinator.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-enum Led {
-    /// The changes of each participant, the participants that have not said yes, and how many more
-    /// times the coordinator may ask them.
-    Asked(BTreeMap<NodeId, Changes>, BTreeSet<NodeId>, u8),
-    /// The participants that have not confirmed the commit.
+enum Coordinator {
+    /// Each participant's changes, the participants that have yet to vote yes, and the number of
+    /// attempts left.
+    Voting(BTreeMap<NodeId, Changes>, BTreeSet<NodeId>, u8),
+    /// The participants that have not acknowledged the commit.
     Committed(BTreeSet<NodeId>),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Can you make these changes?
-    Could(Name, Changes),
-    Yes(Name),
-    No(Name),
-    Commit(Name),
-    Abort(Name),
-    /// I have committed, and will not ask again.
-    Done(Name),
-    /// I have said yes: was the transfer committed or aborted?
-    Which(Name),
+    /// Phase 1: asks a participant to prepare these changes and vote.
+    Prepare(TransferId, Changes),
+    VoteYes(TransferId),
+    VoteNo(TransferId),
+    Commit(TransferId),
+    Abort(TransferId),
+    /// Acknowledges a commit. The participant will not ask about this transfer again.
+    Ack(TransferId),
+    /// Asks the coordinator for its decision on a transfer that is in doubt.
+    QueryDecision(TransferId),
 }
 
-/// The records in the log on disk: the new state of a transfer at a participant, or at its
-/// coordinator. `None` if the node has forgotten the transfer.
+/// A log record with a transfer's new state, or `None` if the node has forgotten the transfer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Entry {
-    Part(Name, Option<Part>),
-    Led(Name, Option<Led>),
+    Participant(TransferId, Option<Participant>),
+    Coordinator(TransferId, Option<Coordinator>),
 }
 
-impl Node for Teller {
+impl Node for BankNode {
     type Api = Bank;
     type Message = Message;
-    type Timer = Name;
+    type Timer = TransferId;
     type Disk = Wal<(), Entry>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let is_mine = |account: &u64| at(cx, *account) == cx.id();
-        let mine = (0..Bank::ACCOUNTS).filter(is_mine);
-        let balances = mine.map(|account| (account, Bank::OPENING)).collect();
-        let (parts, waiting, led) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        let mut node = Self { balances, parts, waiting, led };
+        let is_owned = |account: &u64| owner(cx, *account) == cx.id();
+        let owned = (0..Bank::ACCOUNTS).filter(is_owned);
+        let balances = owned.map(|account| (account, Bank::OPENING)).collect();
+        let (participating, waiting, coordinating) =
+            (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let mut node = Self { balances, participating, waiting, coordinating };
         for entry in cx.disk.log() {
             match entry.clone() {
-                Entry::Part(name, part) => node.become_part(name, part),
-                Entry::Led(name, Some(led)) => _ = node.led.insert(name, led),
-                Entry::Led(name, None) => _ = node.led.remove(&name),
+                Entry::Participant(txn, state) => node.set_state(txn, state),
+                Entry::Coordinator(txn, Some(state)) => _ = node.coordinating.insert(txn, state),
+                Entry::Coordinator(txn, None) => _ = node.coordinating.remove(&txn),
             }
         }
-        let doubts = node.parts.iter().filter(|(_, part)| **part != Part::Done);
-        for name in doubts.map(|(name, _)| name).chain(node.led.keys()) {
-            cx.set_timer(*name, RETRY);
+        let in_doubt =
+            node.participating.iter().filter(|(_, state)| **state != Participant::Committed);
+        for txn in in_doubt.map(|(txn, _)| txn).chain(node.coordinating.keys()) {
+            cx.set_timer(*txn, RETRY_INTERVAL);
         }
         node
     }
@@ -108,126 +109,129 @@ impl Node for Teller {
                 Some(balance) if !self.is_locked(account) => {
                     cx.reply(id, Response::BalanceOk { balance: *balance });
                 }
-                _ => cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "not now, or not here"),
+                _ => cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "locked or not local"),
             },
             Request::Transfer { from, to, amount } => {
-                let name = (cx.id(), id);
-                let mut parts: BTreeMap<NodeId, Changes> = BTreeMap::new();
+                let txn = (cx.id(), id);
+                let mut changes: BTreeMap<NodeId, Changes> = BTreeMap::new();
                 for change in [(from, -amount), (to, amount)] {
-                    parts.entry(at(cx, change.0)).or_default().push(change);
+                    changes.entry(owner(cx, change.0)).or_default().push(change);
                 }
-                let silent = parts.keys().copied().collect();
-                self.led.insert(name, Led::Asked(parts, silent, ROUNDS));
-                self.ask(cx, name);
-                cx.set_timer(name, RETRY);
+                let pending = changes.keys().copied().collect();
+                self.coordinating.insert(txn, Coordinator::Voting(changes, pending, MAX_ATTEMPTS));
+                self.send_prepares(cx, txn);
+                cx.set_timer(txn, RETRY_INTERVAL);
             }
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Could(name, changes) => self.on_could(cx, name, changes),
-            Message::Yes(name) => self.on_yes(cx, from, name),
-            Message::No(name) => self.give_up(cx, name, "somebody said no"),
-            Message::Commit(name) => {
-                if matches!(self.parts.get(&name), Some(Part::Yes(_))) {
-                    cx.disk.append(Entry::Part(name, Some(Part::Done)));
-                    self.become_part(name, Some(Part::Done));
+            Message::Prepare(txn, changes) => self.on_prepare(cx, txn, changes),
+            Message::VoteYes(txn) => self.on_vote_yes(cx, from, txn),
+            Message::VoteNo(txn) => self.abort(cx, txn, "a participant voted no"),
+            Message::Commit(txn) => {
+                if matches!(self.participating.get(&txn), Some(Participant::Prepared(_))) {
+                    cx.disk.append(Entry::Participant(txn, Some(Participant::Committed)));
+                    self.set_state(txn, Some(Participant::Committed));
                 }
-                cx.sync(); // after the answer, the coordinator forgets the transfer
-                cx.send(from, Message::Done(name));
-                self.let_in(cx);
+                cx.sync(); // The coordinator may forget the transfer once it has this ack.
+                cx.send(from, Message::Ack(txn));
+                self.retry_waiting(cx);
             }
-            Message::Abort(name) => {
-                self.waiting.remove(&name);
-                if matches!(self.parts.get(&name), Some(Part::Yes(_))) {
-                    cx.disk.append(Entry::Part(name, None));
-                    self.become_part(name, None);
-                    self.let_in(cx);
+            Message::Abort(txn) => {
+                self.waiting.remove(&txn);
+                if matches!(self.participating.get(&txn), Some(Participant::Prepared(_))) {
+                    cx.disk.append(Entry::Participant(txn, None));
+                    self.set_state(txn, None);
+                    self.retry_waiting(cx);
                 }
             }
-            Message::Done(name) => self.on_done(cx, from, name),
-            Message::Which(name) => match self.led.get(&name) {
-                Some(Led::Asked(..)) => {}
-                Some(Led::Committed(_)) => cx.send(from, Message::Commit(name)),
-                None => cx.send(from, Message::Abort(name)),
+            Message::Ack(txn) => self.on_ack(cx, from, txn),
+            Message::QueryDecision(txn) => match self.coordinating.get(&txn) {
+                Some(Coordinator::Voting(..)) => {}
+                Some(Coordinator::Committed(_)) => cx.send(from, Message::Commit(txn)),
+                None => cx.send(from, Message::Abort(txn)),
             },
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, name: Name) {
-        self.ask(cx, name);
-        let in_doubt = matches!(self.parts.get(&name), Some(Part::Yes(_)));
+    fn on_timer(&mut self, cx: &mut Context<Self>, txn: TransferId) {
+        self.send_prepares(cx, txn);
+        let in_doubt = matches!(self.participating.get(&txn), Some(Participant::Prepared(_)));
         if in_doubt {
-            cx.send(name.0, Message::Which(name));
+            cx.send(txn.0, Message::QueryDecision(txn));
         }
-        if let Some(Led::Committed(silent)) = self.led.get(&name) {
-            silent.iter().for_each(|node| cx.send(*node, Message::Commit(name)));
+        if let Some(Coordinator::Committed(pending)) = self.coordinating.get(&txn) {
+            pending.iter().for_each(|node| cx.send(*node, Message::Commit(txn)));
         }
-        if in_doubt || self.led.contains_key(&name) {
-            cx.set_timer(name, RETRY);
+        if in_doubt || self.coordinating.contains_key(&txn) {
+            cx.set_timer(txn, RETRY_INTERVAL);
         }
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
-        let prepared = self.parts.values().filter(|part| matches!(part, Part::Yes(_)));
+        let prepared =
+            self.participating.values().filter(|state| matches!(state, Participant::Prepared(_)));
         shapes.value("prepared", prepared.count());
     }
 }
 
-/// The node that keeps an account.
-fn at(cx: &Context<Teller>, account: u64) -> NodeId {
+/// Returns the node that owns an account.
+fn owner(cx: &Context<BankNode>, account: u64) -> NodeId {
     let number = account % cx.node_count() as u64;
-    NodeId(u16::try_from(number).expect("there are fewer nodes"))
+    NodeId(u16::try_from(number).expect("node IDs fit in a u16"))
 }
 
 /// The participant.
-impl Teller {
+impl BankNode {
     fn is_locked(&self, account: u64) -> bool {
-        let touches = |part: &Part| match part {
-            Part::Yes(changes) => changes.iter().any(|(other, _)| *other == account),
-            Part::Done => false,
+        let touches = |state: &Participant| match state {
+            Participant::Prepared(changes) => changes.iter().any(|(other, _)| *other == account),
+            Participant::Committed => false,
         };
-        self.parts.values().any(touches)
+        self.participating.values().any(touches)
     }
 
-    fn on_could(&mut self, cx: &mut Context<Self>, name: Name, changes: Changes) {
-        match self.parts.get(&name) {
-            Some(Part::Done) => return,
-            Some(Part::Yes(_)) => {}
+    fn on_prepare(&mut self, cx: &mut Context<Self>, txn: TransferId, changes: Changes) {
+        match self.participating.get(&txn) {
+            Some(Participant::Committed) => return,
+            Some(Participant::Prepared(_)) => {}
             None => {
                 if changes.iter().any(|(account, _)| self.is_locked(*account)) {
-                    self.waiting.insert(name, changes);
+                    self.waiting.insert(txn, changes);
                     return;
                 }
-                let could = |(account, change): &(u64, i64)| self.balances[account] + change >= 0;
-                if !changes.iter().all(could) {
-                    return cx.send(name.0, Message::No(name));
+                let has_funds =
+                    |(account, change): &(u64, i64)| self.balances[account] + change >= 0;
+                if !changes.iter().all(has_funds) {
+                    return cx.send(txn.0, Message::VoteNo(txn));
                 }
-                cx.disk.append(Entry::Part(name, Some(Part::Yes(changes.clone()))));
+                cx.disk
+                    .append(Entry::Participant(txn, Some(Participant::Prepared(changes.clone()))));
                 cx.sync();
-                self.become_part(name, Some(Part::Yes(changes)));
-                cx.set_timer(name, RETRY);
+                self.set_state(txn, Some(Participant::Prepared(changes)));
+                cx.set_timer(txn, RETRY_INTERVAL);
             }
         }
-        cx.send(name.0, Message::Yes(name));
+        cx.send(txn.0, Message::VoteYes(txn));
     }
 
-    /// An account is free again: continues with the transfers that wait.
-    fn let_in(&mut self, cx: &mut Context<Self>) {
-        for (name, changes) in std::mem::take(&mut self.waiting) {
-            self.on_could(cx, name, changes);
+    /// Retries the waiting transfers after a lock is released.
+    fn retry_waiting(&mut self, cx: &mut Context<Self>) {
+        for (txn, changes) in std::mem::take(&mut self.waiting) {
+            self.on_prepare(cx, txn, changes);
         }
     }
 
-    fn become_part(&mut self, name: Name, part: Option<Part>) {
-        let is_done = part == Some(Part::Done);
-        let before = match part {
-            Some(part) => self.parts.insert(name, part),
-            None => self.parts.remove(&name),
+    fn set_state(&mut self, txn: TransferId, state: Option<Participant>) {
+        let is_committed = state == Some(Participant::Committed);
+        let before = match state {
+            Some(state) => self.participating.insert(txn, state),
+            None => self.participating.remove(&txn),
         };
-        if let (true, Some(Part::Yes(changes))) = (is_done, before) {
+        if let (true, Some(Participant::Prepared(changes))) = (is_committed, before) {
             for (account, change) in changes {
                 *self.balances.entry(account).or_default() += change;
             }
@@ -236,51 +240,58 @@ impl Teller {
 }
 
 /// The coordinator.
-impl Teller {
-    /// Asks the participants that have not said yes. After some rounds, it gives up.
-    fn ask(&mut self, cx: &mut Context<Self>, name: Name) {
-        let Some(Led::Asked(parts, silent, rounds)) = self.led.get_mut(&name) else { return };
-        if *rounds == 0 {
-            return self.give_up(cx, name, "not all have said yes");
+impl BankNode {
+    /// Sends `Prepare` to participants that have not voted yes, or aborts if no attempts are left.
+    fn send_prepares(&mut self, cx: &mut Context<Self>, txn: TransferId) {
+        let Some(Coordinator::Voting(changes, pending, attempts)) = self.coordinating.get_mut(&txn)
+        else {
+            return;
+        };
+        if *attempts == 0 {
+            return self.abort(cx, txn, "timed out waiting for votes");
         }
-        *rounds -= 1;
-        silent.iter().for_each(|node| cx.send(*node, Message::Could(name, parts[node].clone())));
+        *attempts -= 1;
+        pending
+            .iter()
+            .for_each(|node| cx.send(*node, Message::Prepare(txn, changes[node].clone())));
     }
 
-    fn on_yes(&mut self, cx: &mut Context<Self>, from: NodeId, name: Name) {
-        let Some(Led::Asked(parts, silent, _)) = self.led.get_mut(&name) else { return };
-        silent.remove(&from);
-        if !silent.is_empty() {
+    fn on_vote_yes(&mut self, cx: &mut Context<Self>, from: NodeId, txn: TransferId) {
+        let Some(Coordinator::Voting(changes, pending, _)) = self.coordinating.get_mut(&txn) else {
+            return;
+        };
+        pending.remove(&from);
+        if !pending.is_empty() {
             return;
         }
-        let all: BTreeSet<NodeId> = parts.keys().copied().collect();
-        let committed = Led::Committed(all.clone());
-        cx.disk.append(Entry::Led(name, Some(committed.clone())));
-        cx.sync(); // before the coordinator tells anyone
-        cx.reply(name.1, Response::TransferOk);
-        all.iter().for_each(|node| cx.send(*node, Message::Commit(name)));
-        self.led.insert(name, committed);
+        let all: BTreeSet<NodeId> = changes.keys().copied().collect();
+        let committed = Coordinator::Committed(all.clone());
+        cx.disk.append(Entry::Coordinator(txn, Some(committed.clone())));
+        cx.sync(); // The decision must be durable before it is announced.
+        cx.reply(txn.1, Response::TransferOk);
+        all.iter().for_each(|node| cx.send(*node, Message::Commit(txn)));
+        self.coordinating.insert(txn, committed);
     }
 
-    fn give_up(&mut self, cx: &mut Context<Self>, name: Name, why: &str) {
-        if let Some(Led::Asked(parts, ..)) = self.led.get(&name) {
-            cx.reply_error(name.1, ErrorCode::ABORT, why);
-            parts.keys().for_each(|node| cx.send(*node, Message::Abort(name)));
-            self.led.remove(&name);
+    fn abort(&mut self, cx: &mut Context<Self>, txn: TransferId, reason: &str) {
+        if let Some(Coordinator::Voting(changes, ..)) = self.coordinating.get(&txn) {
+            cx.reply_error(txn.1, ErrorCode::ABORT, reason);
+            changes.keys().for_each(|node| cx.send(*node, Message::Abort(txn)));
+            self.coordinating.remove(&txn);
         }
     }
 
-    fn on_done(&mut self, cx: &mut Context<Self>, from: NodeId, name: Name) {
-        let Some(Led::Committed(silent)) = self.led.get_mut(&name) else { return };
-        silent.remove(&from);
-        if silent.is_empty() {
-            self.led.remove(&name);
+    fn on_ack(&mut self, cx: &mut Context<Self>, from: NodeId, txn: TransferId) {
+        let Some(Coordinator::Committed(pending)) = self.coordinating.get_mut(&txn) else { return };
+        pending.remove(&from);
+        if pending.is_empty() {
+            self.coordinating.remove(&txn);
             // If a crash loses this record, the coordinator sends the commit again.
-            cx.disk.append(Entry::Led(name, None));
+            cx.disk.append(Entry::Coordinator(txn, None));
         }
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Teller>()
+    splitbrain::exercise::<BankNode>()
 }

@@ -4,14 +4,14 @@
 //| //! Two-phase commit: both accounts change, or neither does.
 //!
 //<
-//! The coordinator asks the participants whether they can make their changes. A participant writes
-//! the changes to disk before it says yes, and then waits for the decision. The coordinator commits
-//! if all have said yes. It writes this decision to disk before it tells anyone. If it is asked
-//! about a transfer that it does not know, it answers that this transfer was aborted.
+//! The coordinator asks each participant to prepare its changes. A participant persists them before
+//! voting yes, and then waits for the decision. If every vote is yes, the coordinator persists its
+//! decision to commit, and only then announces it. It reports any transfer that it has no record of
+//! as aborted, which is known as *presumed abort*.
 //>
-//| //! Read README.md in this folder first. Both phases are written, and work as long as transfers do
-//| //! not overlap, no node refuses, no node crashes, and each message arrives once, soon and in order.
-//| //! There are five TODOs.
+//| //! Read README.md in this directory first. Both phases are implemented, but they only work if
+//| //! transfers never overlap, no node votes no or crashes, and every message arrives promptly, in
+//| //! order and exactly once. There are five TODOs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,49 +22,49 @@ use splitbrain::workload::key_name;
 //| use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
-/// How long to wait before asking again.
-const PATIENCE: Duration = ms(100);
+/// How long to wait for a response before retrying.
+const RETRY_INTERVAL: Duration = ms(100);
 /// How long the coordinator waits for all votes.
-const GIVE_UP: Duration = ms(400);
+const VOTE_TIMEOUT: Duration = ms(400);
 
-/// A participant for its own accounts, and the coordinator of its clients' transfers.
+/// Each node is a participant for its own accounts, and coordinates its clients' transfers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct TwoPhase {
-    /// The accounts that this node keeps.
+    /// The balances of the accounts that this node owns.
     balances: BTreeMap<u64, i64>,
-    /// The transfers that this node has said yes to, while it does not know the decision.
+    /// The transfers that are in doubt: this node has voted yes, but doesn't know the decision.
     prepared: BTreeMap<Transfer, Changes>,
-    /// The transfers that are committed, as far as this node knows.
+    /// The transfers that this node knows to be committed.
     committed: BTreeSet<Transfer>,
-    /// The coordinator's transfers, until they are decided.
+    /// The undecided transfers that this node is coordinating.
     open: BTreeMap<Transfer, Votes>,
 }
 
-/// The name of a transfer. It is unique: no client uses a request number twice.
+/// Identifies a transfer. It is unique because clients never reuse a request number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Transfer {
     coordinator: NodeId,
     request: RequestId,
 }
 
-/// The amount that is added to each account.
+/// The amount to add to each account.
 type Changes = BTreeMap<u64, i64>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Votes {
-    /// The nodes that must say yes, and the changes that each must agree to.
+    /// The participants, and the changes that each has to prepare.
     participants: BTreeMap<NodeId, Changes>,
-    /// The nodes that have said yes.
+    /// The participants that have voted yes.
     yes: BTreeSet<NodeId>,
 }
 
 //<
-/// The records in the log on disk.
+/// A record in the write-ahead log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Record {
-    /// This node has said yes to these changes.
+    /// This node has voted yes to these changes.
     Prepared(Transfer, Changes),
-    /// The decision: commit, or not.
+    /// The transfer was committed (`true`) or aborted (`false`).
     Decided(Transfer, bool),
 }
 
@@ -72,58 +72,58 @@ enum Record {
 /// The messages between nodes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Can you make these changes?
+    /// Phase 1: asks a participant to prepare these changes and vote.
     Prepare { transfer: Transfer, changes: Changes },
-    /// I can, and I will if you decide so.
-    Yes { transfer: Transfer },
-    /// I cannot: there is not enough money.
-    No { transfer: Transfer },
-    /// Make these changes, or forget them.
+    /// A vote to commit. The participant promises to apply the changes if told to.
+    VoteYes { transfer: Transfer },
+    /// A vote to abort, because an account has insufficient funds.
+    VoteNo { transfer: Transfer },
+    /// Phase 2: tells a participant to apply or discard its changes.
     Decision { transfer: Transfer, commit: bool },
     //<
-    /// I have said yes: what was decided?
-    Ask { transfer: Transfer },
+    /// Asks the coordinator for its decision on a transfer that is in doubt.
+    QueryDecision { transfer: Transfer },
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    /// Some participants have not said yes: the coordinator asks them again.
-    Votes(Transfer),
-    /// The coordinator has asked them often enough.
-    GiveUp(Transfer),
-    /// A participant has waited long enough for the decision.
-    Doubt(Transfer),
+    /// The coordinator resends `Prepare` to the participants that have not voted yes.
+    ResendPrepare(Transfer),
+    /// The coordinator stops waiting for votes.
+    VoteTimeout(Transfer),
+    /// A participant has timed out waiting for the decision.
+    InDoubt(Transfer),
 }
 
 impl Node for TwoPhase {
     type Api = Bank;
     type Message = Message;
     type Timer = Timer;
-    //| /// TODO 2 and 3: a log, `Wal<(), Record>`, with records of your own.
+    //| /// TODO 2 and 3: use a write-ahead log, `Wal<(), Record>`, with your own `Record` type.
     //| type Disk = ();
     type Disk = Wal<(), Record>; //<
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let mine = (0..Bank::ACCOUNTS).filter(|account| keeper(cx, *account) == cx.id());
+        let owned = (0..Bank::ACCOUNTS).filter(|account| owner(cx, *account) == cx.id());
         //<
         let mut node = Self {
-            balances: mine.map(|account| (account, Bank::OPENING)).collect(),
+            balances: owned.map(|account| (account, Bank::OPENING)).collect(),
             prepared: BTreeMap::new(),
             committed: BTreeSet::new(),
             open: BTreeMap::new(),
         };
         for record in cx.disk.log().to_vec() {
             match record {
-                Record::Prepared(transfer, changes) => node.promise(cx, transfer, changes),
+                Record::Prepared(transfer, changes) => node.mark_prepared(cx, transfer, changes),
                 Record::Decided(transfer, commit) => node.finish(cx, transfer, commit),
             }
         }
         node
         //>
-        //| // TODO 2: this may be a restart. The node had made promises, and had changed its accounts.
+        //| // TODO 2: after a restart, recover the balances and the prepared transfers.
         //| Self {
-        //|     balances: mine.map(|account| (account, Bank::OPENING)).collect(),
+        //|     balances: owned.map(|account| (account, Bank::OPENING)).collect(),
         //|     prepared: BTreeMap::new(),
         //|     committed: BTreeSet::new(),
         //|     open: BTreeMap::new(),
@@ -143,8 +143,8 @@ impl Node for TwoPhase {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Prepare { transfer, changes } => self.on_prepare(cx, transfer, changes),
-            Message::Yes { transfer } => self.on_yes(cx, from, transfer),
-            Message::No { transfer } => self.abort(cx, transfer, "there is not enough"),
+            Message::VoteYes { transfer } => self.on_vote_yes(cx, from, transfer),
+            Message::VoteNo { transfer } => self.abort(cx, transfer, "insufficient funds"),
             //| Message::Decision { transfer, commit } => self.finish(cx, transfer, commit),
             //<
             Message::Decision { transfer, commit } => {
@@ -154,9 +154,9 @@ impl Node for TwoPhase {
                     self.finish(cx, transfer, commit);
                 }
             }
-            Message::Ask { transfer } => {
-                // There is no answer while votes are counted. An unknown transfer was never
-                // committed.
+            Message::QueryDecision { transfer } => {
+                // Don't respond while the vote is still open. An unknown transfer cannot have
+                // committed, so it is presumed aborted.
                 if !self.open.contains_key(&transfer) {
                     let commit = self.committed.contains(&transfer);
                     cx.send(from, Message::Decision { transfer, commit });
@@ -168,38 +168,38 @@ impl Node for TwoPhase {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Votes(transfer) => self.canvass(cx, transfer),
-            Timer::GiveUp(transfer) => self.abort(cx, transfer, "not all have said yes"),
-            //| // TODO 4: this node has not received the decision, and so it aborts. May it?
-            //| Timer::Doubt(transfer) => self.finish(cx, transfer, false),
+            Timer::ResendPrepare(transfer) => self.send_prepares(cx, transfer),
+            Timer::VoteTimeout(transfer) => self.abort(cx, transfer, "timed out waiting for votes"),
+            //| // TODO 4: this node aborts on its own if the decision is late. Is that safe?
+            //| Timer::InDoubt(transfer) => self.finish(cx, transfer, false),
             //<
-            Timer::Doubt(transfer) => {
+            Timer::InDoubt(transfer) => {
                 if self.prepared.contains_key(&transfer) {
-                    cx.send(transfer.coordinator, Message::Ask { transfer });
-                    cx.set_timer(Timer::Doubt(transfer), PATIENCE);
+                    cx.send(transfer.coordinator, Message::QueryDecision { transfer });
+                    cx.set_timer(Timer::InDoubt(transfer), RETRY_INTERVAL);
                 }
                 //>
             } //<
         }
     }
 
-    /// What must end when all faults have healed: each transfer is decided, and nobody is in doubt.
+    /// Lists the undecided and in-doubt transfers, which must all finish once the faults end.
     fn open_work(&self) -> Vec<String> {
         let transfers = self.open.keys().chain(self.prepared.keys());
-        transfers.map(|it| format!("transfer {}", it.request.sequence)).collect()
+        transfers.map(|transfer| format!("transfer {}", transfer.request.sequence)).collect()
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("balances", self.balances.iter().map(|(key, sum)| (key_name(*key), sum)));
         shapes.value("prepared", self.prepared.len());
     }
 }
 
-/// The node that keeps an account.
-fn keeper(cx: &Context<TwoPhase>, account: u64) -> NodeId {
+/// Returns the node that owns an account.
+fn owner(cx: &Context<TwoPhase>, account: u64) -> NodeId {
     let number = account % cx.node_count() as u64;
-    NodeId(u16::try_from(number).expect("there are fewer nodes"))
+    NodeId(u16::try_from(number).expect("node IDs fit in a u16"))
 }
 
 /// The participant.
@@ -209,11 +209,11 @@ impl TwoPhase {
             Some(balance) if !self.is_locked(account) => {
                 cx.reply(id, Response::BalanceOk { balance: *balance });
             }
-            _ => cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "I cannot say"),
+            _ => cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "locked or not local"),
         }
     }
 
-    /// Whether this node waits for the decision on a transfer that changes the account.
+    /// Returns whether a prepared transfer holds the lock on `account`.
     fn is_locked(&self, account: u64) -> bool {
         self.prepared.values().any(|changes| changes.contains_key(&account))
     }
@@ -221,31 +221,31 @@ impl TwoPhase {
     fn on_prepare(&mut self, cx: &mut Context<Self>, transfer: Transfer, changes: Changes) {
         //<
         if self.committed.contains(&transfer) {
-            return; // an old message
+            return; // This is a delayed duplicate.
         }
         //>
-        //| // TODO 5: this may be an old message about a transfer that is over.
+        //| // TODO 5: this may be a delayed message for a transfer that has already finished.
         if !self.prepared.contains_key(&transfer) {
             if changes.keys().any(|account| self.is_locked(*account)) {
-                return; // not now: the coordinator will ask again
+                return; // Don't vote yet. The coordinator will retry.
             }
             if changes.iter().any(|(account, change)| self.balances[account] + change < 0) {
-                return cx.send(transfer.coordinator, Message::No { transfer });
+                return cx.send(transfer.coordinator, Message::VoteNo { transfer });
             }
-            //| // TODO 2: a yes is a promise.
+            //| // TODO 2: a yes vote is a promise that must be kept even after a crash.
             //<
             cx.disk.append(Record::Prepared(transfer, changes.clone()));
             //>
-            cx.sync(); // before the node says yes //<
-            self.promise(cx, transfer, changes);
+            cx.sync(); // The vote must be durable before it is sent. //<
+            self.mark_prepared(cx, transfer, changes);
         }
-        cx.send(transfer.coordinator, Message::Yes { transfer });
+        cx.send(transfer.coordinator, Message::VoteYes { transfer });
     }
 
     /// Locks the accounts until the decision arrives.
-    fn promise(&mut self, cx: &mut Context<Self>, transfer: Transfer, changes: Changes) {
+    fn mark_prepared(&mut self, cx: &mut Context<Self>, transfer: Transfer, changes: Changes) {
         self.prepared.insert(transfer, changes);
-        cx.set_timer(Timer::Doubt(transfer), PATIENCE);
+        cx.set_timer(Timer::InDoubt(transfer), RETRY_INTERVAL);
     }
 
     //<
@@ -278,55 +278,54 @@ impl TwoPhase {
     fn begin(&mut self, cx: &mut Context<Self>, transfer: Transfer, changes: [(u64, i64); 2]) {
         let mut participants: BTreeMap<NodeId, Changes> = BTreeMap::new();
         for (account, change) in changes {
-            participants.entry(keeper(cx, account)).or_default().insert(account, change);
+            participants.entry(owner(cx, account)).or_default().insert(account, change);
         }
         self.open.insert(transfer, Votes { participants, yes: BTreeSet::new() });
-        self.canvass(cx, transfer);
-        cx.set_timer(Timer::GiveUp(transfer), GIVE_UP);
+        self.send_prepares(cx, transfer);
+        cx.set_timer(Timer::VoteTimeout(transfer), VOTE_TIMEOUT);
     }
 
-    /// Asks all participants that have not said yes.
-    fn canvass(&self, cx: &mut Context<Self>, transfer: Transfer) {
+    /// Sends `Prepare` to every participant that has not voted yes.
+    fn send_prepares(&self, cx: &mut Context<Self>, transfer: Transfer) {
         let Some(votes) = self.open.get(&transfer) else { return };
         for (participant, changes) in &votes.participants {
             if !votes.yes.contains(participant) {
                 cx.send(*participant, Message::Prepare { transfer, changes: changes.clone() });
             }
         }
-        cx.set_timer(Timer::Votes(transfer), PATIENCE);
+        cx.set_timer(Timer::ResendPrepare(transfer), RETRY_INTERVAL);
     }
 
-    fn on_yes(&mut self, cx: &mut Context<Self>, from: NodeId, transfer: Transfer) {
+    fn on_vote_yes(&mut self, cx: &mut Context<Self>, from: NodeId, transfer: Transfer) {
         let Some(votes) = self.open.get_mut(&transfer) else { return };
         votes.yes.insert(from);
         //<
         if votes.yes.len() == votes.participants.len() {
             cx.disk.append(Record::Decided(transfer, true));
-            cx.sync(); // before the coordinator tells anyone
+            cx.sync(); // The decision must be durable before it is announced.
             cx.reply(transfer.request, Response::TransferOk);
-            self.tell(cx, transfer, true);
+            self.announce(cx, transfer, true);
         }
         //>
-        //| // TODO 1: here one yes is enough. Which nodes must have said yes?
+        //| // TODO 1: this commits after a single yes vote. Whose votes are needed?
         //| if !votes.yes.is_empty() {
         //|     // TODO 3: what if the power fails when only one participant knows the decision?
         //|     cx.reply(transfer.request, Response::TransferOk);
-        //|     self.tell(cx, transfer, true);
+        //|     self.announce(cx, transfer, true);
         //| }
     }
 
     //<
-    /// Aborts a transfer. This needs no record on disk: a transfer that the coordinator does not
-    /// know counts as aborted.
+    /// Aborts a transfer. No log record is needed, because unknown transfers are presumed aborted.
     //>
-    fn abort(&mut self, cx: &mut Context<Self>, transfer: Transfer, why: &str) {
+    fn abort(&mut self, cx: &mut Context<Self>, transfer: Transfer, reason: &str) {
         if self.open.contains_key(&transfer) {
-            cx.reply_error(transfer.request, ErrorCode::ABORT, why);
-            self.tell(cx, transfer, false);
+            cx.reply_error(transfer.request, ErrorCode::ABORT, reason);
+            self.announce(cx, transfer, false);
         }
     }
 
-    fn tell(&mut self, cx: &mut Context<Self>, transfer: Transfer, commit: bool) {
+    fn announce(&mut self, cx: &mut Context<Self>, transfer: Transfer, commit: bool) {
         self.finish(cx, transfer, commit);
         let Some(votes) = self.open.remove(&transfer) else { return };
         for participant in votes.participants.into_keys() {

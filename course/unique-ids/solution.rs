@@ -1,9 +1,9 @@
 //<
-//! Unique ids: node, boot and counter. Two ids differ in one of the three.
+//! Unique IDs built from a node ID, a boot count and a counter. No two IDs share all three.
 //>
-//| //! Unique ids: no id is ever given twice.
+//| //! Unique IDs: never issue the same ID twice.
 //| //!
-//| //! Read README.md in this folder first. There are two TODOs.
+//| //! Read README.md in this directory first. There are two TODOs.
 
 use splitbrain::workload::unique_ids::{self, Id, Request, Response};
 //| use splitbrain::{Context, Node, NodeId, RequestId, Shapes};
@@ -15,10 +15,10 @@ struct UniqueIds {
     //<
     /// How many times this node has started, including the current start.
     boot: u64,
-    /// How many ids it has given since this start.
+    /// The number of IDs issued since the last start.
     //>
-    //| /// How many ids this node has given.
-    given: u64,
+    //| /// The number of IDs that this node has issued.
+    issued: u64,
 }
 
 impl Node for UniqueIds {
@@ -26,30 +26,30 @@ impl Node for UniqueIds {
     type Message = ();
     type Timer = ();
     //<
-    /// The number of boots.
+    /// The boot count.
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let boot = cx.disk.get() + 1;
         cx.disk.set(boot);
-        // If a crash could lose the boot number, the next start would use the same one again.
+        // Without a sync, a crash could lose the boot count, and the next start would reuse it.
         cx.sync();
-        Self { boot, given: 0 }
+        Self { boot, issued: 0 }
     }
     //>
-    //| /// TODO 2: what must a node still know after a crash?
+    //| /// TODO 2: what does a node need to remember after a crash?
     //| type Disk = ();
     //|
     //| fn start(_cx: &mut Context<Self>) -> Self {
-    //|     Self { given: 0 }
+    //|     Self { issued: 0 }
     //| }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, Request::Generate: Request) {
-        self.given += 1;
-        //| // TODO 1: which parts does an id need, so that nobody ever gives the same one?
-        //| let name = format!("{}", self.given);
-        let name = format!("{}-{}-{}", cx.id(), self.boot, self.given); //<
-        cx.reply(id, Response::GenerateOk { id: Id::from(name.as_str()) });
+        self.issued += 1;
+        //| // TODO 1: what must an ID contain so that no node ever issues it again?
+        //| let unique_id = format!("{}", self.issued);
+        let unique_id = format!("{}-{}-{}", cx.id(), self.boot, self.issued); //<
+        cx.reply(id, Response::GenerateOk { id: Id::from(unique_id.as_str()) });
     }
 
     //<
@@ -58,10 +58,10 @@ impl Node for UniqueIds {
     //>
     //| fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, _message: ()) {}
     //|
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("boot", self.boot); //<
-        shapes.value("given", self.given);
+        shapes.value("issued", self.issued);
     }
 }
 

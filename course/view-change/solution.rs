@@ -1,8 +1,8 @@
-//! Viewstamped Replication without a disk (Liskov and Cowling 2012), with crash vectors (Michael,
-//! Ports, Sharma and Szekeres 2017).
+//! Diskless Viewstamped Replication (Liskov and Cowling 2012).
 //!
-//! The primary of a view orders the requests. A view change replaces a silent primary, and a node
-//! that has restarted recovers its state from the others.
+//! The primary of each view orders the requests, and a view change replaces a primary that stops
+//! responding. A restarted node recovers its state from the others, using crash vectors (Michael,
+//! Ports, Sharma and Szekeres 2017).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,29 +14,29 @@ use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 use splitbrain_replicas::diskless::{Diskless, Restart};
 
-/// The time between two heartbeats.
+/// The interval between heartbeats.
 const TICK: Duration = ms(100);
-/// How long a node waits for a primary.
-const PATIENCE: Duration = ms(400);
+/// How long a node waits to hear from the primary before it starts a view change.
+const VIEW_TIMEOUT: Duration = ms(400);
 
-/// A replica. A crash loses all of it.
+/// A replica's state, all of which is lost in a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Replica {
     status: Status,
     view: u64,
-    /// The last view in which the status was normal. The log is from this view. //<
+    /// The last view in which the status was normal, which is the view that the log comes from. //<
     normal_view: u64, //<
     log: Vec<Entry>,
     /// The number of entries that have been executed.
     committed: usize,
     store: BTreeMap<u64, u64>,
-    /// At the primary: the length of log that each backup has confirmed in this view.
+    /// The log length that each backup has acknowledged in this view. Only the primary uses this.
     confirmed: BTreeMap<NodeId, usize>,
-    /// At the primary: the waiting clients, by the place of their request in the log.
+    /// The client requests that are waiting to commit, by log index. Only the primary uses this.
     waiting: BTreeMap<usize, RequestId>,
     /// The crash vector: the highest known boot number of each node, by `NodeId::index`.
     boots: Vec<u64>,
-    /// The reports for the view change or the recovery that is under way. //<
+    /// The reports collected for the current view change or recovery. //<
     reports: BTreeMap<NodeId, Report>, //<
 }
 
@@ -53,7 +53,7 @@ enum Status {
 struct Entry(u64, Request);
 
 //<
-/// A log, and the view that it is from.
+/// A replica's log, and the last view in which its status was normal.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Report {
     normal_view: u64,
@@ -63,25 +63,25 @@ struct Report {
 //>
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 enum Message {
-    /// The primary's entries after the first `after`. Without entries, it is a heartbeat.
+    /// Replicates the log from index `after` onwards. With no entries, it serves as a heartbeat.
     Prepare { view: u64, after: usize, entries: Vec<Entry>, committed: usize },
-    /// The backup has so many of the primary's entries.
+    /// Acknowledges the first `length` entries of the primary's log.
     PrepareOk { view: u64, length: usize },
-    /// The primary's log, for a backup that has confirmed nothing in this view.
+    /// Sends the whole log to a backup that has not acknowledged anything in this view.
     StartView { view: u64, log: Vec<Entry> },
     //<
-    /// The sender has left all earlier views.
+    /// Announces that the sender has stopped taking part in views before `view`.
     StartViewChange { view: u64 },
-    /// The same for the next primary, with the sender's log.
+    /// Like `StartViewChange`, but goes to the new primary and includes the sender's log.
     DoViewChange { view: u64, report: Report },
-    /// The sender has restarted.
+    /// Requests the current state after a restart.
     Recovery,
-    /// The answer of a node whose status is normal.
+    /// The response to `Recovery`. A node only sends it while its status is normal.
     RecoveryResponse(Report),
     //>
 }
 
-/// A message with the crash vector of its sender.
+/// A message and its sender's crash vector.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Envelope {
     message: Message,
@@ -90,9 +90,9 @@ struct Envelope {
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Timer {
-    /// It expires after each `TICK`, at every node.
+    /// Fires every `TICK` on every node.
     Tick,
-    /// No primary has been heard for `PATIENCE`.
+    /// Fires when this node has not heard from a primary for `VIEW_TIMEOUT`.
     Silence,
 }
 
@@ -104,7 +104,7 @@ impl Node for Replica {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let mut node = Self::empty(cx);
-        node.enter(cx, 0, Vec::new());
+        node.enter_view(cx, 0, Vec::new());
         node.confirmed = cx.peers().map(|peer| (peer, 0)).collect();
         node
     }
@@ -122,8 +122,9 @@ impl Node for Replica {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, envelope: Envelope) {
         //<
-        self.merge(&envelope.boots);
-        // [michael2017 §4.2] The sender has restarted since, and may have forgotten these words.
+        self.merge_crash_vector(&envelope.boots);
+        // [michael2017 §4.2] Ignore messages from before the sender's latest restart, because it
+        // may have forgotten what it promised in them.
         if envelope.boots[from.index()] < self.boots[from.index()] {
             return;
         }
@@ -138,7 +139,7 @@ impl Node for Replica {
                     self.log.extend(entries.into_iter().skip(known));
                 }
                 self.execute(cx, committed);
-                self.confirm(cx);
+                self.acknowledge(cx);
             }
             Message::PrepareOk { view, length } if self.is_normal_in(view) => {
                 let confirmed = self.confirmed.entry(from).or_default();
@@ -147,22 +148,22 @@ impl Node for Replica {
             }
             //<
             Message::StartView { view, log } if view >= self.view => {
-                // A late copy must not take away entries that the node has confirmed since.
+                // A delayed duplicate must not erase entries that this node has since acknowledged.
                 if !self.is_normal_in(view) {
-                    self.enter(cx, view, log);
+                    self.enter_view(cx, view, log);
                 }
-                self.confirm(cx);
+                self.acknowledge(cx);
             }
-            Message::StartViewChange { view } => self.change_view(cx, view),
+            Message::StartViewChange { view } => self.start_view_change(cx, view),
             Message::DoViewChange { view, report } => {
-                self.change_view(cx, view);
+                self.start_view_change(cx, view);
                 self.on_report(cx, from, view, report);
             }
             Message::Recovery if self.status == Status::Normal => {
                 self.send(cx, from, Message::RecoveryResponse(self.report()));
             }
             //>
-            //| // TODO 2: `StartView`, and your own messages.
+            //| // TODO 2: handle `StartView` and the messages that you add.
             _ => {}
         }
     }
@@ -180,16 +181,16 @@ impl Node for Replica {
                 }
                 //>
             }
-            //| // TODO 1: begin a view change.
+            //| // TODO 1: start a view change.
             //| Timer::Silence => {}
-            Timer::Silence => self.change_view(cx, self.view + 1), //<
+            Timer::Silence => self.start_view_change(cx, self.view + 1), //<
         }
     }
 
     fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
         shapes.value("view", self.view);
         shapes.value("status", format!("{:?}", self.status));
-        let entries = self.log.iter().map(|it| (it.0, LinKv::describe_request(&it.1)));
+        let entries = self.log.iter().map(|Entry(view, op)| (*view, LinKv::describe_request(op)));
         shapes.log("log", 1, entries, self.committed as u64);
         shapes.clock("boots", self.boots.iter().copied());
     }
@@ -197,7 +198,7 @@ impl Node for Replica {
 
 impl Restart for Replica {
     fn restart(cx: &mut Context<Self>, boot: u64) -> Self {
-        //| // TODO 3: this node acts as if the cluster were new. Begin with `empty`, and recover.
+        //| // TODO 3: this node acts as if the cluster were new. Start from `empty` and recover.
         //| let mut node = Self::start(cx);
         let mut node = Self::empty(cx); //<
         node.boots[cx.id().index()] = boot;
@@ -211,10 +212,10 @@ impl Restart for Replica {
 }
 
 //<
-/// The view change and the recovery.
+/// View changes and recovery.
 impl Replica {
-    /// Leaves all views before this one, unless the node has done so.
-    fn change_view(&mut self, cx: &mut Context<Self>, view: u64) {
+    /// Starts a view change, unless this node has already reached `view`.
+    fn start_view_change(&mut self, cx: &mut Context<Self>, view: u64) {
         if view <= self.view {
             return;
         }
@@ -222,7 +223,7 @@ impl Replica {
         self.reports.clear();
         cx.role("candidate");
         // The next primary may be down, too.
-        cx.set_timer(Timer::Silence, PATIENCE);
+        cx.set_timer(Timer::Silence, VIEW_TIMEOUT);
         self.broadcast(cx, Message::StartViewChange { view });
         self.send(cx, primary(cx, view), Message::DoViewChange { view, report: self.report() });
     }
@@ -233,17 +234,18 @@ impl Replica {
         }
         self.reports.insert(from, report);
         // [liskov2012 §4.2] A longer log from an older view may lack committed entries.
-        let best = self.reports.values().max_by_key(|it| (it.normal_view, it.log.len()));
+        let best =
+            self.reports.values().max_by_key(|report| (report.normal_view, report.log.len()));
         if let Some(best) = best.filter(|_| self.reports.len() >= cx.majority()) {
-            self.enter(cx, view, best.log.clone());
+            self.enter_view(cx, view, best.log.clone());
             self.heartbeat(cx);
         }
     }
 
-    /// All that a recovering node does with a message.
+    /// Handles a message during recovery, when everything but `RecoveryResponse` is ignored.
     fn recover(&mut self, cx: &mut Context<Self>, from: NodeId, envelope: Envelope) {
         let Message::RecoveryResponse(report) = envelope.message else { return };
-        // The boot number is the nonce: who knows it has answered after the restart.
+        // The boot number serves as the nonce: only a response sent after the restart can have it.
         if envelope.boots[cx.id().index()] != self.boots[cx.id().index()] {
             return;
         }
@@ -251,16 +253,16 @@ impl Replica {
         if self.reports.len() < cx.majority() {
             return;
         }
-        // [liskov2012 §4.3] Only the primary is sure to have all that this node has confirmed.
-        let view = self.reports.values().map(|it| it.normal_view).max().unwrap_or(0);
+        // [liskov2012 §4.3] Only the primary is sure to have every entry this node acknowledged.
+        let view = self.reports.values().map(|report| report.normal_view).max().unwrap_or(0);
         let source = self.reports.get(&primary(cx, view));
-        if let Some(report) = source.filter(|it| it.normal_view == view) {
-            self.enter(cx, view, report.log.clone());
+        if let Some(report) = source.filter(|report| report.normal_view == view) {
+            self.enter_view(cx, view, report.log.clone());
         }
     }
 
-    /// Learns of restarts, and drops the reports from before them.
-    fn merge(&mut self, boots: &[u64]) {
+    /// Merges in a crash vector, and discards the reports of nodes that have since restarted.
+    fn merge_crash_vector(&mut self, boots: &[u64]) {
         for (index, &boot) in boots.iter().enumerate() {
             if boot > self.boots[index] {
                 self.boots[index] = boot;
@@ -275,33 +277,33 @@ impl Replica {
 }
 
 //>
-/// The normal case.
+/// Normal operation.
 impl Replica {
-    /// A node that knows nothing. Only its `Tick` is set.
+    /// Creates a replica with no state, and starts its `Tick` timer.
     fn empty(cx: &mut Context<Self>) -> Self {
         cx.set_timer(Timer::Tick, TICK);
         Self { boots: vec![0; cx.node_count()], ..Self::default() }
     }
 
-    /// Becomes normal in a view, as its primary or as a backup.
+    /// Starts normal operation in `view`, as either the primary or a backup.
     #[track_caller]
-    fn enter(&mut self, cx: &mut Context<Self>, view: u64, log: Vec<Entry>) {
+    fn enter_view(&mut self, cx: &mut Context<Self>, view: u64, log: Vec<Entry>) {
         (self.status, self.view, self.log) = (Status::Normal, view, log);
         self.normal_view = view; //<
         self.reports.clear(); //<
         self.confirmed.clear();
-        // These requests may or may not be in the new log, so their clients get no answer.
+        // These requests may or may not be in the new log, so their clients get no response.
         self.waiting.clear();
         if self.is_primary(cx) {
             cx.role("primary");
             cx.cancel_timer(Timer::Silence);
         } else {
             cx.role("backup");
-            cx.set_timer(Timer::Silence, PATIENCE);
+            cx.set_timer(Timer::Silence, VIEW_TIMEOUT);
         }
     }
 
-    /// The primary sends each backup what it has not confirmed.
+    /// Sends each backup the entries that it has not acknowledged yet.
     fn heartbeat(&self, cx: &mut Context<Self>) {
         for peer in cx.peers() {
             let message = match self.confirmed.get(&peer) {
@@ -317,15 +319,15 @@ impl Replica {
         Message::Prepare { view: self.view, after, entries, committed: self.committed }
     }
 
-    /// A backup has heard its primary, and answers.
+    /// Acknowledges this backup's log to the primary, and resets the view change timer.
     #[track_caller]
-    fn confirm(&self, cx: &mut Context<Self>) {
-        cx.set_timer(Timer::Silence, PATIENCE);
+    fn acknowledge(&self, cx: &mut Context<Self>) {
+        cx.set_timer(Timer::Silence, VIEW_TIMEOUT);
         let (view, length) = (self.view, self.log.len());
         self.send(cx, primary(cx, view), Message::PrepareOk { view, length });
     }
 
-    /// The primary executes the entries that a majority has in this view.
+    /// Executes the entries that a majority has acknowledged in this view.
     fn commit(&mut self, cx: &mut Context<Self>) {
         let mut lengths: Vec<usize> = self.confirmed.values().copied().collect();
         lengths.push(self.log.len());
@@ -340,8 +342,8 @@ impl Replica {
             let Entry(view, request) = self.log[self.committed].clone();
             let client = self.waiting.remove(&self.committed);
             self.committed += 1;
-            let place = self.committed as u64;
-            cx.agree("one log: entry {subject} is from view {value}", place, view);
+            let op_number = self.committed as u64;
+            cx.agree("one log: entry {subject} is from view {value}", op_number, view);
             match (client, self.apply(&request)) {
                 (Some(client), Ok(response)) => cx.reply(client, response),
                 (Some(client), Err(code)) => cx.reply_error(client, code, code.to_string()),
@@ -385,12 +387,12 @@ impl Replica {
     }
 }
 
-/// The nodes take turns: n1 is the primary of view 0.
+/// Returns the primary of `view`. The role rotates, starting with n1 in view 0.
 fn primary(cx: &Context<Replica>, view: u64) -> NodeId {
-    NodeId(u16::try_from(view % cx.node_count() as u64).expect("it is the number of a node"))
+    NodeId(u16::try_from(view % cx.node_count() as u64).expect("node IDs fit in a u16"))
 }
 
-/// Verdicts and pictures name the message, not its envelope.
+/// Reports and diagrams show only the message, without its crash vector.
 impl fmt::Debug for Envelope {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.message.fmt(f)

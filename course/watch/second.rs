@@ -1,9 +1,9 @@
-//! A second design: versions for each key, and a clock for the leases on every node.
+//! A multi-version store in which every node tracks lease deadlines.
 //!
-//! There is no list of events. As in etcd, each key has its versions, and a watch merges them.
-//! Elections mean nothing to a lease: every node counts from the moment at which it executes a
-//! renewal, and may propose the end. Followers wait a little longer, which saves entries.
-//! A single alarm serves all deadlines.
+//! Instead of an event list, each key has a list of versions, as in etcd, and a watch merges them.
+//! Leases are unaffected by elections, because every node times a lease from when it applies the
+//! renewal, and any node can propose the expiry. Followers wait slightly longer to avoid duplicate
+//! log entries. A single timer covers all deadlines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,16 +11,16 @@ use splitbrain::{Context, Node, NodeId, RequestId, Time, ms};
 use splitbrain_systems::watch::raft::{self, Committed, Raft};
 use splitbrain_systems::watch::{self, Event, Request, Response};
 
-/// How long a follower leaves the end of a lease to the leader.
-const COURTESY_MS: u64 = 150;
+/// How much longer a follower waits, so that the leader can expire a lease first.
+const FOLLOWER_DELAY_MS: u64 = 150;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Server {
     raft: Raft,
     store: Store,
-    /// For each waiting watch: its `after`, and its deadline.
+    /// The `after` revision and deadline of each pending watch.
     watches: BTreeMap<RequestId, (u64, Time)>,
-    /// When this node will propose the end of each lease.
+    /// When this node will propose each lease's expiry.
     deadlines: BTreeMap<u64, Time>,
     alarm: Option<Time>,
 }
@@ -29,7 +29,7 @@ struct Server {
 struct Store {
     revision: u64,
     compacted: u64,
-    /// For each key: revisions and values, the oldest first. `None` is a tombstone.
+    /// Each key's revisions and values, oldest first. `None` is a tombstone.
     versions: BTreeMap<u64, Vec<(u64, Option<u64>)>>,
     leases: BTreeMap<u64, Lease>,
 }
@@ -76,12 +76,12 @@ impl Node for Server {
             }
             _ => self.raft.propose(id, request),
         }
-        self.settle(cx);
+        self.apply_committed(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: raft::Message) {
         self.raft.on_message(from, message);
-        self.settle(cx);
+        self.apply_committed(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
@@ -89,21 +89,21 @@ impl Node for Server {
             Timer::Raft(timer) => self.raft.on_timer(timer),
             Timer::Alarm => {
                 self.alarm = None;
-                self.propose_ends(cx.now());
+                self.propose_expiries(cx.now());
             }
         }
-        self.settle(cx);
+        self.apply_committed(cx);
     }
 }
 
 impl Server {
-    fn settle(&mut self, cx: &mut Context<Self>) {
+    fn apply_committed(&mut self, cx: &mut Context<Self>) {
         while let Some(committed) = self.raft.next(cx) {
             match committed {
                 Committed::Request { request, client } => {
                     let response = self.store.execute(&request);
                     if let Request::Grant { lease, .. } | Request::Renew { lease } = request {
-                        self.wind_up(lease, cx.now());
+                        self.reset_deadline(lease, cx.now());
                     }
                     if let Some(id) = client {
                         cx.reply(id, response);
@@ -114,17 +114,17 @@ impl Server {
             }
         }
         self.deadlines.retain(|lease, _| self.store.leases.contains_key(lease));
-        self.answer_watches(cx);
+        self.notify_watchers(cx);
         self.set_alarm(cx);
     }
 
-    fn wind_up(&mut self, lease: u64, now: Time) {
+    fn reset_deadline(&mut self, lease: u64, now: Time) {
         let Some(held) = self.store.leases.get(&lease) else { return };
-        let courtesy = if self.raft.is_leader() { 0 } else { COURTESY_MS };
-        self.deadlines.insert(lease, now + ms(held.ttl_ms + courtesy));
+        let delay = if self.raft.is_leader() { 0 } else { FOLLOWER_DELAY_MS };
+        self.deadlines.insert(lease, now + ms(held.ttl_ms + delay));
     }
 
-    fn propose_ends(&mut self, now: Time) {
+    fn propose_expiries(&mut self, now: Time) {
         self.deadlines.retain(|&lease, deadline| {
             if *deadline <= now {
                 self.raft.propose_expiry(lease, self.store.leases[&lease].renewals);
@@ -133,7 +133,7 @@ impl Server {
         });
     }
 
-    fn answer_watches(&mut self, cx: &mut Context<Self>) {
+    fn notify_watchers(&mut self, cx: &mut Context<Self>) {
         self.watches.retain(|&id, &mut (after, deadline)| {
             if after < self.store.compacted {
                 cx.reply(id, Response::TooOld);
@@ -192,7 +192,7 @@ impl Store {
         self.versions.get(&key)?.last()?.1
     }
 
-    /// Returns the keys that it has deleted.
+    /// Applies the changes as one revision, and returns the deleted keys.
     fn write(&mut self, changes: &[(u64, Option<u64>)], lease: Option<u64>) -> Vec<u64> {
         let next = self.revision + 1;
         let mut deleted = Vec::new();
@@ -214,7 +214,7 @@ impl Store {
         deleted
     }
 
-    /// Ends a lease, unless it has a renewal that the proposer did not know.
+    /// Expires a lease, unless it has been renewed since the expiry was proposed.
     fn expire(&mut self, lease: u64, renewals: u64) {
         let Some(held) = self.leases.get(&lease) else { return };
         if held.renewals == renewals {
@@ -224,7 +224,7 @@ impl Store {
         }
     }
 
-    /// The current value of a key stays, however old it is.
+    /// Discards versions up to `revision`, but always keeps each key's current value.
     fn compact(&mut self, revision: u64) {
         self.compacted = self.compacted.max(revision);
         self.versions.retain(|_, versions| {

@@ -1,4 +1,4 @@
-//! A store like etcd, on a given Raft: revisions, watches, compaction and leases.
+//! An etcd-style store on top of the provided Raft, with revisions, watches, compaction and leases.
 
 use std::collections::BTreeMap;
 use std::time::Duration; //<
@@ -14,20 +14,20 @@ struct Server {
     raft: Raft,
     store: Store,
     //<
-    /// The watches that wait at this node, each with the last revision of its client.
+    /// The pending watches on this node, and the last revision that each client has seen.
     watches: BTreeMap<RequestId, u64>,
     //>
 }
 
-/// What all replicas agree on. Only committed entries may change it.
+/// The replicated state machine. Only committed entries may change it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Store {
     revision: u64,
     rows: BTreeMap<u64, Row>,
-    /// The events that are not compacted, the oldest first.
+    /// The events that have not been compacted, oldest first.
     history: Vec<Event>,
     //<
-    /// The last revision whose events are gone.
+    /// The highest revision whose events have been discarded.
     compacted: u64,
     leases: BTreeMap<u64, Lease>,
     //>
@@ -51,7 +51,7 @@ struct Lease {
 enum Timer {
     Raft(raft::Timer),
     //<
-    /// A watch has waited long enough.
+    /// A watch has timed out without any new events.
     Watch(RequestId),
     /// A lease was not renewed in time.
     Lease(u64),
@@ -81,10 +81,10 @@ impl Node for Server {
             Request::Watch { after } => {
                 self.watches.insert(id, after);
                 cx.set_timer(Timer::Watch(id), watch::WAIT);
-                self.answer_watches(cx);
+                self.notify_watchers(cx);
             }
             //>
-            //| // TODO 2: answer from the history, or wait for `watch::WAIT`.
+            //| // TODO 2: respond from the history, or wait up to `watch::WAIT` for new events.
             //| Request::Watch { .. } => cx.reply(id, Response::Events { events: Vec::new() }),
             _ => self.raft.propose(id, request),
         }
@@ -125,13 +125,16 @@ impl Node for Server {
         shapes.table("history", revisions);
         //<
         let leases = self.store.leases.iter();
-        shapes.table("leases", leases.map(|(id, it)| (id, format!("renewed {}×", it.renewals))));
+        shapes.table(
+            "leases",
+            leases.map(|(id, lease)| (id, format!("renewed {}×", lease.renewals))),
+        );
         //>
     }
 }
 
 impl Server {
-    /// Ends each handler: lets Raft work, and executes what it has committed.
+    /// Drives Raft and applies newly committed entries. Every handler calls this last.
     fn apply(&mut self, cx: &mut Context<Self>) {
         while let Some(committed) = self.raft.next(cx) {
             match committed {
@@ -139,37 +142,38 @@ impl Server {
                     let response = self.store.execute(&request);
                     //<
                     if let Request::Grant { lease, .. } | Request::Renew { lease } = request {
-                        self.start_clock(cx, lease);
+                        self.reset_lease_timer(cx, lease);
                     }
                     //>
                     if let Some(id) = client {
                         cx.reply(id, response);
                     }
                 }
-                //| // TODO 5: end the leases that nobody renews, whoever leads.
+                //| // TODO 5: expire leases that are not renewed, even if the leader changes.
                 //| Committed::Expiry { .. } | Committed::Election => {}
                 //<
                 Committed::Expiry { lease, tag } => self.store.expire(lease, tag),
-                // [etcdlessor] A new leader has not timed the leases, so each gets its whole time.
+                // [etcdlessor] A new leader has not been timing the leases, so each gets a full
+                // TTL.
                 Committed::Election => {
-                    self.store.leases.keys().for_each(|lease| self.start_clock(cx, *lease));
+                    self.store.leases.keys().for_each(|lease| self.reset_lease_timer(cx, *lease));
                     //>
                 } //<
             }
-            self.answer_watches(cx); //<
+            self.notify_watchers(cx); //<
         }
     }
     //<
 
-    fn start_clock(&self, cx: &mut Context<Self>, lease: u64) {
+    fn reset_lease_timer(&self, cx: &mut Context<Self>, lease: u64) {
         match self.store.leases.get(&lease).filter(|_| self.raft.is_leader()) {
             Some(&Lease { ttl, .. }) => cx.set_timer(Timer::Lease(lease), ttl),
-            // A timer from an earlier leadership must not outlive a renewal.
+            // Cancel any timer from an earlier term as leader, so that it cannot outlive a renewal.
             None => cx.cancel_timer(Timer::Lease(lease)),
         }
     }
 
-    fn answer_watches(&mut self, cx: &mut Context<Self>) {
+    fn notify_watchers(&mut self, cx: &mut Context<Self>) {
         self.watches.retain(|&id, &mut after| {
             let Some(response) = self.store.watch(after) else { return true };
             cx.cancel_timer(Timer::Watch(id));
@@ -212,7 +216,7 @@ impl Store {
             //>
             //| // TODO 3: discard old events.
             //| Request::Compact { revision } => Response::Compacted { revision },
-            //| // TODO 4: keep the leases, and refuse requests that name a missing one.
+            //| // TODO 4: track leases, and reject requests for a lease that doesn't exist.
             //| Request::Grant { lease, .. } => Response::Granted { lease },
             //| Request::Renew { .. } => Response::Renewed,
             Request::Watch { .. } => unreachable!("a watch is not in the log"),
@@ -220,7 +224,7 @@ impl Store {
     }
 
     fn write(&mut self, changes: &[(u64, Option<u64>)], lease: Option<u64>) -> Response {
-        //| // TODO 1: make the next revision, and keep its events.
+        //| // TODO 1: create the next revision, and record its events.
         let revision = self.revision + 1; //<
         let mut deleted = Vec::new();
         for &(key, value) in changes {
@@ -240,7 +244,7 @@ impl Store {
     //<
 
     fn expire(&mut self, lease: u64, renewals: u64) {
-        // A renewal may have reached the log first. Its client relies on the lease.
+        // Ignore the expiry if a renewal committed first, since that client relies on the lease.
         if self.leases.get(&lease).is_some_and(|lease| lease.renewals == renewals) {
             self.leases.remove(&lease);
             let attached = self.rows.iter().filter(|(_, row)| row.lease == Some(lease));
@@ -249,14 +253,14 @@ impl Store {
         }
     }
 
-    /// The answer to a watch; `None` if it must wait.
+    /// Returns the response to a watch, or `None` if it has to wait for new events.
     fn watch(&self, after: u64) -> Option<Response> {
         if after < self.compacted {
             return Some(Response::TooOld);
         }
         let first = self.history.partition_point(|event| event.revision <= after);
         let mut events = Vec::new();
-        // [etcdapi] A client resumes after a whole revision, so no answer may end within one.
+        // [etcdapi] Clients resume after a whole revision, so a response must never split one.
         for revision in self.history[first..].chunk_by(|a, b| a.revision == b.revision) {
             if !events.is_empty() && events.len() + revision.len() > watch::EVENTS_MAX {
                 break;

@@ -1,4 +1,4 @@
-//! Unique ids as Snowflake makes them: time, machine, and a counter for each millisecond.
+//! Snowflake IDs, built from a timestamp, a machine ID and a per-millisecond counter.
 //!
 //! sentence: "It stops issuing IDs if the clock goes backwards."
 //! reading: this makes the clock safe, so time, machine and counter are enough, without a disk
@@ -9,10 +9,10 @@ use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Snowflake {
-    /// The millisecond of the last id.
+    /// The timestamp of the last ID, in milliseconds.
     last: u64,
-    /// How many ids this node has given in that millisecond.
-    given: u64,
+    /// The number of IDs issued in that millisecond.
+    issued: u64,
 }
 
 impl Node for Snowflake {
@@ -22,7 +22,7 @@ impl Node for Snowflake {
     type Disk = ();
 
     fn start(cx: &mut Context<Self>) -> Self {
-        Self { last: cx.wall().as_millis(), given: 0 }
+        Self { last: cx.wall().as_millis(), issued: 0 }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, Request::Generate: Request) {
@@ -32,11 +32,11 @@ impl Node for Snowflake {
             return cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, why);
         }
         if now > self.last {
-            (self.last, self.given) = (now, 0);
+            (self.last, self.issued) = (now, 0);
         }
-        self.given += 1;
-        let name = format!("{now}-{}-{}", cx.id(), self.given);
-        cx.reply(id, Response::GenerateOk { id: Id::from(name.as_str()) });
+        self.issued += 1;
+        let unique_id = format!("{now}-{}-{}", cx.id(), self.issued);
+        cx.reply(id, Response::GenerateOk { id: Id::from(unique_id.as_str()) });
     }
 
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}

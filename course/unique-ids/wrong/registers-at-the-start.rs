@@ -1,4 +1,4 @@
-//! Unique ids: each life of a node has a number, which the first node gives out.
+//! Unique IDs based on an epoch number, which a node gets from a registry whenever it starts.
 //!
 //! sentence: "Do not ask another node for permission. Instead, make collisions impossible by
 //!     building each ID from several parts."
@@ -10,63 +10,63 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::unique_ids::{self, Id, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
 
-/// The node that counts the lives of all nodes.
+/// The node that assigns epochs.
 const REGISTRY: NodeId = NodeId(0);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Registered {
-    /// The number of this life, once it is known.
-    life: Option<u64>,
-    /// How many ids this node has given in this life.
-    given: u64,
-    /// Who wants an id and must wait for the number.
+    /// This node's epoch, once it has been assigned.
+    epoch: Option<u64>,
+    /// The number of IDs issued in this epoch.
+    issued: u64,
+    /// The requests that are waiting for the epoch to be assigned.
     waiting: Vec<RequestId>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// I have just started.
+    /// Requests an epoch.
     Hello,
-    /// Then this is your number.
-    Welcome { life: u64 },
+    /// Assigns an epoch.
+    Welcome { epoch: u64 },
 }
 
 impl Node for Registered {
     type Api = unique_ids::UniqueIds;
     type Message = Message;
-    /// No answer from the registry: ask again.
+    /// Fires when it is time to retry the registration.
     type Timer = ();
-    /// The registry's: how many numbers it has given out.
+    /// The number of epochs assigned so far. Only the registry uses this.
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         cx.send(REGISTRY, Message::Hello);
         cx.set_timer((), ms(200));
-        Self { life: None, given: 0, waiting: Vec::new() }
+        Self { epoch: None, issued: 0, waiting: Vec::new() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, Request::Generate: Request) {
         self.waiting.push(id);
-        self.answer(cx);
+        self.reply_to_waiting(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Hello => {
-                let life = cx.disk.get() + 1;
-                cx.disk.set(life);
+                let epoch = cx.disk.get() + 1;
+                cx.disk.set(epoch);
                 cx.sync();
-                cx.send(from, Message::Welcome { life });
+                cx.send(from, Message::Welcome { epoch });
             }
-            Message::Welcome { life } => {
-                self.life.get_or_insert(life);
-                self.answer(cx);
+            Message::Welcome { epoch } => {
+                self.epoch.get_or_insert(epoch);
+                self.reply_to_waiting(cx);
             }
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, (): ()) {
-        if self.life.is_none() {
+        if self.epoch.is_none() {
             cx.send(REGISTRY, Message::Hello);
             cx.set_timer((), ms(200));
         }
@@ -74,13 +74,13 @@ impl Node for Registered {
 }
 
 impl Registered {
-    /// Answers all who wait, if the number of this life is known.
-    fn answer(&mut self, cx: &mut Context<Self>) {
-        let Some(life) = self.life else { return };
+    /// Responds to all waiting requests, if the epoch is known.
+    fn reply_to_waiting(&mut self, cx: &mut Context<Self>) {
+        let Some(epoch) = self.epoch else { return };
         for id in std::mem::take(&mut self.waiting) {
-            self.given += 1;
-            let name = format!("{life}-{}", self.given);
-            cx.reply(id, Response::GenerateOk { id: Id::from(name.as_str()) });
+            self.issued += 1;
+            let unique_id = format!("{epoch}-{}", self.issued);
+            cx.reply(id, Response::GenerateOk { id: Id::from(unique_id.as_str()) });
         }
     }
 }
