@@ -1,9 +1,9 @@
-//! Two types of nodes in one cluster: given nodes, such as a database, and the nodes under test.
+//! Clusters that combine the nodes under test with provided nodes, such as a database.
 //!
-//! PROBLEM     A cluster has one type of node. If the backend were a role in the learner's file,
-//!             the learner could make it fast.
-//! IDEA        [`Both`] is a node that is one of two others, depending on its part of the cluster.
-//! RULES       Both types have the same messages and the same API.
+//! An engine runs a single node type, but a backend cannot simply be another role in the learner's
+//! code, because the learner could then speed it up. [`Both`] wraps two node types in one, and
+//! picks between them according to the part of the cluster that a node belongs to. The two types
+//! must have the same messages and the same API.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,17 +12,17 @@ use crate::opaque::inner::{Either, Inner};
 use crate::place::Layout;
 use crate::{Context, Disk, Node, NodeId, Request, RequestId, Shapes};
 
-/// A node that runs beside the node under test, in a part of the cluster of its own.
+/// A supporting node, such as a database, that runs alongside the nodes under test.
 pub trait Given: Node {
-    /// The name of its part.
+    /// The name of the cluster part that runs this node type.
     const PART: &'static str;
-    /// The name of the part of the other nodes. It matters only in a cluster without parts: there,
-    /// the last node is the given one, and all others belong to this part.
+    /// The part name for all other nodes. It is used only if the deployment defines no parts, in
+    /// which case the last node is the supporting node and the rest belong to this part.
     const BESIDE: &'static str;
 }
 
-/// The node `G` in the part [`G::PART`](Given::PART) of a cluster, and the node `N` elsewhere. For
-/// a third type of node, `N` can be another `Both`.
+/// A node that runs `G` in the cluster part named [`G::PART`](Given::PART), and `N` everywhere
+/// else. To add a third node type, use another `Both` as `N`.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Both<G, N>(Either<G, N>);
 

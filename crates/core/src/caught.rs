@@ -1,4 +1,4 @@
-//! Catches panics in handlers, so that they become crashes with a cause.
+//! Catches panics in handlers, so that engines can report them as node crashes.
 
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
@@ -35,8 +35,8 @@ pub(crate) fn is_catching() -> bool {
     CATCHING.get()
 }
 
-/// The file of a line of code, for messages. Only the file name remains of an absolute path,
-/// because its folders describe the machine and not the code.
+/// Returns a source location's file path for display. An absolute path is shortened to its file
+/// name, because the directories vary between machines.
 pub fn file_of<'a>(at: &'a Location<'_>) -> &'a str {
     let path = Path::new(at.file());
     let name = path.file_name().and_then(|name| name.to_str()).filter(|_| path.is_absolute());
@@ -68,10 +68,10 @@ pub fn with_hidden_panics(code: impl FnOnce()) {
     }
 }
 
-/// Runs `handler`. If it panics, nothing is printed.
+/// Runs `handler`, catching any panic without printing it.
 ///
 /// # Errors
-/// The message of the panic and its location, if `handler` panics.
+/// Returns the panic message and location if `handler` panics.
 ///
 /// ```
 /// # use splitbrain_core::caught;

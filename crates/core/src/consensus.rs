@@ -1,19 +1,21 @@
-//! What a replica of a Raft group says about itself, so that a verdict can name a broken rule.
+//! Status reports from Raft replicas, which let a checker name the safety rule that was violated.
 //!
-//! PROBLEM     Clients notice a forgotten vote once in thousands of runs, and then as a lost write.
-//! IDEA        Each replica reports its whole [`Status`] when it has changed. An [`Observer`]
-//!             compares it with the earlier ones, and with those of the other replicas.
-//! RULES       A report is no effect: a run that keeps the rules is the same without it.
+//! A forgotten vote may affect clients only once in thousands of runs, and then it looks like a
+//! lost write. To catch such bugs directly, each replica reports its [`Status`] whenever it
+//! changes. An [`Observer`] compares it with earlier reports and with those of the other replicas.
+//!
+//! Reporting is not an effect, so it does not change a run that follows the rules.
 
 use std::hash::Hash;
 
 use crate::{EventId, Finding, Fingerprint, NodeId, Time};
 
-/// The term, the vote and the log of one replica. A store that reports it gets verdicts such as
-/// "two leaders in term 1: n3 voted twice, and restarted in between".
+/// A Raft replica's term, vote and log. Reporting it enables precise findings, such as "two leaders
+/// in term 1: n3 voted twice, and restarted in between".
 ///
-/// Report it in `start`, and after each handler that has changed it, when `cx.sync()` has been
-/// called: it promises that term, vote and log are on the disk. A real server ignores it.
+/// Report the status in `start` and at the end of every handler that changes it. Call `cx.sync()`
+/// first, because the checker assumes that the reported term, vote and log are durable. Real
+/// servers ignore reports.
 ///
 /// ```
 /// # use splitbrain_core::{NodeId, consensus::Status};
@@ -21,8 +23,8 @@ use crate::{EventId, Finding, Fingerprint, NodeId, Time};
 ///     .vote(Some(NodeId(1)))
 ///     .leads(false)
 ///     .members([0, 1, 2].map(NodeId))
-///     .snapshot(16, 1) //               the entries up to 16 are gone; that one had term 1
-///     .log([1, 3, 3]) //                the terms of the entries 17 to 19
+///     .snapshot(16, 1) //               the snapshot ends at index 16, in term 1
+///     .log([1, 3, 3]) //                the terms of entries 17 to 19
 ///     .commit(18);
 /// // status.report(cx);
 /// ```
@@ -42,7 +44,7 @@ pub struct Status {
     /// The index and the term of the last entry that is gone.
     #[doc(hidden)]
     pub snapshot: (usize, u64),
-    /// The entries after it: for each row of equal terms, its length and its term.
+    /// The terms of the entries after the snapshot, run-length encoded as `(length, term)`.
     #[doc(hidden)]
     pub rows: Vec<(usize, u64)>,
     #[doc(hidden)]
@@ -53,37 +55,37 @@ pub struct Status {
 }
 
 impl Status {
-    /// A follower of this group in this term, with no vote and an empty log.
+    /// Creates the status of a follower in `group` and `term`, with no vote and an empty log.
     pub fn new(group: usize, term: u64) -> Self {
         Self { group, term, ..Self::default() }
     }
 
-    /// Its vote in this term.
+    /// Sets the candidate that the replica voted for in this term (Raft's `votedFor`).
     #[must_use]
     pub fn vote(self, vote: Option<NodeId>) -> Self {
         Self { vote, ..self }
     }
 
-    /// Whether it leads in this term.
+    /// Sets whether the replica is the leader in this term.
     #[must_use]
     pub fn leads(self, leads: bool) -> Self {
         Self { leads, ..self }
     }
 
-    /// The voting members, as its log has them. They may change by one at a time. Without them, no
-    /// majority is checked.
+    /// Sets the voting members, according to the replica's log. Membership may change by one server
+    /// at a time. If no members are set, the checker skips its majority checks.
     #[must_use]
     pub fn members(self, members: impl IntoIterator<Item = NodeId>) -> Self {
         Self { members: members.into_iter().collect(), ..self }
     }
 
-    /// The last entry that a snapshot has replaced. The first entry of a log has the index 1.
+    /// Sets the index and term of the last entry included in the snapshot. Log indexes start at 1.
     #[must_use]
     pub fn snapshot(self, index: usize, term: u64) -> Self {
         Self { snapshot: (index, term), ..self }
     }
 
-    /// The term of each entry after the snapshot.
+    /// Sets the term of each log entry after the snapshot.
     #[must_use]
     pub fn log(mut self, terms: impl IntoIterator<Item = u64>) -> Self {
         self.rows.clear();
@@ -96,38 +98,39 @@ impl Status {
         self
     }
 
-    /// The index of the last entry that it knows to be committed.
+    /// Sets the index of the last entry known to be committed (Raft's `commitIndex`).
     #[must_use]
     pub fn commit(self, commit: usize) -> Self {
         Self { commit, ..self }
     }
 
-    /// Its state machine after the entry `applied`. All replicas must have the same one there.
+    /// Records a hash of the state machine after applying the entry at index `applied`. All
+    /// replicas must have the same state at that index.
     #[must_use]
     pub fn state(self, applied: usize, state: &impl Hash) -> Self {
         Self { state: Some((applied, Fingerprint::of(state).0)), ..self }
     }
 }
 
-/// The parameter that is 0 where nobody reads reports.
+/// The name of a parameter that is set to 0 when no checker reads the reports.
 pub const JUDGED: &str = "judged";
 
-/// A moment of a run. Only a run with a trace has events.
+/// A point in a run. The event ID is available only if the run is traced.
 pub type At = (Time, Option<EventId>);
 
-/// Judges the statuses of one run.
+/// Checks the statuses reported during one run.
 pub trait Observer {
-    /// A handler has reported these. They may be on the disk from now on.
+    /// Called with the statuses that a handler reported. They may reach the disk from now on.
     fn on_reports(&mut self, node: NodeId, at: At, statuses: Vec<Status>);
-    /// The effects of this handler are done, so its statuses are on the disk.
+    /// Called when the handler's effects have completed, so its statuses are durable.
     fn on_synced(&mut self, node: NodeId);
-    /// The node has crashed.
+    /// Called when a node crashes.
     fn on_crash(&mut self, node: NodeId, at: At);
     /// Whether the rest of the run would show nothing new.
     fn has_seen_enough(&self, now: Time) -> bool;
-    /// The broken rules, the most telling one first. If `needs_leader`, each group must have ended
-    /// with a steady leader.
+    /// Returns the violations, most informative first. If `needs_leader` is set, each group must
+    /// also end with a stable leader.
     fn findings(&self, now: Time, needs_leader: bool) -> Vec<Finding>;
-    /// Why a group commits nothing now, if the statuses show it.
+    /// Explains why a group cannot currently commit, if the statuses reveal the reason.
     fn standstill(&self) -> Option<String>;
 }

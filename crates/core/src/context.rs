@@ -16,61 +16,59 @@ use crate::random::scale;
 use crate::story::{Deed, report};
 use crate::{ErrorCode, Key, Node, NodeId, RequestId, Time, rule_name};
 
-/// An action that a handler requests. Engines perform effects strictly in the order of the calls,
-/// after the handler has returned.
+/// An action requested by a handler. After the handler returns, the engine performs its effects in
+/// the order in which they were requested.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Effect<N: OpaqueNode> {
-    /// Send a message to a node (perhaps to itself).
+    /// Sends a message to a node, which may be the sender itself.
     Send {
         /// The receiver.
         to: NodeId,
         /// The message.
         message: N::Message,
-        /// The line of the handler that sends it.
+        /// The source location of the call that sent the message.
         at: &'static Location<'static>,
     },
-    /// Answer a client.
+    /// Replies to a client.
     Reply {
-        /// The request.
+        /// The request being replied to.
         request: RequestId,
-        /// The response, or an error code and a text for people.
+        /// The response, or an error code and a human-readable message.
         answer: Result<Response<N>, (ErrorCode, String)>,
-        /// The line of the handler that answers.
+        /// The source location of the call that sent the reply.
         at: &'static Location<'static>,
     },
-    /// Set a timer, or replace its time if it is already set. It expires after a time between `low`
-    /// and `high` (nanoseconds, inclusive).
+    /// Sets a timer, or resets it if it is already set.
     SetTimer {
         /// The timer.
         timer: N::Timer,
-        /// The shortest time until it expires.
+        /// The minimum delay, in nanoseconds.
         low: u64,
-        /// The longest time until it expires.
+        /// The maximum delay (inclusive), in nanoseconds.
         high: u64,
     },
-    /// Cancel a timer, if it is set.
+    /// Cancels a timer, if it is set.
     CancelTimer(N::Timer),
-    /// Write to the disk, once or several times. [`Context::disk`] contains a write as soon as the
-    /// handler makes it, but if the node crashes before this effect, the engine undoes the write.
+    /// Performs one or more disk writes. A write is visible in [`Context::disk`] immediately, but
+    /// the engine rolls it back if the node crashes before this effect.
     Write {
         /// The number of writes.
         writes: u32,
     },
-    /// Make unsynced writes durable, the oldest first, before any later effect is visible.
+    /// Makes unsynced writes durable, oldest first, before any later effect becomes visible.
     Sync {
-        /// The number of writes. Writes that an earlier `Sync` of the same handler covers do not
-        /// count.
+        /// The number of writes, excluding those covered by an earlier `Sync` in the same handler.
         writes: u32,
     },
-    /// Leave a remark for readers of the trace.
+    /// Adds a note to the trace.
     Note(Cow<'static, str>),
-    /// Set the node's current role, such as "leader". Diagrams colour nodes by role, and faults can
-    /// target a role.
+    /// Sets the node's current role, such as "leader". Diagrams colour nodes by role, and faults
+    /// can target a role.
     Role(&'static str),
-    /// Report a failed assertion, by its name.
+    /// Reports that the named assertion failed.
     Violated(&'static str),
-    /// Report a value for an assertion across the cluster: all nodes, at all times, must report the
-    /// same value for this subject.
+    /// Reports a value for a cluster-wide assertion. Every node must always report the same value
+    /// for a given subject.
     Agree {
         /// The name of the assertion, such as "one leader per term".
         name: &'static str,
@@ -79,13 +77,12 @@ pub enum Effect<N: OpaqueNode> {
         /// The reported value, such as the leader of the term.
         value: u64,
     },
-    /// Record that the node reached a point that at least one run should reach: see
-    /// [`Context::sometimes`].
+    /// Records that the node reached a coverage point. See [`Context::sometimes`].
     Reached(&'static str),
 }
 
 impl<N: OpaqueNode> Effect<N> {
-    /// The same effect of a node with other messages and timers.
+    /// Converts the effect for a node with different message and timer types.
     pub(crate) fn convert<M: OpaqueNode<Api = N::Api>>(
         self,
         as_message: impl FnOnce(N::Message) -> M::Message,
@@ -112,22 +109,22 @@ impl<N: OpaqueNode> Effect<N> {
 /// The source of the numbers that [`Context::choose`] returns.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Choices {
-    /// Random numbers: their stream, and the number of draws so far.
+    /// A random stream, and the number of values taken from it so far.
     Random(Key, u64),
-    /// The choices are given by a list of pairs `(choice, count)`, where `choice` is a number from
-    /// 0 to `count - 1`. The `usize` is the position of the next pair. If a handler needs more
-    /// choices than the list has, the list is extended with the choice 0. The explorer uses such
-    /// lists to try every choice.
+    /// A predetermined list of `(choice, count)` pairs, each with `choice < count`, and the index
+    /// of the next pair. When the list runs out, it is extended with choice 0. The explorer uses
+    /// this to enumerate every choice.
     Tape(Vec<(u32, u32)>, usize),
 }
 
-/// A handler's access to everything outside its node.
+/// A node's interface to the outside world: the network, timers, clocks, randomness and its disk.
 ///
-/// A context records the actions that a handler requests as [`Effect`]s. A crash may fall between
-/// any two effects. No effect after a [`sync`](Self::sync) becomes visible before all earlier
-/// writes are durable.
+/// Methods such as [`send`](Self::send) do not act immediately. They queue [`Effect`]s, which the
+/// engine performs in order after the handler returns, and the node may crash between any two of
+/// them. Effects queued after a [`sync`](Self::sync) wait until all earlier writes are durable.
 pub struct Context<N: OpaqueNode> {
-    /// The data that survives a crash, once it is synced.
+    /// The node's persistent storage. A crash can lose any write that has not been followed by a
+    /// completed [`sync`](Self::sync).
     pub disk: N::Disk,
     id: NodeId,
     node_count: u16,
@@ -141,42 +138,42 @@ pub struct Context<N: OpaqueNode> {
     /// one, or an earlier handler made them.
     written: u32,
     syncing: u32,
-    /// How many times as long work takes.
+    /// The factor by which [`work`](Self::work) is slowed down.
     slowdown: u32,
     place: Option<Box<Place>>,
     statuses: Vec<Status>,
 }
 
 impl<N: OpaqueNode> Context<N> {
-    /// The id of this node.
+    /// Returns this node's ID.
     pub const fn id(&self) -> NodeId {
         self.id
     }
 
-    /// The number of nodes in the cluster, including this one.
+    /// Returns the number of nodes in the cluster, including this one.
     pub const fn node_count(&self) -> usize {
         self.node_count as usize
     }
 
-    /// The smallest number of nodes that is more than half of the cluster. Only on the stage, a
-    /// slider can make it another number.
+    /// Returns the size of a majority quorum, `node_count() / 2 + 1`. Only the playground can
+    /// override this value, with a slider.
     pub const fn majority(&self) -> usize {
         self.majority as usize
     }
 
-    /// All other nodes, in ascending order. The iterator does not borrow the context, so the loop
-    /// `for peer in cx.peers()` can send.
+    /// Returns an iterator over all other nodes, in ascending order. It does not borrow the
+    /// context, so you can send messages inside `for peer in cx.peers()`.
     pub const fn peers(&self) -> Peers {
         Peers { next: 0, end: self.node_count, me: self.id.0 }
     }
 
-    /// Sends `message` to the node `to`. The message may be lost, duplicated, delayed or overtaken.
+    /// Sends `message` to node `to`. The network may drop, duplicate, delay or reorder it.
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
         self.ask(Effect::Send { to, message, at: Location::caller() });
     }
 
-    /// Sends `message` to every peer, one message each.
+    /// Sends a separate copy of `message` to every other node.
     #[track_caller]
     #[expect(clippy::needless_pass_by_value, reason = "takes ownership, as `send` does")]
     pub fn broadcast(&mut self, message: N::Message) {
@@ -186,14 +183,16 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// Answers the client's request.
+    /// Replies to a client request with a successful response.
     #[track_caller]
     pub fn reply(&mut self, request: RequestId, response: Response<N>) {
         self.ask(Effect::Reply { request, answer: Ok(response), at: Location::caller() });
     }
 
-    /// Answers the client's request with an error. A *definite* code promises that the operation
-    /// did not happen and never will.
+    /// Replies to a client request with an error.
+    ///
+    /// Use a [definite](ErrorCode::is_definite) code only if the operation has not taken effect and
+    /// never will.
     #[track_caller]
     pub fn reply_error(&mut self, request: RequestId, code: ErrorCode, text: impl Into<String>) {
         self.ask(Effect::Reply {
@@ -203,9 +202,10 @@ impl<N: OpaqueNode> Context<N> {
         });
     }
 
-    /// Sets `timer` to expire once, after a fixed time or after a random time in a range. If the
-    /// timer is already set, this replaces its time. To repeat a timer, set it again when it
-    /// expires.
+    /// Sets `timer` to fire once, after either a fixed delay or a random delay within a range.
+    ///
+    /// Setting a timer that is already set resets it. For a periodic timer, set it again in
+    /// [`Node::on_timer`].
     ///
     /// ```
     /// # use splitbrain_core::{Context, Node, ms};
@@ -216,19 +216,21 @@ impl<N: OpaqueNode> Context<N> {
     /// ```
     ///
     /// # Panics
-    /// If the range ends before it begins.
+    /// Panics if the start of the range is greater than its end.
     pub fn set_timer(&mut self, timer: N::Timer, after: impl Into<After>) {
         let After { low, high } = after.into();
         self.ask(Effect::SetTimer { timer, low, high });
     }
 
-    /// Cancels `timer`. Nothing happens if it is not set.
+    /// Cancels `timer`. Does nothing if it is not set.
     pub fn cancel_timer(&mut self, timer: N::Timer) {
         self.ask(Effect::CancelTimer(timer));
     }
 
-    /// Makes all earlier writes to `disk` durable. Effects of later calls become visible only after
-    /// that, and the node handles no other input in the meantime. A failed sync crashes the node.
+    /// Makes all earlier writes to [`disk`](Self::disk) durable, like `fsync`.
+    ///
+    /// Messages, replies and other effects requested after this call wait for the sync to complete,
+    /// and the node handles no other input in the meantime. If the sync fails, the node crashes.
     pub fn sync(&mut self) {
         let writes = self.disk.unsynced_writes() - self.syncing;
         if writes > 0 {
@@ -237,24 +239,25 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// The node's monotonic clock. It never goes back, but it may drift. A simulated crash does not
-    /// reset it; a real process starts at zero after each restart.
+    /// Reads the node's monotonic clock, which never goes backward but may drift.
+    ///
+    /// A simulated crash does not reset this clock, but in a real process it restarts from zero.
     pub const fn now(&mut self) -> Time {
         self.clock_read = true;
         self.now
     }
 
-    /// The node's wall clock. It may be wrong, and it may jump forward or backward.
+    /// Reads the node's wall clock, which may be skewed and may jump forward or backward.
     pub const fn wall(&mut self) -> Time {
         self.clock_read = true;
         self.wall
     }
 
-    /// Returns a number from `0..count`. The simulator draws it at random; the explorer tries every
-    /// one.
+    /// Returns a number in `0..count`. The simulator picks one at random, while the explorer tries
+    /// them all.
     ///
     /// # Panics
-    /// If `count` is zero.
+    /// Panics if `count` is zero.
     pub fn choose(&mut self, count: u32) -> u32 {
         assert!(count > 0, "choose(0): there is nothing to choose from");
         match &mut self.choices {
@@ -272,10 +275,10 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// Returns a random duration with this mean, from an exponential distribution. Use it for the
-    /// time until an event that is equally likely at every moment, however long the node has
-    /// waited already. An example is the next block of a miner. In the explorer, the result is
-    /// always the mean.
+    /// Returns an exponentially distributed random duration with the given mean.
+    ///
+    /// Use it to model the wait for an event that is equally likely at any moment, such as a miner
+    /// finding a block. In the explorer, it always returns the mean.
     ///
     /// ```
     /// # use splitbrain_core::{Context, Node, ms};
@@ -295,7 +298,7 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// Puts `items` in a random order.
+    /// Shuffles `items` in place.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
             let bound = u32::try_from(last + 1).unwrap_or(u32::MAX);
@@ -303,7 +306,7 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// Leaves a remark in the trace.
+    /// Adds a note to the trace, like a log message.
     #[track_caller]
     pub fn note(&mut self, text: impl Into<Cow<'static, str>>) {
         let text = text.into();
@@ -331,12 +334,14 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// Asserts a rule across the cluster: all calls with the same `name` and `subject` must report
-    /// the same `value`, on every node, before and after crashes. If two values differ, the run
-    /// fails with `ALWAYS-VIOLATED`. Use it for rules such as "at most one leader per term".
+    /// Asserts a cluster-wide invariant, such as "at most one leader per term".
     ///
-    /// The name should go on with a sentence about the subject and the value. A finding then says
-    /// `n2 leads in term 3`, and not only `the value 2`:
+    /// All calls with the same `name` and `subject` must pass the same `value`, across all nodes
+    /// and restarts. Otherwise, the run fails with `ALWAYS-VIOLATED`.
+    ///
+    /// For a clearer failure message, follow the name with a colon and a template that uses
+    /// `{value}` and `{subject}`. This example reports `n2 leads in term 3` instead of bare
+    /// numbers:
     ///
     /// ```
     /// # use splitbrain_core::{Context, Node};
@@ -351,18 +356,19 @@ impl<N: OpaqueNode> Context<N> {
         self.ask(Effect::Agree { name, subject, value });
     }
 
-    /// Records that a rare but wanted event happened. Engines count these events, so you notice
-    /// when a test never reaches one.
+    /// Marks a coverage point: a rare case that tests should exercise. Engines count how often each
+    /// point is reached, so you can tell when a test misses one.
     pub fn sometimes(&mut self, name: &'static str) {
         self.ask(Effect::Reached(name));
     }
 }
 
-/// Methods for nodes under load, and in clusters whose nodes have different jobs.
+/// Methods for load tests and for clusters with several kinds of nodes.
 impl<N: OpaqueNode> Context<N> {
-    /// Begins work that takes this time; `timer` expires when it is done. On a slow machine, it
-    /// takes longer. The node handles other inputs in the meantime, so a server with four cores
-    /// has at most four such timers, and keeps further jobs in a queue of its own.
+    /// Simulates work that lasts for `takes`, or longer on a slow machine, and then fires `timer`.
+    ///
+    /// The node keeps handling other input in the meantime. To model a server with four cores, run
+    /// at most four jobs at once and queue the rest yourself.
     pub fn work(&mut self, timer: N::Timer, takes: Duration) {
         let takes = takes.saturating_mul(self.slowdown);
         if let Some(meters) = self.meters() {
@@ -372,34 +378,38 @@ impl<N: OpaqueNode> Context<N> {
         self.set_timer(timer, takes);
     }
 
-    /// Reports a value that goes up and down, such as the length of a queue, for charts and limits.
+    /// Sets a gauge, a metric such as queue length that goes up and down. Charts and limits can
+    /// refer to it by name.
     pub fn gauge(&mut self, name: &'static str, value: usize) {
         if let Some(meters) = self.meters() {
             meters.gauge(name, value as u64);
         }
     }
 
-    /// Adds to a counter, such as that of the reads of a database, for charts and limits.
+    /// Adds `more` to a counter, such as the number of database reads. Charts and limits can refer
+    /// to it by name.
     pub fn count(&mut self, name: &'static str, more: u64) {
         if let Some(meters) = self.meters() {
             meters.count(name, more);
         }
     }
 
-    /// The nodes of a part of the cluster, such as `"backend"`, or those of a region. The list is
-    /// empty if the cluster has no such part.
+    /// Returns the nodes in the named cluster part (such as `"backend"`) or region. The list is
+    /// empty if the name is unknown.
     pub fn part(&self, name: &str) -> Vec<NodeId> {
         self.layout().map_or_else(Vec::new, |layout| layout.part(name).into())
     }
 
-    /// Whether this node was out of service at the start, waiting for an operator to add it.
+    /// Returns whether `node` started as a spare, out of service until an operator adds it.
     pub fn is_spare(&self, node: NodeId) -> bool {
         self.layout().is_some_and(|layout| layout.spare.contains(&node))
     }
 
-    /// A number that the deployment sets, such as the number of cores, or that the simulator draws
-    /// for this cluster, such as a threshold; `usual` if neither does.
-    /// A name such as `backend.cores` is set only for the nodes of the part `backend`.
+    /// Returns the value of a numeric parameter, or `usual` if it is not set.
+    ///
+    /// A parameter is either set by the deployment (such as a core count) or randomized by the
+    /// simulator for each run (such as a threshold). A prefixed name like `backend.cores` is
+    /// visible only to nodes in the `backend` part.
     pub fn parameter(&self, name: &str, usual: u64) -> u64 {
         let is_mine = |layout: &&Layout| {
             name.split_once('.').is_none_or(|(part, _)| layout.part(part).contains(&self.id))
@@ -408,7 +418,7 @@ impl<N: OpaqueNode> Context<N> {
         set.copied().unwrap_or(usual)
     }
 
-    /// All numbers that are set for this node.
+    /// Returns all parameters that are set for this node.
     #[doc(hidden)]
     pub fn parameters(&self) -> Vec<(String, u64)> {
         let all = self.layout().into_iter().flat_map(|layout| &layout.parameters);
@@ -426,24 +436,24 @@ impl<N: OpaqueNode> Context<N> {
         self.place.get_or_insert_default().layout = layout;
     }
 
-    /// What the node has reported, if it is part of a deployment.
+    /// Returns the node's metrics, if it is part of a deployment.
     #[doc(hidden)]
     pub fn meters(&mut self) -> Option<&mut Meters> {
         self.place.as_mut().map(|place| &mut place.meters)
     }
 
-    /// Lets work take so many times as long.
+    /// Multiplies the duration of simulated work by `factor`.
     #[doc(hidden)]
     pub const fn set_slowdown(&mut self, factor: u32) {
         self.slowdown = factor;
     }
 }
 
-/// Methods for engines: they create a context, set its clocks and take its effects. Nodes do not
-/// need them.
+/// Methods that engines use to create a context, set its clocks and collect its effects. Nodes do
+/// not need them.
 impl<N: OpaqueNode> Context<N> {
-    /// Creates the context of node `id` in a cluster of `node_count` nodes. `disk` holds the data
-    /// that survived.
+    /// Creates the context for node `id` in a cluster of `node_count` nodes. After a crash, `disk`
+    /// holds the data that survived.
     pub fn boot(id: NodeId, node_count: u16, disk: N::Disk, choices: Choices) -> Self {
         Self {
             disk,
@@ -500,12 +510,12 @@ impl<N: OpaqueNode> Context<N> {
         self.effects.extend(effects);
     }
 
-    /// Changes the result of [`majority`](Self::majority).
+    /// Overrides the value that [`majority`](Self::majority) returns.
     pub const fn set_majority(&mut self, majority: u16) {
         self.majority = majority;
     }
 
-    /// Sets both clocks, and forgets the effects of the last handler.
+    /// Prepares for the next handler by setting both clocks and clearing the queued effects.
     pub fn wind(&mut self, now: Time, wall: Time) {
         self.now = now;
         self.wall = wall;
@@ -515,14 +525,14 @@ impl<N: OpaqueNode> Context<N> {
         self.statuses.clear();
     }
 
-    /// After [`wind`](Self::wind): so many of the unsynced writes need no further sync, because one
-    /// is under way in the background.
+    /// Sets how many unsynced writes a background sync already covers. Call this after
+    /// [`wind`](Self::wind).
     #[doc(hidden)]
     pub const fn set_syncing(&mut self, writes: u32) {
         self.syncing = writes;
     }
 
-    /// The effects of the last handler, in the order of its calls. The caller drains them.
+    /// Returns the last handler's effects, in order, for the caller to drain.
     pub fn effects(&mut self) -> &mut Vec<Effect<N>> {
         self.note_writes();
         &mut self.effects
@@ -535,7 +545,7 @@ impl<N: OpaqueNode> Context<N> {
         self.effects.push(effect);
     }
 
-    /// What the handler has reported about its replicas.
+    /// Returns the replica statuses that the handler reported.
     #[doc(hidden)]
     pub const fn statuses(&mut self) -> &mut Vec<Status> {
         &mut self.statuses
@@ -550,12 +560,12 @@ impl<N: OpaqueNode> Context<N> {
         }
     }
 
-    /// The source of choices, including the choices made so far.
+    /// Returns the source of choices, including the choices made so far.
     pub const fn choices(&mut self) -> &mut Choices {
         &mut self.choices
     }
 
-    /// Whether any handler has read a clock.
+    /// Returns whether any handler has read a clock.
     pub const fn clock_read(&self) -> bool {
         self.clock_read
     }
@@ -585,7 +595,7 @@ impl<N: OpaqueNode + fmt::Debug> fmt::Debug for Context<N> {
     }
 }
 
-/// The time until a timer expires: a fixed time, or a range to draw from.
+/// A timer's delay: either a fixed duration or a range to pick from at random.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct After {
     low: u64,
@@ -618,7 +628,7 @@ impl From<RangeInclusive<Duration>> for After {
     }
 }
 
-/// All nodes except one, in ascending order. See [`Context::peers`].
+/// An iterator over all other nodes, in ascending order. See [`Context::peers`].
 #[derive(Clone, Copy, Debug)]
 pub struct Peers {
     next: u16,
@@ -642,12 +652,13 @@ impl Iterator for Peers {
 }
 
 impl Status {
-    /// Whether anybody reads reports. A real server can save the work.
+    /// Returns whether a checker reads status reports. If not, as on a real server, you can skip
+    /// building them.
     pub fn is_wanted<N: OpaqueNode>(cx: &Context<N>) -> bool {
         cx.parameter(JUDGED, 1) > 0
     }
 
-    /// Hands it to the judge.
+    /// Submits this status to the checker.
     pub fn report<N: OpaqueNode>(self, cx: &mut Context<N>) {
         cx.statuses().push(self);
     }

@@ -6,8 +6,8 @@ const FACTOR: u64 = 0x517C_C1B7_2722_0A95;
 
 /// A hasher with fixed keys. It also counts the bytes that it hashes.
 ///
-/// It is fast and stable, but it does not protect against deliberate collisions. It hashes integers
-/// in little endian and `usize` as 64 bits, so that a digest is the same on every platform.
+/// It is fast and stable, but not collision resistant. Integers are hashed in little-endian order
+/// and `usize` as 64 bits, so digests are the same on every platform.
 ///
 /// ```
 /// # use splitbrain_core::Fingerprint;
@@ -21,8 +21,8 @@ pub struct Fingerprint {
     bytes: u64,
 }
 
-/// Starts from the first digits of pi. If it started from zero, any number of zeros would have the
-/// hash zero.
+/// Seeds the hash with the digits of pi. With a zero seed, any sequence of zeros would hash to
+/// zero.
 impl Default for Fingerprint {
     #[inline]
     fn default() -> Self {
@@ -31,7 +31,7 @@ impl Default for Fingerprint {
 }
 
 impl Fingerprint {
-    /// The fingerprint of `value`, and its size: the number of bytes that its `Hash` writes.
+    /// Returns the fingerprint of `value` and the number of bytes that were hashed.
     #[inline]
     pub fn of<T: Hash + ?Sized>(value: &T) -> (u64, u64) {
         let mut hasher = Self::default();
@@ -39,7 +39,7 @@ impl Fingerprint {
         (hasher.finish(), hasher.bytes)
     }
 
-    /// Hashes one word.
+    /// Mixes a 64-bit word into the hash.
     #[inline]
     pub const fn word(&mut self, word: u64) {
         self.hash = (self.hash.rotate_left(5) ^ word).wrapping_mul(FACTOR);

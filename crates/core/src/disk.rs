@@ -1,4 +1,4 @@
-//! The part of a node that survives a crash.
+//! Persistent storage, the only part of a node that survives a crash.
 
 mod change;
 
@@ -11,21 +11,22 @@ use crate::story::{Deed, report};
 
 pub use change::Change;
 
-/// Durable state. A write is first *unsynced*: a crash may lose it. [`Context::sync`] makes it
-/// durable.
+/// A node's persistent storage. A write starts out *unsynced*, and a crash may lose it until
+/// [`Context::sync`] makes it durable.
 ///
-/// These methods are for engines; a node uses those of [`Wal`].
+/// Only engines call these methods. Nodes use the methods on [`Wal`] instead.
 ///
 /// [`Context::sync`]: crate::Context::sync
 pub trait Disk: Clone + Eq + Hash + Debug + Default + 'static {
-    /// The number of writes that no completed sync covers yet.
+    /// Returns the number of writes that are not yet durable.
     fn unsynced(&self) -> u32;
     /// Makes the oldest `writes` unsynced writes durable.
     fn sync(&mut self, writes: u32);
-    /// Applies a crash. Only the oldest `kept` unsynced writes reached the disk. If `torn`, half of
-    /// the next write reached it, too.
+    /// Simulates a crash that keeps only the oldest `kept` unsynced writes. If `torn` is set, the
+    /// next write was partially written.
     fn crash(&mut self, kept: u32, torn: bool);
-    /// Damages one durable record, chosen by `pick`. Returns whether there was a record to damage.
+    /// Simulates bit rot by corrupting one durable record, selected by `pick`. Returns `false` if
+    /// there are no records.
     fn rot(&mut self, pick: u64) -> bool;
     /// Whether an unsynced write removes the beginning of a log.
     #[doc(hidden)]
@@ -46,27 +47,31 @@ impl Disk for () {
     }
 }
 
-/// The damage that a [`Wal`] finds when it is read after a restart. Records carry checksums, so
-/// damage is always noticed, and damaged data is never returned.
+/// Corruption that a [`Wal`] detects after a restart. Records are checksummed, so corruption is
+/// always detected and corrupt data is never returned.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Damage {
     /// The last record was only partly written, and was dropped. It had not been synced, so no
     /// durable write is lost.
     TornTail,
-    /// A synced record of the log is unreadable, and so are all records after it. The log now ends
-    /// before this record. Entries that the node has promised to keep may be lost: a node that
-    /// continues as if its log were merely short may break agreement [alagappan2018 §2].
+    /// A synced log record is corrupt, so the log was truncated just before it.
+    ///
+    /// The lost entries may include some that the node has acknowledged. A node that carries on as
+    /// if it had never received them can violate agreement [alagappan2018 §2].
     Log {
         /// The number of lost entries.
         lost: u32,
     },
-    /// The register is unreadable and was reset to its default.
+    /// The register was corrupt and has been reset to its default value.
     Register,
 }
 
-/// A register and a log of entries, both stored in one write-ahead log. This is enough for Raft's
-/// hard state and entries, for a Paxos acceptor, and for the log of a two-phase commit.
+/// A write-ahead log that stores a list of entries and one overwritable value, the *register*.
+///
+/// For example, Raft keeps its term and vote in the register and its entries in the log. The same
+/// structure suits a Paxos acceptor or two-phase commit. Writes are visible immediately, but are
+/// not durable until you call [`Context::sync`](crate::Context::sync).
 ///
 /// ```
 /// # use splitbrain_core::{Disk, Wal};
@@ -107,12 +112,12 @@ impl<Register: Default, Entry> Default for Wal<Register, Entry> {
 }
 
 impl<Register, Entry> Wal<Register, Entry> {
-    /// The register.
+    /// Returns the register's current value, even if it has not been synced.
     pub const fn get(&self) -> &Register {
         &self.register
     }
 
-    /// The log.
+    /// Returns the log entries, including unsynced ones.
     pub fn log(&self) -> &[Entry] {
         &self.log
     }
@@ -125,7 +130,7 @@ impl<Register, Entry> Wal<Register, Entry> {
         self.undo.push(Undo::Set(old));
     }
 
-    /// Appends to the log.
+    /// Appends an entry to the log.
     #[track_caller]
     pub fn append(&mut self, entry: Entry) {
         self.log.push(entry);
@@ -133,7 +138,7 @@ impl<Register, Entry> Wal<Register, Entry> {
         self.undo.push(Undo::Append);
     }
 
-    /// Cuts the log down to its first `length` entries. A shorter log stays as it is.
+    /// Shortens the log to its first `length` entries. Does nothing if it is already that short.
     #[track_caller]
     pub fn truncate(&mut self, length: usize) {
         if length < self.log.len() {
@@ -142,8 +147,8 @@ impl<Register, Entry> Wal<Register, Entry> {
         }
     }
 
-    /// Drops the first `count` entries of the log, or all entries if there are fewer. The other
-    /// entries keep their order and move to the front.
+    /// Removes up to `count` entries from the front of the log, for example after a snapshot. The
+    /// remaining entries shift down to start at index 0.
     #[track_caller]
     pub fn discard(&mut self, count: usize) {
         if count > 0 && !self.log.is_empty() {
@@ -153,16 +158,17 @@ impl<Register, Entry> Wal<Register, Entry> {
         }
     }
 
-    /// The damage that was found at the last start, if any. A damaged log or register is reported
-    /// at every start until a sync has completed. So a node can record that it has lost data, even
-    /// if it crashes while it does so.
+    /// Returns the corruption that was detected at startup, if any.
+    ///
+    /// A corrupt log or register is reported on every restart until a sync completes. This lets a
+    /// node record that it lost data, even if it crashes again while doing so.
     pub const fn damage(&self) -> Option<Damage> {
         self.damage
     }
 
-    /// Returns the same disk with a changed register and changed entries. Durable writes stay
-    /// durable, and unsynced writes stay unsynced. If the data contains names of nodes, this can
-    /// replace them by other names.
+    /// Returns a copy of the disk with the given functions applied to the register and to each
+    /// entry, for example to rename nodes. Durable writes stay durable, and unsynced writes stay
+    /// unsynced.
     #[must_use]
     pub fn map(
         &self,

@@ -1,15 +1,11 @@
-//! A node without its type, so that an engine is compiled once and not once per node type.
+//! Type-erased nodes, which let an engine be compiled once per workload instead of once per node.
 //!
-//! PROBLEM     An engine that is generic over the node is compiled again for each node type. For
-//!             hundreds of nodes this takes the compiler minutes, and most of these nodes run only
-//!             for a moment.
-//! IDEA        [`Erased`] is a node like any other. Its state, messages, timers and disk are boxes
-//!             that can copy, compare, hash and print their contents. One engine per workload runs
-//!             all nodes that serve this workload.
-//! RULES       An erased node behaves exactly like the original node: its runs have the same
-//!             digests.
-//! CAVEATS     Each call of a handler allocates. For long runs, compile the engine for the node's
-//!             own type.
+//! Compiling a generic engine for hundreds of node types takes minutes, although most of them run
+//! only briefly. [`Erased`] avoids this by storing its state, messages, timers and disk as trait
+//! objects that can be cloned, compared, hashed and printed.
+//!
+//! An erased node behaves exactly like the original, and its runs have the same digests. However,
+//! every handler call allocates, so prefer the concrete node type for long runs.
 
 use std::any::Any;
 use std::cmp::Ordering;
@@ -19,8 +15,8 @@ use std::sync::Arc;
 
 use crate::{Api, Context, Data, Disk, Effect, Node, NodeId, RequestId, Shapes};
 
-/// A node whose type can be erased. The bounds let threads share its messages and timers; plain
-/// values satisfy them.
+/// A node whose type can be erased. The bounds, which any plain data satisfies, allow its messages
+/// and timers to be shared between threads.
 pub trait Erasable: Node<Message: Send + Sync, Timer: Send + Sync, Disk: Send> + Send {}
 impl<N: Node<Message: Send + Sync, Timer: Send + Sync, Disk: Send> + Send> Erasable for N {}
 
@@ -41,7 +37,7 @@ impl<T: Data + Send + Sync> AnyData for T {
     }
 }
 
-/// A message or a timer of an [`Erased`] node.
+/// A type-erased message or timer, used by an [`Erased`] node.
 #[derive(Clone)]
 pub struct ErasedData(Arc<dyn AnyData>);
 
@@ -283,20 +279,20 @@ impl<N: Erasable> Drop for Typed<'_, N> {
     }
 }
 
-/// A node that serves the API `A`, with its own type erased.
+/// A type-erased node that serves the API `A`.
 pub struct Erased<A: Api>(Box<dyn AnyNode<A>>);
 
 /// The function that starts an [`Erased`] node. An engine calls it in place of [`Node::start`].
 pub type Start<N> = fn(&mut Context<N>) -> N;
 
 impl<A: Api> Erased<A> {
-    /// Starts the node `N`.
+    /// Starts a node of type `N` and erases its type.
     pub fn start_as<N: Erasable + Node<Api = A>>(cx: &mut Context<Self>) -> Self {
         let mut typed = Typed::<N>::new(cx);
         Self(Box::new(N::start(&mut typed.cx)))
     }
 
-    /// The original node.
+    /// Returns the wrapped node, for downcasting.
     pub fn as_any(&self) -> &dyn Any {
         &*self.0
     }

@@ -1,4 +1,4 @@
-//! The errors that a node can return to a client, with the numbers of Maelstrom's protocol.
+//! The errors that a node can return to a client, numbered as in Maelstrom's protocol.
 
 use std::fmt;
 
@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 
 /// The reason why a request failed [maelstrom doc/protocol.md].
 ///
-/// A *definite* error promises that the operation did not happen and never will. An *indefinite*
-/// error promises nothing. When in doubt, use an indefinite error.
+/// A *definite* error guarantees that the operation has not taken effect and never will. After an
+/// *indefinite* error, the client cannot tell whether it took effect. When in doubt, use an
+/// indefinite error.
 ///
 /// ```
 /// # use splitbrain_core::ErrorCode;
@@ -26,22 +27,21 @@ impl ErrorCode {
     pub const NODE_NOT_FOUND: Self = Self(1);
     /// This node does not implement the operation. Definite.
     pub const NOT_SUPPORTED: Self = Self(10);
-    /// The operation cannot be performed now, and was not performed. Definite.
+    /// The node cannot serve the request right now, and did not execute it. Definite.
     pub const TEMPORARILY_UNAVAILABLE: Self = Self(11);
     /// The request is malformed. Definite.
     pub const MALFORMED_REQUEST: Self = Self(12);
-    /// An unspecified error. Indefinite.
+    /// A generic error for an operation that may have taken effect. Indefinite.
     pub const CRASH: Self = Self(13);
-    /// An unspecified error, and the operation did not happen. Definite.
+    /// A generic error for an operation that did not take effect. Definite.
     pub const ABORT: Self = Self(14);
     /// The key does not exist. Definite.
     pub const KEY_DOES_NOT_EXIST: Self = Self(20);
-    /// The key exists already. Definite.
+    /// The key already exists. Definite.
     pub const KEY_ALREADY_EXISTS: Self = Self(21);
-    /// A condition of the operation does not hold: for example, a compare-and-set found another
-    /// value. Definite.
+    /// A precondition was not met, as when a compare-and-set finds an unexpected value. Definite.
     pub const PRECONDITION_FAILED: Self = Self(22);
-    /// The transaction met a conflict and was aborted. Definite.
+    /// The transaction was aborted because of a conflict. Definite.
     pub const TXN_CONFLICT: Self = Self(30);
 
     const NAMES: [(Self, &'static str); 11] = [
@@ -58,24 +58,24 @@ impl ErrorCode {
         (Self::TXN_CONFLICT, "txn-conflict"),
     ];
 
-    /// Whether the operation certainly did not happen. Error codes outside the protocol are never
-    /// definite.
+    /// Returns whether this error guarantees that the operation did not take effect. Custom error
+    /// codes are never definite.
     pub const fn is_definite(self) -> bool {
         matches!(self.0, 1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30)
     }
 
-    /// Whether the error tells the state of a key, and so is a result like any other.
+    /// Returns whether the error reveals a key's state, and therefore counts as a normal result.
     #[doc(hidden)]
     pub const fn is_result(self) -> bool {
         matches!(self.0, 20..=22)
     }
 
-    /// The name of the code, if the protocol defines the code.
+    /// Returns the code's name, such as `"timeout"`, or `None` for a custom code.
     pub fn name(self) -> Option<&'static str> {
         Self::NAMES.iter().find(|(code, _)| *code == self).map(|(_, name)| *name)
     }
 
-    /// The code with this name, if the protocol defines one.
+    /// Looks up a standard error code by name.
     pub fn named(name: &str) -> Option<Self> {
         Self::NAMES.iter().find(|(_, known)| *known == name).map(|(code, _)| *code)
     }

@@ -1,5 +1,5 @@
-//! The faults that an engine can inject. All engines share this enum. Each engine performs the
-//! faults that it supports, and refuses the others with an error that says so.
+//! The faults that engines can inject. All engines share these types, and each returns an error for
+//! any fault that it does not support.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Lie, NodeId, Ratio, Time};
 
-/// A fault with its start and its duration.
+/// A fault, together with its start time and duration.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Injection {
     /// The time at which the fault begins.
     #[serde(rename = "at_ns")]
     pub at: Time,
-    /// The time until the fault is undone: the partition heals, the crashed node restarts. Instant
-    /// faults (a jump of a clock, a damaged record) ignore it.
+    /// How long the fault lasts, such as the time until a partition heals or a crashed node
+    /// restarts. Instantaneous faults, such as clock jumps and bit rot, ignore it.
     #[serde(rename = "lasts_ns", with = "crate::time::nanos")]
     pub lasts: Duration,
     /// The fault.
@@ -23,48 +23,48 @@ pub struct Injection {
 }
 
 impl Injection {
-    /// The time at which the fault is undone.
+    /// Returns the time at which the fault ends.
     pub fn ends(&self) -> Time {
         self.at + self.lasts
     }
 }
 
-/// A failure of a link, a node, a disk or a clock.
+/// A network, node, disk or clock failure.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
-    /// Some links deliver no messages for a while.
+    /// A network partition, during which some links deliver no messages.
     Partition {
         /// The links that are cut.
         cut: Cut,
-        /// The fate of the messages on these links.
+        /// What happens to messages sent over these links.
         mode: CutMode,
     },
     /// Some links lose, duplicate or delay messages.
     Link {
-        /// The senders; all nodes if empty.
+        /// The affected senders. An empty list means all nodes.
         from: Vec<NodeId>,
-        /// The receivers; all nodes if empty.
+        /// The affected receivers. An empty list means all nodes.
         to: Vec<NodeId>,
         /// The kind of failure.
         fault: LinkFault,
     },
-    /// A node stops, loses its unsynced writes, and restarts when the fault is over.
+    /// A node crashes, possibly losing unsynced writes, and restarts when the fault ends.
     Crash {
         /// The node that crashes.
         target: Target,
         /// The exact moment of the crash.
         moment: Moment,
-        /// The fate of the unsynced writes.
+        /// What happens to unsynced writes.
         disk: DiskLoss,
     },
-    /// A node stops for a while and then continues as if nothing had happened, as after a long
-    /// garbage collection or in a suspended virtual machine. Its messages wait.
+    /// A node freezes and later resumes with its state intact, as in a long garbage collection
+    /// pause or a suspended virtual machine. Incoming messages are queued in the meantime.
     Pause {
         /// The node that pauses.
         target: Target,
     },
-    /// Every handler of a node takes some time.
+    /// A node slows down, so that each handler takes time to run.
     Slow {
         /// The slow node.
         target: Target,
@@ -74,28 +74,28 @@ pub enum Fault {
     },
     /// A disk fails or slows down.
     Disk {
-        /// The node with this disk.
+        /// The node whose disk is affected.
         target: Target,
         /// The kind of failure.
         fault: DiskFault,
     },
-    /// A clock shows a wrong time.
+    /// A clock is skewed, drifts or jumps.
     Clock {
-        /// The node with this clock.
+        /// The node whose clock is affected.
         target: Target,
         /// The kind of error.
         fault: ClockFault,
     },
-    /// A node deceives the other nodes (a *Byzantine* node).
+    /// A node becomes *Byzantine* and tries to deceive the others.
     Lie {
         /// The node that lies.
         target: Target,
-        /// The way in which it lies.
+        /// How the node misbehaves.
         lie: Lie,
     },
 }
 
-/// The kinds of [`Fault`], by name. The settings of a nemesis list the kinds to use.
+/// A category of [`Fault`], used to select which faults a test injects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FaultKind {
@@ -113,15 +113,15 @@ pub enum FaultKind {
     Disk,
     /// [`Fault::Clock`]
     Clock,
-    /// [`Fault::Crash`] with a new disk: a node leaves for ever, and a new one gets its address.
+    /// A [`Fault::Crash`] that wipes the disk, as if a new node had taken over the address.
     Churn,
     /// [`Fault::Lie`]
     Lie,
 }
 
 impl FaultKind {
-    /// The kinds that every protocol must expect. Churn and lies need protocols that are made for
-    /// them: see [`EVERY`](Self::EVERY).
+    /// The kinds that every protocol should tolerate. This excludes churn and Byzantine faults,
+    /// which require specialized protocols. See also [`EVERY`](Self::EVERY).
     pub const ALL: [Self; 7] = [
         Self::Partition,
         Self::Link,
@@ -132,7 +132,7 @@ impl FaultKind {
         Self::Clock,
     ];
 
-    /// All kinds, with churn and lies.
+    /// All kinds, including churn and Byzantine faults.
     pub const EVERY: [Self; 9] = [
         Self::Partition,
         Self::Link,
@@ -145,7 +145,7 @@ impl FaultKind {
         Self::Lie,
     ];
 
-    /// The kind's name on the command line and in files.
+    /// Returns the name used on the command line and in files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Partition => "partition",
@@ -168,7 +168,7 @@ impl fmt::Display for FaultKind {
 }
 
 impl Fault {
-    /// The fault's kind.
+    /// Returns the fault's kind.
     pub const fn kind(&self) -> FaultKind {
         match self {
             Self::Partition { .. } => FaultKind::Partition,
@@ -187,11 +187,10 @@ impl Fault {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Target {
-    /// The node with this id.
+    /// The node with this ID.
     Node(NodeId),
-    /// The node that has this role when the fault begins ([`Context::role`]). If several nodes have
-    /// this role, the fault affects the one with the lowest number; if none has it, the fault
-    /// affects no node.
+    /// The node that has this role when the fault begins (see [`Context::role`]). If several nodes
+    /// have it, the one with the lowest ID is chosen. If none does, the fault has no effect.
     ///
     /// [`Context::role`]: crate::Context::role
     Role(String),
@@ -201,19 +200,18 @@ pub enum Target {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cut {
-    /// All links of one node.
+    /// All links to and from one node.
     Isolate(Target),
-    /// All links between nodes of different groups. A node that is in no group forms a group of its
-    /// own.
+    /// All links between different groups. Any node that is not listed is isolated.
     Groups(Vec<Vec<NodeId>>),
-    /// The links from one group of nodes to another group, but not the links back.
+    /// The links from one group to another, in that direction only.
     OneWay {
         /// The senders whose messages do not arrive.
         from: Vec<NodeId>,
         /// The receivers that do not get these messages.
         to: Vec<NodeId>,
     },
-    /// All links between two groups. Both groups still reach one more node, the bridge.
+    /// All links between two groups, each of which can still reach a shared bridge node.
     Bridge {
         /// The first group.
         left: Vec<NodeId>,
@@ -222,26 +220,25 @@ pub enum Cut {
         /// The second group.
         right: Vec<NodeId>,
     },
-    /// Every node reaches itself and its nearest neighbours in a ring. So each node reaches a
-    /// majority, but no two nodes reach the same majority [jepsen nemesis: majorities-ring].
+    /// The nodes form a ring in which each can reach only its nearest neighbours. Every node sees a
+    /// majority, but no two see the same one [jepsen nemesis: majorities-ring].
     MajoritiesRing {
-        /// The nodes, in the order of the ring.
+        /// The nodes, in ring order.
         order: Vec<NodeId>,
     },
 }
 
-/// The fate of the messages on a link that is cut.
+/// What happens to messages sent across a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CutMode {
-    /// They are lost.
+    /// Messages are dropped.
     Drop,
-    /// They wait, and arrive after the partition has healed.
+    /// Messages are held, and delivered after the partition heals.
     Hold,
 }
 
-/// The way in which a link gets worse. When the fault is over, the link has its usual settings
-/// again.
+/// How a link degrades. It returns to normal when the fault ends.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LinkFault {
@@ -249,72 +246,72 @@ pub enum LinkFault {
     Loss(Ratio),
     /// Each message arrives twice with this probability.
     Duplicate(Ratio),
-    /// Each message takes this many times as long, but never more than a few seconds.
+    /// Latency is multiplied by this factor, up to a limit of a few seconds.
     Delay(u32),
 }
 
-/// The exact moment at which a node crashes. If this moment does not come before the fault is over,
-/// the node does not crash.
+/// The exact point at which a node crashes. If the node does not reach that point before the fault
+/// ends, it does not crash.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Moment {
-    /// Immediately: between handlers, or in the middle of a sync.
+    /// Immediately, whether between handlers or during a sync.
     Now,
-    /// After this many effects of a handler. The fault waits for a handler that requests at least
-    /// this many effects.
+    /// Partway through a handler, after this many effects. The crash waits for a handler that
+    /// requests at least that many.
     AfterEffects(u32),
-    /// During the next handler that sends a message or an answer and also writes to its disk, with
-    /// no sync in between. The node crashes before the handler's next sync or, if there is none, at
-    /// the end of the handler. This does no harm to a node that sends only durable data.
+    /// During the next handler that both writes to disk and sends a message or reply, with no sync
+    /// in between. The node crashes before the handler's next sync, or at the end of the handler if
+    /// there is none. This is harmless to a node that sends only durable data.
     Unsynced,
-    /// Right after the next message or answer that the node sends before it has synced a write. An
-    /// earlier handler may have made this write, or the same handler may make it after the message.
+    /// Right after the next message or reply that is sent before a write is synced. The write may
+    /// come from an earlier handler, or from later in the same one.
     BeforeSync,
 }
 
-/// The effect of a crash on the unsynced writes.
+/// What happens to unsynced writes in a crash.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DiskLoss {
-    /// All of them had reached the disk.
+    /// All unsynced writes survive.
     KeepAll,
-    /// All of them are lost.
+    /// All unsynced writes are lost.
     LoseAll,
-    /// The oldest ones survive, up to this many.
+    /// Up to this many of the oldest unsynced writes survive.
     KeepPrefix(u32),
-    /// The oldest ones survive, up to this many, and the next one is torn.
+    /// Up to this many of the oldest unsynced writes survive, and the next is partially written.
     Torn(u32),
     /// The whole disk is lost: the node restarts with an empty disk.
     Wipe,
 }
 
-/// The way in which a disk fails.
+/// How a disk fails.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DiskFault {
-    /// The disk is full: every sync fails, and a failed sync is a crash (Rebello et al. 2020). The
-    /// node restarts when the disk has room again.
+    /// The disk is full, so every sync fails and crashes the node (Rebello et al. 2020). The node
+    /// restarts once space is available again.
     Full,
     /// The next sync fails, so the node crashes and loses its unsynced writes. The disk works again
     /// immediately; the node restarts when the fault is over.
     SyncError,
-    /// Each sync takes this many times as long.
+    /// Sync latency is multiplied by this factor.
     SlowSync(u32),
-    /// A durable record is damaged; the number selects the record. The node notices the damage at
-    /// its next start.
+    /// Bit rot corrupts the durable record that this number selects. The node detects the
+    /// corruption the next time it starts.
     Rot(u64),
 }
 
-/// The way in which a clock is wrong. Offsets and jumps affect only the wall clock; drift affects
-/// both clocks.
+/// How a clock misbehaves. Offsets and jumps affect only the wall clock, while drift also affects
+/// the monotonic clock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ClockFault {
-    /// The wall clock is wrong by this many nanoseconds while the fault lasts.
+    /// The wall clock is off by this many nanoseconds while the fault lasts.
     Offset(i64),
     /// Both clocks run too fast by this many parts per million while the fault lasts.
     Drift(i32),
-    /// The wall clock jumps by this many nanoseconds, and stays wrong.
+    /// The wall clock jumps by this many nanoseconds and is not corrected afterwards.
     Jump(i64),
 }
 
@@ -364,7 +361,7 @@ impl fmt::Display for Cut {
     }
 }
 
-/// Describes the fault in one line for people, without its time.
+/// Formats the fault as a one-line description, without its timing.
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -1,15 +1,14 @@
-//! The history of a run: the requests and answers of all clients. Judges see only the history.
+//! The history of a run: every client request and its outcome. Checkers see only the history.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Api, ErrorCode, NodeId, ProcessId, Time};
 
-/// The moment of an invocation or a completion, in two forms. The position in the order of all
-/// invocations and completions decides which of two moments came first. The true time is for
-/// people.
+/// When an operation was invoked or completed. Use `order` to decide which of two stamps came
+/// first, and `at` for display.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Stamp {
-    /// The position in the order. No two stamps of a history have the same position.
+    /// The position among all invocations and completions, unique within a history.
     pub order: u32,
     /// The true time, in nanoseconds.
     #[serde(rename = "at_ns")]
@@ -20,46 +19,46 @@ pub struct Stamp {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome<Response> {
-    /// The operation happened, with this response.
+    /// The operation succeeded with this response.
     Ok(Response),
-    /// The operation did not happen and never will.
+    /// The operation did not take effect and never will.
     Failed {
         /// The error code from the node.
         code: ErrorCode,
-        /// The error text from the node.
+        /// The error message from the node.
         text: String,
     },
-    /// The operation may have happened, may still happen, or may never happen. The client timed
-    /// out, got an indefinite error, or the run ended first.
+    /// The operation may have taken effect, may do so later, or may never do so. Either the client
+    /// timed out or received an indefinite error, or the run ended first.
     Unknown,
 }
 
-/// One operation of one client.
+/// A client request and its outcome.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(
     serialize = "A::Request: Serialize, A::Response: Serialize",
     deserialize = "A::Request: Deserialize<'de>, A::Response: Deserialize<'de>"
 ))]
 pub struct Operation<A: Api> {
-    /// The client process that sent the request. A process has one open operation at a time.
+    /// The client process that sent the request. A process has at most one operation in flight.
     pub process: ProcessId,
     /// The node that the request was sent to.
     pub node: NodeId,
     /// The request.
     pub request: A::Request,
-    /// The moment at which the client sent the request.
+    /// When the client sent the request.
     pub invoked: Stamp,
-    /// The moment at which the client got an answer or gave up. `None` if the run ended first.
+    /// When the client received a response or gave up, or `None` if the run ended first.
     pub completed: Option<Stamp>,
     /// The outcome.
     pub outcome: Outcome<A::Response>,
-    /// Whether the operation belongs to the last phase: the client sent it after all faults had
-    /// ended and the cluster had had time to settle.
+    /// Whether the request was sent in the final phase, after all faults had ended and the cluster
+    /// had been given time to recover.
     pub last: bool,
 }
 
 impl<A: Api> Operation<A> {
-    /// The response, if the operation succeeded.
+    /// Returns the response, if the operation succeeded.
     pub const fn response(&self) -> Option<&A::Response> {
         match &self.outcome {
             Outcome::Ok(response) => Some(response),
@@ -67,7 +66,7 @@ impl<A: Api> Operation<A> {
         }
     }
 
-    /// The kind of the outcome.
+    /// Returns whether the operation succeeded, failed or has an unknown outcome.
     pub const fn end(&self) -> End {
         match &self.outcome {
             Outcome::Ok(_) => End::Ok,
@@ -76,13 +75,13 @@ impl<A: Api> Operation<A> {
         }
     }
 
-    /// Whether this operation ended before `other` began.
+    /// Returns whether this operation completed before `other` was invoked.
     pub fn precedes(&self, other: &Self) -> bool {
         self.completed.is_some_and(|end| end.order < other.invoked.order)
     }
 }
 
-/// All operations of a run, in the order of their invocations.
+/// All client operations in a run, in invocation order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(
     serialize = "A::Request: Serialize, A::Response: Serialize",
@@ -99,7 +98,7 @@ impl<A: Api> Default for History<A> {
     }
 }
 
-/// An operation as text, for stories and diagrams. Its type is the same for all workloads.
+/// A workload-independent description of an operation, for failure timelines and diagrams.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Described {
     /// The client process that sent the request.
@@ -113,21 +112,21 @@ pub struct Described {
     /// The true time at which the client sent the request.
     #[serde(rename = "invoked_ns")]
     pub invoked: Time,
-    /// The true time at which the client got an answer or gave up.
+    /// The true time at which the client received a response or gave up.
     #[serde(rename = "completed_ns")]
     pub completed: Option<Time>,
-    /// The kind of the outcome.
+    /// How the operation ended.
     pub end: End,
 }
 
-/// The kind of an operation's outcome.
+/// How an operation ended: an [`Outcome`] without its data.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum End {
-    /// The operation happened.
+    /// The operation took effect.
     Ok,
-    /// The operation did not happen.
+    /// The operation did not take effect.
     Failed,
-    /// It is unknown whether the operation happened.
+    /// The operation may or may not have taken effect.
     Unknown,
 }

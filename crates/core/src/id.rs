@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// A server of the cluster. The first is `NodeId(0)`, shown as `n1`.
+/// Identifies a node in the cluster. The first node is `NodeId(0)`, which is displayed as `n1`.
 ///
 /// ```
 /// # use splitbrain_core::NodeId;
@@ -16,15 +16,15 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 pub struct NodeId(pub u16);
 
 impl NodeId {
-    /// The name `n0`. Maelstrom numbers its nodes from `n0`, splitbrain from `n1`.
+    /// The node named `n0`. Maelstrom numbers its nodes from `n0`, while splitbrain starts at `n1`.
     pub const N0: Self = Self(u16::MAX);
 
-    /// The node's position in the cluster, from 0.
+    /// Returns the node's zero-based index in the cluster.
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 
-    /// All nodes of a cluster of `count` nodes.
+    /// Returns an iterator over all IDs in a cluster of `count` nodes.
     pub fn all(count: u16) -> impl DoubleEndedIterator<Item = Self> + Clone {
         (0..count).map(Self)
     }
@@ -89,8 +89,8 @@ impl<'de> Deserialize<'de> for NodeId {
     }
 }
 
-/// A client in a history, with one open operation at a time. After an operation with an unknown
-/// outcome, the process ends, and the client continues under a new process id.
+/// Identifies a client process, which has at most one operation in flight. After an operation with
+/// an unknown outcome, the client continues under a new process ID.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ProcessId(pub u32);
@@ -107,19 +107,19 @@ impl fmt::Display for ProcessId {
 pub struct OperationId(pub u32);
 
 impl OperationId {
-    /// The position as an index.
+    /// Returns the ID as a `usize` index.
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// Identifies a client's request at the node that received it. It is a plain value: store it in the
-/// node's state or in a log, and answer the request later from any handler.
+/// Identifies a client request at the node that received it. You can store it in the node's state
+/// or log, and use it to reply later from any handler.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RequestId {
     /// The client that sent the request.
     pub client: u32,
-    /// The client's number for this request, unique to that client.
+    /// The request's sequence number, unique per client.
     pub sequence: u32,
 }
 

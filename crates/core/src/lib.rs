@@ -1,16 +1,16 @@
-//! The vocabulary of splitbrain: nodes, their effects, faults, and the records of a run.
+//! The core types of splitbrain: nodes, effects, faults, histories and traces.
 //!
-//! PROBLEM     The same program must run in a simulator, in an exhaustive explorer, behind a pipe
-//!             and on a real network, and must be judged the same way in all four.
-//! IDEA        A node is a value. Its handlers turn an input into effects, and an engine performs
-//!             the effects. A node reaches time, randomness, its disk and its peers only through
-//!             [`Context`].
-//! RULES       A crash loses the fields of the node's struct. Data that was written to `cx.disk`
-//!             and synced survives. A crash may fall between any two effects of a handler. Effects
-//!             happen in the order of the calls.
-//! CAVEATS     This crate does not run nodes. Engines do, such as `splitbrain-sim`.
-//! READ NEXT   node.rs → context.rs → disk.rs → fault.rs → lie.rs → history.rs → trace.rs →
-//!             verdict.rs
+//! The same node must run in the simulator, in the explorer (a model checker), over a pipe and on a
+//! real network, and be checked the same way in each. A [`Node`] is therefore a state machine that
+//! does no I/O of its own. It accesses time, randomness, its disk and its peers through a
+//! [`Context`], which records each action as an [`Effect`]. An *engine*, such as `splitbrain-sim`,
+//! calls the node's handlers and performs their effects in order. This crate contains no engine.
+//!
+//! A node may crash between any two effects. It then loses its in-memory state, but keeps the data
+//! that it wrote to `cx.disk` and synced.
+//!
+//! Start with `node.rs`, `context.rs` and `disk.rs`. Then read `fault.rs` and `lie.rs` for what can
+//! go wrong, and `history.rs`, `trace.rs` and `verdict.rs` for what a run produces.
 
 #[doc(hidden)]
 pub mod account;

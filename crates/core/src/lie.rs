@@ -1,7 +1,7 @@
-//! Lies: how a dishonest node changes the messages that it sends to other nodes.
+//! Byzantine faults, in which a node tampers with the messages that it sends to its peers.
 //!
-//! RULES       A lie changes messages, and never the state of the node that sends them. So a node
-//!             is honest again when the fault is over, and its own clients get honest answers.
+//! These faults change only outgoing messages, never the sender's state. The node therefore keeps
+//! responding honestly to its own clients, and behaves correctly again once the fault ends.
 
 use std::fmt;
 
@@ -9,25 +9,25 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Effect, Fingerprint, Node, NodeId};
 
-/// The way in which a node deceives other nodes.
+/// How a Byzantine node deceives its peers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Lie {
-    /// It sends nothing.
+    /// Sends no messages.
     Silence,
-    /// It sends false messages: those of [`Node::lies`].
+    /// Replaces each message with one of the forgeries from [`Node::lies`].
     Forgery,
-    /// It sends false messages to half of the nodes, and the true ones to the others.
+    /// Sends forged messages to half of the nodes, and genuine ones to the rest.
     Equivocation,
-    /// With each message, it also repeats one of its earlier messages.
+    /// Resends an earlier message along with each new one.
     Replay,
-    /// It sends all false messages of [`Node::lies`] in place of each message. If a receiver omits
-    /// one of its checks, it believes one of these messages.
+    /// Replaces each message with all of the forgeries from [`Node::lies`], so a receiver that
+    /// skips a validation step will accept one of them.
     EveryForgery,
 }
 
 impl Lie {
-    /// The kinds that are drawn at random.
+    /// The behaviours that the simulator picks from at random.
     pub const ALL: [Self; 4] = [Self::Silence, Self::Forgery, Self::Equivocation, Self::Replay];
 }
 
@@ -46,10 +46,10 @@ impl fmt::Display for Lie {
 /// The maximum number of earlier messages that a lying node can repeat.
 const REMEMBERED_MAX: usize = 64;
 
-/// The messages that a lying node has sent, each with its receiver. It repeats them in a replay.
+/// The messages that a Byzantine node has sent and their receivers, kept for [`Lie::Replay`].
 pub type Said<N> = Vec<(NodeId, <N as Node>::Message)>;
 
-/// The first words of the remark that an engine leaves in the trace for each lie.
+/// The prefix of the note that an engine adds to the trace for each lie.
 pub const LIES: &str = "lies to ";
 /// The end of the remark about a made-up message that equals the true one.
 const TRUTH: &str = " the truth";
@@ -85,17 +85,17 @@ impl<'a> Remark<'a> {
     }
 }
 
-/// Whether a note is the remark of [`forged`] about a made-up message that equals the true one.
+/// Returns whether `note` came from [`forged`] for a forgery identical to the genuine message.
 pub fn is_no_lie(note: &str) -> bool {
     Remark::of(note) == Some(Remark::Truth)
 }
 
-/// The content of the remarks on lies.
+/// How much detail to include in trace notes about lies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Remarks {
-    /// Each remark describes its lie.
+    /// Each note describes the lie.
     Full,
-    /// Each remark is empty. This is faster, for runs without a trace.
+    /// Notes are left empty, which is faster when the run is not traced.
     Empty,
 }
 
@@ -108,8 +108,8 @@ impl Remarks {
     }
 }
 
-/// Returns the effects of a handler as a lying node carries them out. A remark describes each lie.
-/// `node` is the node's state after the handler, and `me` is its id.
+/// Rewrites a handler's effects as a Byzantine node would perform them, adding a note for each lie.
+/// `node` is the node's state after the handler, and `me` is its ID.
 pub fn deceive<N: Node>(
     lie: Lie,
     node: &N,
@@ -120,7 +120,7 @@ pub fn deceive<N: Node>(
     deceive_with(Remarks::Full, lie, node, me, said, honest)
 }
 
-/// The same as [`deceive`], with a choice of remarks.
+/// Like [`deceive`], but lets the caller choose how detailed the notes are.
 pub fn deceive_with<N: Node>(
     remarks: Remarks,
     lie: Lie,
@@ -182,7 +182,7 @@ pub fn deceive_with<N: Node>(
     effects
 }
 
-/// The remark about a message that a lying node keeps to itself.
+/// Returns the trace note for a message that a Byzantine node withholds.
 pub fn withheld<N: Node>(to: NodeId, message: &N::Message) -> Effect<N> {
     Effect::Note(format!("{LIES}{to}: {WITHHOLDS}{message:?}").into())
 }
@@ -192,8 +192,8 @@ fn repeated<N: Node>(to: NodeId, message: &N::Message) -> Effect<N> {
     Effect::Note(format!("{LIES}{to}: repeats {message:?}").into())
 }
 
-/// The remark about a false message. It shows only the parts in which the two messages differ.
-/// A made-up message that happens to equal the true one is not called a lie.
+/// Returns the trace note for a forged message, showing only how it differs from the genuine one.
+/// If the two happen to be equal, the note does not call it a lie.
 pub fn forged<N: Node>(to: NodeId, message: &N::Message, lie: &N::Message) -> Effect<N> {
     if lie == message {
         return Effect::Note(format!("tells {to}{TRUTH}").into());

@@ -1,19 +1,20 @@
-//! The [`Node`] trait: a server is plain state with handlers.
+//! The [`Node`] trait, which defines a server as a state machine with event handlers.
 
 use std::fmt::Debug;
 use std::hash::Hash;
 
 use crate::{Api, Context, Data, Disk, NodeId, RequestId, Shapes};
 
-/// The type of the requests to the node `N`.
+/// The request type of node `N`.
 pub type Request<N> = <<N as Node>::Api as Api>::Request;
-/// The type of the responses of the node `N`.
+/// The response type of node `N`.
 pub type Response<N> = <<N as Node>::Api as Api>::Response;
 
-/// A server, as a value: plain state, and handlers that turn an input into effects.
+/// A server, written as a state machine that handles client requests, messages and timers.
 ///
-/// A node never uses a clock, a socket, a thread or a file directly: it calls the [`Context`]. **A
-/// crash loses the fields of the struct. Data that was written to `cx.disk` and synced survives.**
+/// A node never uses clocks, sockets, threads or files directly, and goes through its [`Context`]
+/// instead. **A crash loses everything in the struct's fields. To keep data across a crash, write
+/// it to `cx.disk` and call [`cx.sync()`](Context::sync).**
 ///
 /// A panic in a handler crashes the node. The engine catches the panic and reports it as the cause
 /// of the crash.
@@ -42,44 +43,46 @@ pub type Response<N> = <<N as Node>::Api as Api>::Response;
 /// }
 /// ```
 pub trait Node: Clone + Eq + Hash + Debug + Sized + 'static {
-    /// The requests and responses that the node serves.
+    /// The client API that the node serves, usually a [`workload`](crate::workload).
     type Api: Api;
-    /// The messages between nodes. You design this type.
+    /// The messages that nodes send each other, usually an enum that you define.
     type Message: Data;
-    /// The timers of the node. Each value is one timer: setting the same value again replaces the
-    /// time at which the timer expires.
+    /// Identifies the node's timers. Each distinct value is a separate timer, and setting the same
+    /// value again resets that timer.
     type Timer: Data;
-    /// The data that survives a crash: `()` for none, or a [`Wal`](crate::Wal).
+    /// The node's persistent storage: a [`Wal`](crate::Wal), or `()` if it needs none.
     type Disk: Disk;
 
-    /// Starts the node, for the first time and after every crash. `cx.disk` holds the data that
-    /// survived.
+    /// Creates the node's in-memory state, at first boot and after every crash. Recover any
+    /// persistent state from `cx.disk` here.
     fn start(cx: &mut Context<Self>) -> Self;
 
-    /// Handles a request of a client. Answer it once, now or later, with [`Context::reply`] or
-    /// [`Context::reply_error`].
+    /// Handles a client request. Reply to it once, from this handler or a later one, with
+    /// [`Context::reply`] or [`Context::reply_error`].
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request<Self>);
 
-    /// Handles a message from a peer or from the node itself. Messages may arrive late, twice, or
-    /// in a different order than they were sent.
+    /// Handles a message from a peer or from the node itself. Messages may be delayed, duplicated
+    /// or reordered.
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Self::Message);
 
-    /// Handles an expired timer. A cancelled timer does not expire, and a timer that was set again
-    /// expires at its new time only.
+    /// Handles a timer that has fired. A cancelled timer never fires, and a timer that was reset
+    /// fires only at its new deadline.
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Self::Timer) {
         let _ = (cx, timer);
     }
 
-    /// Returns the forged messages that this node can send in place of `message` when it lies: see
-    /// [`Fault::Lie`](crate::Fault::Lie). Only a protocol that must survive lying nodes needs them.
-    /// They may contain anything that a program can make up, but no signature of another node.
+    /// Returns the forgeries that this node may send instead of `message` during a
+    /// [`Fault::Lie`](crate::Fault::Lie).
+    ///
+    /// Only Byzantine fault-tolerant protocols need this method. A forgery may contain anything
+    /// that an attacker could fabricate, which excludes other nodes' signatures.
     fn lies(&self, message: &Self::Message) -> Vec<Self::Message> {
         let _ = message;
         Vec::new()
     }
 
-    /// Names the parts of the state that pictures show: on the stage, in the viewer, and in a
-    /// verdict. It has no effect on the run.
+    /// Describes the state to visualize in the playground, the viewer and failure reports. This has
+    /// no effect on the run.
     ///
     /// ```
     /// # use splitbrain_core::Shapes;
@@ -95,8 +98,10 @@ pub trait Node: Clone + Eq + Hash + Debug + Sized + 'static {
         let _ = (disk, shapes);
     }
 
-    /// Names the work that the node has begun, such as `transaction 7`. When all faults have ended
-    /// and all clients are done, each of these must end: see `LIVE-OPEN-WORK`.
+    /// Lists the node's unfinished work, such as `transaction 7`.
+    ///
+    /// Once all faults have ended and all clients are done, every item must eventually finish.
+    /// Otherwise, the run fails with `LIVE-OPEN-WORK`.
     fn open_work(&self) -> Vec<String> {
         Vec::new()
     }

@@ -1,12 +1,11 @@
-//! The trait [`OpaqueNode`]: a node whose state cannot be copied, compared or hashed.
+//! The [`OpaqueNode`] trait, for nodes whose state cannot be cloned, compared or hashed.
 //!
-//! PROBLEM     A library's server is no plain value. It has no `Clone`, its messages have no
-//!             `Hash`, and its storage wants to own its data.
-//! IDEA        The simulator only runs handlers, so it needs less than [`Node`] demands. Every
-//!             node is an opaque node, too. An engine that can do more with copies asks for them
-//!             through [`OpaqueNode::as_value`].
-//! CAVEATS     Without copies there is no explorer, no turning point, and no lying node.
-//! READ NEXT   opaque/naming.rs → opaque/mixed.rs
+//! A server from an existing library can rarely implement [`Node`]: it is not `Clone`, its messages
+//! are not `Hash`, and its storage owns its data. The simulator only needs to call handlers, so it
+//! accepts this weaker trait, which every `Node` implements automatically.
+//!
+//! The explorer, turning-point analysis and Byzantine faults need to clone state, so they still
+//! require a `Node`. Engines check for one with [`OpaqueNode::as_value`].
 
 pub(crate) mod inner;
 mod mixed;
@@ -20,66 +19,68 @@ pub use mixed::Mixed;
 
 use crate::{Api, Context, Data, Disk, Fingerprint, MessageText, Node, NodeId, RequestId, Shapes};
 
-/// The type of the requests to the node `N`.
+/// The request type of node `N`.
 pub type Request<N> = <<N as OpaqueNode>::Api as Api>::Request;
-/// The type of the responses of the node `N`.
+/// The response type of node `N`.
 pub type Response<N> = <<N as OpaqueNode>::Api as Api>::Response;
 
-/// A server for the simulator. It has the handlers of a [`Node`], but its state may be anything,
-/// such as the server of a library, and its messages need only `Clone` and `Debug`.
+/// A simulated server with the same handlers as a [`Node`], but fewer trait bounds.
+///
+/// Its state can be anything, such as a server from an existing library, and its messages only need
+/// to implement `Clone` and `Debug`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a node",
     note = "implement `Node` for it, or `OpaqueNode` if it cannot be cloned and compared"
 )]
 pub trait OpaqueNode: Sized + 'static {
-    /// The requests and responses that the node serves.
+    /// The client API that the node serves.
     type Api: Api;
-    /// The messages between nodes.
+    /// The messages that nodes send each other.
     type Message: Clone + Debug + 'static;
-    /// The timers of the node.
+    /// Identifies the node's timers.
     type Timer: Data;
-    /// The data that survives a crash.
+    /// The node's persistent storage.
     type Disk: OpaqueDisk;
 
-    /// Starts the node, for the first time and after every crash.
+    /// Creates the node's in-memory state, at first boot and after every crash.
     fn start(cx: &mut Context<Self>) -> Self;
 
-    /// Handles a request of a client. Answer it once, now or later.
+    /// Handles a client request. Reply to it once, from this handler or a later one.
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request<Self>);
 
     /// Handles a message from a peer or from the node itself.
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Self::Message);
 
-    /// Handles an expired timer.
+    /// Handles a timer that has fired.
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Self::Timer) {
         let _ = (cx, timer);
     }
 
-    /// The connection to `peer` has broken, so messages in both directions may be lost. It is
-    /// called only if the node's links are connections.
+    /// Called when the connection to `peer` breaks, which may lose messages in both directions.
+    /// This happens only if the test models links as connections.
     fn on_disconnect(&mut self, cx: &mut Context<Self>, peer: NodeId) {
         let _ = (cx, peer);
     }
 
-    /// There is a new connection to `peer`, in place of one that has broken; over TCP, also the
-    /// first one. It is called before the first message of the new connection arrives.
+    /// Called when a broken connection to `peer` is re-established, before any message arrives on
+    /// it. Over TCP, it is also called for the initial connection.
     fn on_reconnect(&mut self, cx: &mut Context<Self>, peer: NodeId) {
         let _ = (cx, peer);
     }
 
-    /// Whether [`Context::sync`] only begins a sync. The node then goes on at once, and
-    /// [`on_synced`](Self::on_synced) is called when the writes are durable.
+    /// Returns whether [`Context::sync`] is asynchronous. If so, the node keeps running during a
+    /// sync, and [`on_synced`](Self::on_synced) is called once the writes are durable.
     fn syncs_in_background(&self) -> bool {
         false
     }
 
-    /// A sync in the background has ended.
+    /// Called when a background sync completes.
     fn on_synced(&mut self, cx: &mut Context<Self>) {
         let _ = cx;
     }
 
-    /// Names the parts of the state that stories and pictures show. Nothing else of the state is
-    /// visible. It has no effect on the run.
+    /// Describes the state to show in failure timelines and diagrams, which cannot otherwise
+    /// inspect an opaque node. This has no effect on the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         let _ = (disk, shapes);
     }
@@ -89,8 +90,8 @@ pub trait OpaqueNode: Sized + 'static {
         Vec::new()
     }
 
-    /// A message as stories show it. By default, this is its `Debug` text from its innermost
-    /// variant on. The first word is the name of the message.
+    /// Formats a message for failure timelines, which use the first word as the message's name.
+    /// Defaults to the `Debug` output, starting at the innermost enum variant.
     fn show_message(message: &Self::Message) -> String {
         naming::from_variant(&format!("{message:?}"))
     }
@@ -114,16 +115,16 @@ pub trait OpaqueNode: Sized + 'static {
     }
 }
 
-/// What an engine makes for a node that is a [`Node`].
+/// Builds the engine features that are available only for a [`Node`].
 #[doc(hidden)]
 pub trait WithValue {
-    /// Its type.
+    /// The type that is built.
     type For<N: OpaqueNode>;
-    /// Makes it.
+    /// Builds the value for node type `N`.
     fn of<N: Node>() -> Self::For<N>;
 }
 
-/// A [`Disk`] that need not be copied, compared or hashed. The methods are for engines.
+/// Like [`Disk`], but without the `Clone`, `Eq` and `Hash` bounds. Only engines call its methods.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a disk type",
     note = "use `()`, a `Wal`, or `splitbrain::own::Stored<{Self}>`"

@@ -1,12 +1,12 @@
 //! Reproducible random numbers: the same seed gives the same numbers, in every version and on every
 //! machine.
 //!
-//! PROBLEM     A replay with the same seed must repeat the run exactly. Also, shrinking removes
-//!             faults from a failing run one by one. Removing one fault must not change the random
-//!             numbers of the others.
-//! IDEA        SplitMix64 [splitmix §3] applies a mixing function to a counter. So each number of
-//!             each stream can be computed from `(seed, stream, counter)` alone: [`Key::at`].
-//! RULES       Integers only; ranges are inclusive. The golden vectors below never change.
+//! Replaying a seed must repeat the run exactly. In addition, when shrinking removes a fault, the
+//! random numbers used by other faults must not change. SplitMix64 [splitmix §3] allows both,
+//! because it applies a mixing function to a counter: [`Key::at`] computes any value from
+//! `(seed, stream, counter)` alone.
+//!
+//! This module uses only integer arithmetic, and its golden test vectors must never change.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,8 +22,7 @@ const fn mix(mut z: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// The key of a stream of random numbers. Each number of the stream can be computed from its
-/// position.
+/// Identifies a stream of random numbers, any of which can be computed directly from its position.
 ///
 /// ```
 /// # use splitbrain_core::Key;
@@ -35,66 +34,65 @@ const fn mix(mut z: u64) -> u64 {
 pub struct Key(u64);
 
 impl Key {
-    /// The root stream of a run.
+    /// Creates the root stream for `seed`.
     #[inline]
     pub const fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// The stream for `label`. It is independent of this stream and of the streams for all other
-    /// labels.
+    /// Derives a stream for `label` that is independent of this one and of those for other labels.
     #[must_use]
     #[inline]
     pub const fn derive(self, label: u64) -> Self {
         Self(mix(self.0 ^ mix(label.wrapping_mul(GOLDEN).wrapping_add(GOLDEN))))
     }
 
-    /// The number at position `counter` of this stream.
+    /// Returns the number at position `counter` in this stream.
     #[inline]
     pub const fn at(self, counter: u64) -> u64 {
         mix(self.0.wrapping_add(counter.wrapping_add(1).wrapping_mul(GOLDEN)))
     }
 
-    /// A generator that draws this stream from its start.
+    /// Returns a generator that yields this stream from the beginning.
     #[inline]
     pub const fn rng(self) -> Rng {
         Rng { state: self.0 }
     }
 }
 
-/// A generator that draws the numbers of a stream in order: SplitMix64.
+/// A deterministic random number generator (SplitMix64).
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Rng {
     state: u64,
 }
 
 impl Rng {
-    /// A generator for the root stream of `seed`.
+    /// Creates a generator from `seed`.
     pub const fn new(seed: u64) -> Self {
         Key::new(seed).rng()
     }
 
-    /// The next 64 random bits.
+    /// Returns the next 64 random bits.
     #[inline]
     pub const fn next_u64(&mut self) -> u64 {
         self.state = self.state.wrapping_add(GOLDEN);
         mix(self.state)
     }
 
-    /// A number from 0 to `bound - 1`.
+    /// Returns a random number in `0..bound`.
     ///
     /// # Panics
-    /// If `bound` is zero: there is no such number.
+    /// Panics if `bound` is zero.
     #[inline]
     pub const fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "below(0): the range is empty");
         scale(self.next_u64(), bound)
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a random number in `low..=high`.
     ///
     /// # Panics
-    /// If `low > high`.
+    /// Panics if `low > high`.
     #[inline]
     pub const fn between(&mut self, low: u64, high: u64) -> u64 {
         assert!(low <= high, "between: the range is empty");
@@ -104,22 +102,22 @@ impl Rng {
         }
     }
 
-    /// Returns true with the probability `ratio`.
+    /// Returns `true` with probability `ratio`.
     #[inline]
     pub const fn chance(&mut self, ratio: Ratio) -> bool {
         ratio.hit(self.next_u64())
     }
 
-    /// One of `items`, chosen at random.
+    /// Returns a random element of `items`.
     ///
     /// # Panics
-    /// If `items` is empty.
+    /// Panics if `items` is empty.
     #[expect(clippy::cast_possible_truncation, reason = "below the length, which is a usize")]
     pub const fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len() as u64) as usize]
     }
 
-    /// Puts `items` in a random order (Fisher-Yates).
+    /// Shuffles `items` in place, using the Fisher-Yates algorithm.
     #[expect(clippy::cast_possible_truncation, reason = "below the length, which is a usize")]
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
@@ -134,25 +132,25 @@ pub(crate) const fn scale(bits: u64, bound: u64) -> u64 {
     ((bits as u128 * bound as u128) >> 64) as u64
 }
 
-/// A probability as a fraction: `Ratio(1, 20)` is one in twenty. `Ratio(0, 1)` never happens.
+/// A probability, written as a fraction. For example, `Ratio(1, 20)` is one in twenty.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ratio(pub u32, pub u32);
 
 impl Ratio {
-    /// The probability zero.
+    /// A probability of zero.
     pub const NEVER: Self = Self(0, 1);
 
-    /// Whether an event with this probability happens, given 64 random bits.
+    /// Uses 64 random bits to decide whether an event with this probability occurs.
     ///
     /// # Panics
-    /// If the denominator is zero.
+    /// Panics if the denominator is zero.
     #[inline]
     pub const fn hit(self, bits: u64) -> bool {
         assert!(self.1 > 0, "a ratio's denominator must not be zero");
         scale(bits, self.1 as u64) < self.0 as u64
     }
 
-    /// Whether the probability is zero.
+    /// Returns whether the probability is zero.
     #[inline]
     pub const fn is_never(self) -> bool {
         self.0 == 0

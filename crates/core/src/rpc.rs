@@ -1,5 +1,5 @@
-//! Calls and replies as plain data. There are no closures, so a node can be copied, compared and
-//! hashed.
+//! Tracks remote procedure calls as plain data instead of closures, so that a node can still be
+//! cloned, compared and hashed.
 
 use std::collections::BTreeMap;
 
@@ -7,15 +7,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::Data;
 
-/// The number of a call. The node sends it along with the call, and the reply contains it.
+/// A correlation ID that the caller sends with a request and gets back in the reply.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct CallId(pub u64);
 
-/// The open calls of a node. Each call has a token that says what to do with the reply.
+/// Tracks a node's pending remote procedure calls. Each call stores a token that tells the node how
+/// to handle the reply.
 ///
-/// A duplicate reply, or a reply to a call that was given up, finds no token. So duplicate messages
-/// need no extra code.
+/// A token is handed back only once, so duplicate replies and replies to abandoned calls are easy
+/// to ignore.
 ///
 /// ```
 /// # use splitbrain_core::Rpc;
@@ -40,8 +41,8 @@ impl<Token: Data> Default for Rpc<Token> {
 }
 
 impl<Token: Data> Rpc<Token> {
-    /// Begins a call. Send the returned id along. If the call may be given up, set a timer that
-    /// contains the id.
+    /// Registers a call and returns the ID to send with the request. To add a timeout, set a timer
+    /// that carries the ID.
     pub fn call(&mut self, token: Token) -> CallId {
         let id = CallId(self.next);
         self.next += 1;
@@ -49,24 +50,23 @@ impl<Token: Data> Rpc<Token> {
         id
     }
 
-    /// Ends a call because its reply arrived. Returns the call's token, or `None` if the call was
-    /// not open.
+    /// Completes a call when its reply arrives. Returns its token, or `None` if it is not pending.
     pub fn reply(&mut self, id: CallId) -> Option<Token> {
         self.open.remove(&id)
     }
 
-    /// Gives up a call. Returns the call's token, or `None` if the call was not open. A later reply
-    /// finds no token.
+    /// Abandons a call, so that a late reply is ignored. Returns its token, or `None` if it is not
+    /// pending.
     pub fn give_up(&mut self, id: CallId) -> Option<Token> {
         self.open.remove(&id)
     }
 
-    /// The open calls, oldest first.
+    /// Returns an iterator over the pending calls, oldest first.
     pub fn open(&self) -> impl Iterator<Item = (CallId, &Token)> {
         self.open.iter().map(|(id, token)| (*id, token))
     }
 
-    /// The token of an open call.
+    /// Returns a mutable reference to a pending call's token.
     pub fn get_mut(&mut self, id: CallId) -> Option<&mut Token> {
         self.open.get_mut(&id)
     }

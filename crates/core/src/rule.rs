@@ -1,17 +1,15 @@
-//! Rules for [`Context::agree`]: their names, and the words for their values.
+//! Formats the failure messages for [`Context::agree`] assertions.
 //!
-//! PROBLEM     "This node reported 2 for subject 3" is exact, and tells people little.
-//! IDEA        The name of a rule may go on with a sentence about its subject and value:
-//!             `one leader per term: n{value} leads in term {subject}`. An engine completes this
-//!             sentence only when it reports a contradiction, so the sentence makes no call slower.
-//!             If the values are 0, 1, 2, ..., the sentence can list a word for each of them:
-//!             `{value:abort|commit}`.
+//! "This node reported 2 for subject 3" is accurate but unhelpful, so an assertion's name may be
+//! followed by a template: `one leader per term: n{value} leads in term {subject}`. If the values
+//! count up from 0, the template can name each one, as in `{value:abort|commit}`. Templates are
+//! expanded only on failure, so they add no cost to a passing assertion.
 //!
 //! [`Context::agree`]: crate::Context::agree
 
 use crate::NodeId;
 
-/// The name of a rule, without its sentence.
+/// Returns an assertion's name without its message template.
 ///
 /// ```
 /// # use splitbrain_core::rule_name;
@@ -22,7 +20,7 @@ pub fn rule_name(rule: &str) -> &str {
     parts(rule).map_or(rule, |(name, _)| name)
 }
 
-/// Describes a broken rule: a node reports `value` for `subject`, but the node `by` had reported
+/// Describes a violation in which a node reports `value` for `subject`, after node `by` reported
 /// `other`.
 ///
 /// ```
@@ -54,8 +52,8 @@ pub fn broken_rule(rule: &str, subject: u64, value: u64, by: NodeId, other: u64)
     format!("it reports {:?}, but {by} had reported {:?}", report(value), report(other))
 }
 
-/// Returns the text with only the first and the last four digits of each hash. This is enough to
-/// tell hashes apart, and to find them in a message.
+/// Abbreviates each hash in `text` to its first and last four digits, which is enough to tell
+/// hashes apart and to find them in a message.
 ///
 /// ```
 /// # use splitbrain_core::short_hashes;
@@ -105,9 +103,8 @@ fn parts(rule: &str) -> Option<(&str, &str)> {
     rule.split_once(": ").filter(|(_, sentence)| sentence.contains(VALUE))
 }
 
-/// Describes a failed assertion across the cluster: a node reports `value` for `subject`, but the
-/// node `by` had reported `other`. Very large numbers are left out: they are hashes, and tell
-/// people nothing.
+/// Like [`broken_rule`], for an assertion without a message template. Very large numbers are
+/// omitted, because they are hashes that would mean nothing to the reader.
 ///
 /// ```
 /// # use splitbrain_core::{NodeId, contradiction};

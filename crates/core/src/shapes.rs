@@ -1,11 +1,11 @@
-//! Shapes: the parts of a node's state that pictures show, such as its log.
+//! Shapes, which describe how to visualize parts of a node's state, such as its log.
 //!
-//! PROBLEM     `Debug` prints everything that a node knows. A reader wants to see five logs side by
-//!             side, and where they differ.
-//! IDEA        In [`Node::show_shapes`](crate::Node::show_shapes), a node says which of its fields
-//!             is a log, a tree of blocks, or a clock. Shapes with one name are drawn together.
-//! RULES       Shapes have no effect on a run. A long shape is cut, so that a trace grows no faster
-//!             than its run.
+//! `Debug` output includes everything, whereas a reader usually wants to compare a few logs side by
+//! side. In [`Node::show_shapes`](crate::Node::show_shapes), a node identifies which fields are
+//! logs, block trees, clocks and so on. Shapes with the same name are drawn together.
+//!
+//! Shapes have no effect on a run. Large ones are truncated, so that the trace grows only linearly
+//! with the length of the run.
 
 use std::fmt::Display;
 
@@ -18,13 +18,14 @@ const ITEMS_MAX: usize = 64;
 /// The maximum length of a text, in characters.
 const TEXT_MAX: usize = 60;
 
-/// Collects the shapes of one node: see [`Node::show_shapes`](crate::Node::show_shapes).
+/// Collects the parts of a node's state to visualize. See
+/// [`Node::show_shapes`](crate::Node::show_shapes).
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Shapes {
     pub(crate) all: Vec<(String, Shape)>,
 }
 
-/// One shape, as a trace contains it.
+/// A piece of visualized state, as stored in a trace.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "kind")]
 #[non_exhaustive]
@@ -36,10 +37,10 @@ pub enum Shape {
     /// See [`Shapes::log`].
     #[non_exhaustive]
     Log { first: u64, entries: Vec<(u64, String)>, committed: u64 },
-    /// See [`Shapes::tree`]. Ids are hexadecimal numbers.
+    /// See [`Shapes::tree`]. IDs are hexadecimal.
     #[non_exhaustive]
     Tree { blocks: Vec<(String, String, String)>, head: String, settled: Option<String> },
-    /// See [`Shapes::ring`]. Places are scaled to 16 bits.
+    /// See [`Shapes::ring`]. Positions are scaled to 16 bits.
     #[non_exhaustive]
     Ring { me: u16, known: Vec<u16>, target: Option<u16> },
     /// See [`Shapes::table`].
@@ -54,14 +55,14 @@ pub enum Shape {
 }
 
 impl Shapes {
-    /// A number or a few words. A value with the name `term`, `view`, `epoch`, `ballot` or `round`
-    /// also stands in the node's circle on the stage.
+    /// Shows a number or a short string. In the playground, a value named `term`, `view`, `epoch`,
+    /// `ballot` or `round` also appears inside the node's circle.
     pub fn value(&mut self, name: &str, value: impl Display) {
         self.add(name, Shape::Value { text: short(&value) });
     }
 
-    /// A log. Each entry is its term and a few words; the first entry has the index `first`. The
-    /// entries up to the index `committed` are committed. Of a long log, the end is shown.
+    /// Shows a log of `(term, description)` entries that starts at index `first` and is committed
+    /// up to index `committed`. If the log is long, only its tail is shown.
     pub fn log<T: Display>(
         &mut self,
         name: &str,
@@ -74,9 +75,10 @@ impl Shapes {
         self.add(name, Shape::Log { first: first + skipped as u64, entries, committed });
     }
 
-    /// A tree of blocks. Each block is its id, the id of its parent, and a few words. The node
-    /// builds on the block `head`, and takes the chain up to `settled` for final. Of a large tree,
-    /// the blocks that come last are shown, so list the highest blocks last.
+    /// Shows a tree of `(id, parent_id, description)` blocks.
+    ///
+    /// The node is building on `head`, and considers the chain final up to `settled`. If the tree
+    /// is large, only the last blocks are shown, so list them in order of increasing height.
     pub fn tree<T: Display>(
         &mut self,
         name: &str,
@@ -90,9 +92,10 @@ impl Shapes {
         self.add(name, Shape::Tree { blocks, head: hex(head), settled: settled.map(hex) });
     }
 
-    /// A ring of ids with `bits` bits each. The node has the id `me`, and knows the ids `known`.
-    /// While it looks for an id, this id is the `target`, and `known` are the ids that it has
-    /// asked, in this order.
+    /// Shows a ring of `bits`-bit IDs, with this node at `me` and the peers it knows at `known`.
+    ///
+    /// During a lookup, pass the ID being looked up as `target`, and the IDs queried so far, in
+    /// order, as `known`.
     pub fn ring(
         &mut self,
         name: &str,
@@ -106,7 +109,7 @@ impl Shapes {
         self.add(name, Shape::Ring { me: place(me), known, target: target.map(place) });
     }
 
-    /// A table of keys and their values. Of a long table, the last rows are shown.
+    /// Shows a table of key-value pairs. If the table is long, only its last rows are shown.
     pub fn table<K: Display, V: Display>(
         &mut self,
         name: &str,
@@ -116,12 +119,14 @@ impl Shapes {
         self.add(name, Shape::Table { rows });
     }
 
-    /// A logical clock: one counter for a Lamport clock, one for each node for a vector clock.
+    /// Shows a logical clock: a single counter for a Lamport clock, or one per node for a vector
+    /// clock.
     pub fn clock(&mut self, name: &str, counters: impl IntoIterator<Item = u64>) {
         self.add(name, Shape::Clock { counters: counters.into_iter().take(ITEMS_MAX).collect() });
     }
 
-    /// A tally: the nodes that have voted, promised or acknowledged, and how many are needed.
+    /// Shows progress toward a quorum: the nodes that have voted, promised or acknowledged, and how
+    /// many are needed.
     pub fn votes(&mut self, name: &str, voters: impl IntoIterator<Item = NodeId>, needed: usize) {
         let voters = voters.into_iter().take(ITEMS_MAX).collect();
         self.add(name, Shape::Votes { voters, needed });

@@ -1,15 +1,13 @@
 //! A stable sort that is compiled only once.
 //!
-//! PROBLEM     The sorts of the standard library are compiled anew for each type and each closure.
-//!             A new user waits for this.
-//! IDEA        One compiled function sorts positions, and asks a closure about their order. Then
-//!             the items move to their places.
-//! CAVEATS     Each comparison is an indirect call, so hot paths use the standard library.
+//! The standard library's sorts are compiled again for every element type and closure, which slows
+//! down the first build. Here, a single non-generic function sorts indexes, and the items are then
+//! swapped into place. Each comparison is an indirect call, so use the standard sorts in hot paths.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-/// Stable sorts for code that is not hot.
+/// Stable sorts that trade speed for shorter compile times.
 pub trait SharedSort<T> {
     /// Sorts like [`slice::sort`].
     fn shared_sort(&mut self)

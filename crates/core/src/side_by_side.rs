@@ -1,19 +1,19 @@
-//! Parallel attempts with the result of sequential ones.
+//! A parallel search that gives the same result as a sequential one.
 //!
-//! PROBLEM     Some searches try candidates in order until one succeeds. Each attempt waits for the
-//!             one before it.
-//! IDEA        Start the next attempts at once, as if the current one will fail. If the current one
-//!             succeeds, the results of the later ones are dropped.
-//! RULES       The results up to the first success do not depend on the number of threads.
+//! Some searches try candidates in order until one succeeds. This module starts later attempts
+//! speculatively, assuming that the current one will fail. The results up to the first success do
+//! not depend on the number of threads.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Runs `run` on the items, on up to `threads` threads. Returns the results in order, up to the
-/// first one for which `sought` returns true, and perhaps some results after it.
+/// Calls `run` on the items in parallel, using up to `threads` threads.
+///
+/// Returns the results in order, up to and including the first one that satisfies `sought`. Some
+/// later results may also be included.
 ///
 /// # Panics
-/// If `run` or `sought` panics.
+/// Panics if `run` or `sought` panics.
 ///
 /// ```
 /// let squares = splitbrain_core::side_by_side(&[1, 2, 3], 2, |item| item * item, |_| false);

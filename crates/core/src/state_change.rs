@@ -1,13 +1,12 @@
-//! The changes that handlers make to the state of their node.
+//! Records how each handler changes its node's state.
 //!
-//! PROBLEM     A trace shows what nodes send, but not what they know. The cause of an error is
-//!             often a field that a message has overwritten, or that a restart has emptied.
-//! IDEA        Every node implements `Debug`. An engine prints the node after each handler, and
-//!             compares this text with the previous one, field by field.
-//! RULES       A change is a text of the trace to which no event refers: the word `state`, the
-//!             event, the field, the old value and the new one, separated by tabs. So a reader of
-//!             traces that does not know such texts ignores them.
-//! READ NEXT   state_change/difference.rs, state_change/parts.rs, state_change/citation.rs
+//! Messages alone often fail to explain a bug, because the cause is a field that was overwritten or
+//! reset by a restart. An engine therefore formats the node with `Debug` after each handler, and
+//! compares the output with the previous one field by field (`state_change/difference.rs`).
+//!
+//! Each change is stored in the trace's string table as five tab-separated values: `state`, the
+//! event, the field, the old value and the new value. No event refers to these strings, so trace
+//! readers that do not understand them ignore them.
 
 mod citation;
 mod difference;
@@ -34,24 +33,24 @@ const CHANGES_MAX: usize = 30_000;
 /// The maximum length of a value, in characters.
 const VALUE_MAX: usize = 400;
 
-/// A change of one field of a node.
+/// A change to one field of a node's state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct StateChange<'a> {
-    /// The event whose handler has made the change. For a restart, the change is the difference
-    /// from the state before the crash.
+    /// The event whose handler made the change. After a restart, changes are relative to the state
+    /// before the crash.
     pub event: EventId,
-    /// The path of the field, such as `peers[n2].next`. The register of the disk is `disk`, and its
-    /// log is `disk.log`.
+    /// The field's path, such as `peers[n2].next`. The disk's register is `disk`, and its log is
+    /// `disk.log`.
     pub field: &'a str,
-    /// The old value, or the elements that a collection has lost. Empty if it has gained elements.
+    /// The old value, or the elements removed from a collection. Empty if elements were added.
     pub before: &'a str,
-    /// The new value, or the elements that a collection has gained. Empty if it has lost elements.
+    /// The new value, or the elements added to a collection. Empty if elements were removed.
     pub after: &'a str,
 }
 
 impl Trace {
-    /// The recorded changes of the nodes' states, in order. Engines record them for short runs of
-    /// nodes in Rust that have failed or are saved.
+    /// Returns the recorded state changes, in order. Engines record them only for Rust nodes, in
+    /// short runs that fail or are saved.
     pub fn state_changes(&self) -> impl Iterator<Item = StateChange<'_>> {
         self.texts.iter().filter_map(|text| {
             let mut parts = text.strip_prefix(MARK)?.split('\t');
@@ -63,7 +62,8 @@ impl Trace {
     }
 }
 
-/// The `Debug` output of a node and of its disk, its shapes, and the timers that it has set.
+/// A snapshot of a node for display: its state and disk as `Debug` output, its shapes and its
+/// pending timers.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Printed {
     node: String,
@@ -73,7 +73,7 @@ pub struct Printed {
 }
 
 impl Printed {
-    /// Prints a node and its disk. `None` if an implementation of `Debug` panics.
+    /// Formats a node and its disk. Returns `None` if a `Debug` implementation panics.
     pub fn new(node: &dyn Debug, disk: &dyn Debug) -> Option<Self> {
         let mut printed = None;
         _ = caught(|| {
@@ -83,8 +83,8 @@ impl Printed {
         printed
     }
 
-    /// Adds the shapes of a node, and its timers. If `show_shapes` panics, the shapes are
-    /// those before the panic, and a value with its message.
+    /// Adds a node's shapes and timers. If `show_shapes` panics, this keeps the shapes collected so
+    /// far and adds the panic message as a value.
     #[must_use]
     pub fn showing<'a, N: OpaqueNode>(
         mut self,
@@ -102,13 +102,13 @@ impl Printed {
         self
     }
 
-    /// The same, with the shapes in place of the fields of a node that cannot be printed.
+    /// Uses the shapes as the node's fields, for nodes that do not implement `Debug`.
     #[must_use]
     pub fn with_shapes_as_fields(self) -> Self {
         Self { node: self.shapes.as_fields(), ..self }
     }
 
-    /// The length of the output.
+    /// Returns the length of the `Debug` output, in bytes.
     pub const fn bytes(&self) -> usize {
         self.node.len() + self.disk.len()
     }
@@ -138,7 +138,7 @@ impl Printed {
     }
 }
 
-/// Collects the changes of a run.
+/// Collects the state changes in a run.
 #[derive(Clone, Default, Debug)]
 pub struct StateLog {
     /// The last state of each node.
@@ -149,8 +149,8 @@ pub struct StateLog {
 }
 
 impl StateLog {
-    /// Adds the state of a node after the handler of an event. Without an event, the difference
-    /// from the previous state is not recorded.
+    /// Records a node's state after it handled `event`. If `event` is `None`, this only updates the
+    /// baseline for the next comparison.
     pub fn observe(&mut self, node: NodeId, event: Option<EventId>, state: Printed) {
         if self.states.len() <= node.index() {
             self.states.resize(node.index() + 1, None);
@@ -175,12 +175,12 @@ impl StateLog {
         self.citations.add(event, heard);
     }
 
-    /// Records that the states are not known from this event on.
+    /// Marks node states as unknown from this event onward.
     pub fn end(&mut self, event: EventId) {
         self.parts.end(event);
     }
 
-    /// Adds the changes to the trace of their run.
+    /// Adds the recorded changes to the run's trace.
     pub fn write_to(self, trace: &mut Trace) {
         trace.texts.extend(self.texts);
         trace.texts.extend(self.parts.texts);

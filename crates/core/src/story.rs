@@ -1,11 +1,11 @@
-//! Tells the story of a failed run which line of a node has decided something.
+//! Annotations that point a failure timeline to the line of code that made a decision.
 //!
-//! PROBLEM     A story cites the lines that call the context. But a protocol without I/O has no
-//!             context: it fills an outbox, and one loop sends all its messages.
-//! IDEA        [`decided`] and [`queued`] need no context. They do nothing, unless an engine
-//!             listens while it repeats a run for its story.
-//! RULES       They are no effects: a run, its events and its digest are the same without them.
-//! READ NEXT   state_change/citation.rs
+//! A failure timeline normally cites the lines that call [`Context`](crate::Context) methods. That
+//! does not help with a sans-I/O protocol, which queues its messages in an outbox and sends them
+//! all from one loop. Such code can call [`decided`] and [`queued`], which need no context.
+//!
+//! These functions do nothing unless an engine is replaying a run to build its timeline. They never
+//! affect the run, its events or its digest.
 
 use std::cell::{Cell, RefCell};
 use std::fmt::Debug;
@@ -20,13 +20,15 @@ std::thread_local! {
     static HEARD: RefCell<Vec<Heard>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Says what the node has just decided, and on which grounds. A story that shows this handler cites
-/// this line, and prints the words after the name of the node. `what` is called only for a story,
-/// and must change nothing.
+/// Records what the node just decided, and why.
+///
+/// If a failure timeline includes this handler, it prints the description after the node's name and
+/// cites the calling line. `what` is called only when building a timeline, so it must not have side
+/// effects.
 ///
 /// ```
 /// # use splitbrain_core::story;
-/// #[track_caller] // the story cites the caller, which has made the decision
+/// #[track_caller] // cite the caller, which made the decision
 /// fn cut(log: &mut Vec<u64>, length: usize) {
 ///     story::decided(|| format!("cuts its log from {} entries to {length}", log.len()));
 ///     log.truncate(length);
@@ -38,9 +40,11 @@ pub fn decided(what: impl Fn() -> String) {
     report(Deed::Decision, what);
 }
 
-/// Says that this line puts a message into an outbox. When the node sends it, now or in a later
-/// handler, a story cites this line in place of the one that empties the outbox. The message that
-/// is sent may wrap this one.
+/// Records that the calling line adds a message to an outbox.
+///
+/// When the node sends the message, in this handler or a later one, the failure timeline cites this
+/// line instead of the one that drains the outbox. This also works if the message is wrapped in
+/// another before it is sent.
 ///
 /// ```
 /// # use splitbrain_core::{NodeId, story};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// An instant: the nanoseconds since the run began, on the clock that was read.
+/// A point in time, in nanoseconds since the start of the run according to the clock that was read.
 ///
 /// ```
 /// # use splitbrain_core::{Time, ms};
@@ -20,29 +20,29 @@ use serde::{Deserialize, Serialize};
 pub struct Time(u64);
 
 impl Time {
-    /// The beginning of the run.
+    /// The start of the run.
     pub const ZERO: Self = Self(0);
     /// The latest possible instant.
     pub const MAX: Self = Self(u64::MAX);
 
-    /// The instant `nanos` nanoseconds after the beginning.
+    /// Creates a time `nanos` nanoseconds after the start of the run.
     #[inline]
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
-    /// Nanoseconds since the beginning.
+    /// Returns the number of nanoseconds since the start of the run.
     #[inline]
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
 
-    /// Whole milliseconds since the beginning.
+    /// Returns the number of whole milliseconds since the start of the run.
     pub const fn as_millis(self) -> u64 {
         self.0 / 1_000_000
     }
 
-    /// The time since `earlier`, or zero if `earlier` is later.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is later than `self`.
     #[inline]
     pub const fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
@@ -71,7 +71,7 @@ impl Sub for Time {
     }
 }
 
-/// Shows milliseconds with as many decimals as needed, and at most three.
+/// Formats the time in milliseconds, with up to three decimal places.
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let micros = self.0 / 1_000;
@@ -92,12 +92,12 @@ impl fmt::Debug for Time {
     }
 }
 
-/// A duration of `count` milliseconds.
+/// Returns a duration of `count` milliseconds.
 pub const fn ms(count: u64) -> Duration {
     Duration::from_millis(count)
 }
 
-/// A duration of `count` microseconds.
+/// Returns a duration of `count` microseconds.
 pub const fn us(count: u64) -> Duration {
     Duration::from_micros(count)
 }

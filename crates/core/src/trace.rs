@@ -1,4 +1,4 @@
-//! The trace of a run: every event with its cause. The space-time diagram shows it.
+//! Traces, which record every event in a run and its cause, for use in space-time diagrams.
 
 use std::fmt;
 use std::io::{BufRead, Write};
@@ -14,38 +14,38 @@ use crate::{Described, OperationId, Time};
 pub struct EventId(pub u32);
 
 impl EventId {
-    /// The position as an index.
+    /// Returns the ID as a `usize` index.
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// The position of a message in its trace. A duplicate has the id of its original.
+/// The position of a message in its trace. A duplicate has the same ID as the original.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct MessageId(pub u32);
 
 impl MessageId {
-    /// The position as an index.
+    /// Returns the ID as a `usize` index.
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// A participant of a run. It has one horizontal line in the diagram.
+/// A participant in a run, drawn as one horizontal line in the diagram.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Lane {
     /// The name, such as `n1`, `c4` or `lin-kv`.
     pub name: String,
-    /// The kind of the participant.
+    /// The kind of participant.
     pub kind: LaneKind,
 }
 
-/// The kind of participant that a lane stands for.
+/// The kind of participant that a lane represents.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LaneKind {
-    /// A server. Lanes of nodes come first, in the order of their ids.
+    /// A server. Node lanes come first, ordered by ID.
     Node,
     /// A client.
     Client,
@@ -59,18 +59,18 @@ pub struct Event {
     /// The true time of the event.
     #[serde(rename = "at_ns")]
     pub at: Time,
-    /// The lane of the event.
+    /// The index of the lane on which the event occurred.
     pub lane: u16,
     /// The event that led to this event. A send is caused by the input whose handler sent the
     /// message, a delivery by the send, and the consequences of a fault by the fault.
     pub cause: Option<EventId>,
-    /// The kind of the event, with its details.
+    /// What happened.
     #[serde(flatten)]
     pub kind: EventKind,
 }
 
-/// The kind of an event, with its details. Lanes, messages, texts and operations are given by their
-/// index.
+/// What happened in an event. Lanes, messages, strings and operations are stored as indexes into
+/// the tables in [`Trace`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "event")]
 pub enum EventKind {
@@ -80,7 +80,7 @@ pub enum EventKind {
         to: u16,
         /// The message.
         message: MessageId,
-        /// The line of code that sent it: a text `file:line`.
+        /// The `file:line` that sent the message, as an index into [`Trace::texts`].
         source: Option<u32>,
     },
     /// A message arrived.
@@ -90,7 +90,7 @@ pub enum EventKind {
         /// The message.
         message: MessageId,
     },
-    /// A message was lost. The lane is the sender's.
+    /// A message was lost. This event appears on the sender's lane.
     Drop {
         /// The receiver's lane.
         to: u16,
@@ -99,7 +99,7 @@ pub enum EventKind {
         /// The reason.
         reason: DropReason,
     },
-    /// The network made a second copy of a message. The lane is the sender's.
+    /// The network duplicated a message. This event appears on the sender's lane.
     Duplicate {
         /// The receiver's lane.
         to: u16,
@@ -108,32 +108,32 @@ pub enum EventKind {
     },
     /// A timer was set.
     TimerSet {
-        /// The timer's name, a text.
+        /// The timer's name, as an index into [`Trace::texts`].
         timer: u32,
         /// The true time at which it expires.
         expires_ns: Time,
     },
     /// A timer expired.
     TimerFire {
-        /// The timer's name, a text.
+        /// The timer's name, as an index into [`Trace::texts`].
         timer: u32,
     },
-    /// A client began an operation.
+    /// A client invoked an operation.
     Invoke {
         /// The operation.
         operation: OperationId,
     },
-    /// A client's operation ended. The history has its outcome.
+    /// A client operation completed. Its outcome is recorded in the history.
     Complete {
         /// The operation.
         operation: OperationId,
     },
-    /// The disk began to make writes durable.
+    /// A disk sync started.
     Sync {
         /// The number of writes.
         writes: u32,
     },
-    /// The disk has made writes durable.
+    /// A disk sync completed.
     Synced {
         /// The number of writes.
         writes: u32,
@@ -142,7 +142,7 @@ pub enum EventKind {
     Start,
     /// The node crashed.
     Crash {
-        /// The reason, a text.
+        /// The reason, as an index into [`Trace::texts`].
         why: u32,
         /// The number of unsynced writes that were lost.
         lost: u32,
@@ -151,12 +151,12 @@ pub enum EventKind {
     Pause,
     /// The node resumed.
     Resume,
-    /// A fault began. The lane is that of the affected node, or the first lane if the fault affects
-    /// links.
+    /// A fault began. This event appears on the affected node's lane, or on the first lane for a
+    /// network fault.
     FaultBegin {
         /// The fault's position in the recipe's list.
         injection: u32,
-        /// The description of the fault, a text.
+        /// The fault's description, as an index into [`Trace::texts`].
         text: u32,
     },
     /// A fault ended.
@@ -164,43 +164,43 @@ pub enum EventKind {
         /// The fault's position in the recipe's list.
         injection: u32,
     },
-    /// A remark of the node.
+    /// The node added a note to the trace.
     Note {
-        /// The text.
+        /// The note, as an index into [`Trace::texts`].
         text: u32,
     },
     /// The node changed its role.
     Role {
-        /// The new role, a text.
+        /// The new role, as an index into [`Trace::texts`].
         text: u32,
     },
-    /// An assertion of the node failed.
+    /// One of the node's assertions failed.
     Violated {
-        /// The assertion's name, a text.
+        /// The assertion's name, as an index into [`Trace::texts`].
         text: u32,
     },
-    /// The node reached a point that some run should reach.
+    /// The node reached a coverage point.
     Reached {
-        /// The point's name, a text.
+        /// The point's name, as an index into [`Trace::texts`].
         text: u32,
     },
-    /// The node reported a value for a rule across the cluster: see
+    /// The node reported a value for a cluster-wide assertion. See
     /// [`Context::agree`](crate::Context::agree).
     Agree {
-        /// The rule's name, a text.
+        /// The assertion's name, as an index into [`Trace::texts`].
         rule: u32,
-        /// The subject and the value, a text of two numbers.
+        /// A string containing the subject and the value, as an index into [`Trace::texts`].
         fact: u32,
     },
 }
 
-/// The reason for the loss of a message.
+/// Why a message was lost.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DropReason {
-    /// The network lost it.
+    /// The network dropped the message.
     Loss,
-    /// A partition stopped it.
+    /// A partition blocked the message.
     Partition,
     /// The receiver was down.
     Down,
@@ -208,7 +208,7 @@ pub enum DropReason {
     NoSuchNode,
 }
 
-/// The text of a message, for people.
+/// A message in human-readable form.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct MessageText {
     /// The type of the message, such as `Append` or `read_ok`.
@@ -217,20 +217,20 @@ pub struct MessageText {
     pub body: String,
 }
 
-/// All events of a run, in order.
+/// Every event in a run, in order.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Trace {
-    /// The participants; nodes first.
+    /// The participants, starting with the nodes.
     pub lanes: Vec<Lane>,
-    /// The texts of the messages.
+    /// The messages, indexed by [`MessageId`].
     pub messages: Vec<MessageText>,
-    /// The operations, in the order of the history.
+    /// The operations, in the same order as in the history.
     pub operations: Vec<Described>,
-    /// Texts that events refer to.
+    /// The string table that events refer to.
     pub texts: Vec<String>,
     /// The events, in order.
     pub events: Vec<Event>,
-    /// The engine's digest of the run. Equal runs have equal digests.
+    /// A hash of the whole run. Identical runs have the same digest.
     pub digest: u64,
 }
 
@@ -252,17 +252,17 @@ struct Header {
 }
 
 impl Trace {
-    /// The text with this index, or `?` if there is none.
+    /// Returns the string at `index`, or `?` if there is none.
     pub fn text(&self, index: u32) -> &str {
         self.texts.get(index as usize).map_or("?", String::as_str)
     }
 
-    /// The name of a lane, or `?` if there is none.
+    /// Returns a lane's name, or `?` if there is no such lane.
     pub fn lane(&self, index: u16) -> &str {
         self.lanes.get(usize::from(index)).map_or("?", |lane| &lane.name)
     }
 
-    /// The label and the body of a message, or `?` and an empty body if there is none.
+    /// Returns a message's label and body, or `("?", "")` if there is no such message.
     pub fn message(&self, id: MessageId) -> (&str, &str) {
         self.messages.get(id.index()).map_or(("?", ""), |text| (&text.label, &text.body))
     }
@@ -270,15 +270,15 @@ impl Trace {
     /// Writes the trace as JSON Lines: a header with the tables, then one event per line.
     ///
     /// # Errors
-    /// When `out` cannot be written.
+    /// Returns an error if writing to `out` fails.
     pub fn write(&self, out: impl Write) -> std::io::Result<()> {
         self.write_with(Value::Null, out)
     }
 
-    /// Writes the trace as [`write`](Self::write) does, with a field `about` in the header.
+    /// Like [`write`](Self::write), but adds an `about` field to the header.
     ///
     /// # Errors
-    /// When `out` cannot be written.
+    /// Returns an error if writing to `out` fails.
     pub fn write_with(&self, about: Value, mut out: impl Write) -> std::io::Result<()> {
         let header = Header {
             format: FORMAT.into(),
@@ -299,19 +299,19 @@ impl Trace {
         out.flush()
     }
 
-    /// Reads a trace that [`write`](Self::write) wrote.
+    /// Reads a trace written by [`write`](Self::write).
     ///
     /// # Errors
-    /// If the trace is malformed. The error names the line and the reason.
+    /// Returns an error with the line number and reason if the trace is unreadable or malformed.
     pub fn read(from: impl BufRead) -> Result<Self, TraceError> {
         Self::read_with(from).map(|(trace, _)| trace)
     }
 
-    /// Reads a trace that [`write_with`](Self::write_with) wrote, and the field `about` of its
-    /// header. The field is null if it is missing.
+    /// Like [`read`](Self::read), but also returns the header's `about` field, or null if it is
+    /// missing. See [`write_with`](Self::write_with).
     ///
     /// # Errors
-    /// If the trace is malformed. The error names the line and the reason.
+    /// Returns an error with the line number and reason if the trace is unreadable or malformed.
     pub fn read_with(from: impl BufRead) -> Result<(Self, Value), TraceError> {
         let mut lines = from.lines().enumerate();
         let bad = |line: usize, why: String| TraceError { line: line + 1, why };
@@ -352,7 +352,7 @@ impl Trace {
 /// An error in a trace file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TraceError {
-    /// The number of the line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
     /// The reason why the line cannot be read.
     pub why: String,

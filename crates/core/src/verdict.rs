@@ -1,4 +1,4 @@
-//! The verdict of a judge on a run.
+//! Verdicts and findings: the results of checking a run.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -7,73 +7,71 @@ use serde::{Deserialize, Serialize};
 
 use crate::{EventId, OperationId};
 
-/// One error in a run, with its evidence.
+/// A violation found in a run, with its evidence.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Finding {
-    /// The stable name of this kind of error, such as `LIN-STALE-READ` or `SET-LOST`.
-    /// `splitbrain explain ID` describes it.
+    /// A stable identifier for this kind of violation, such as `LIN-STALE-READ` or `SET-LOST`. Run
+    /// `splitbrain explain ID` for a description.
     pub id: Cow<'static, str>,
-    /// The error in one plain sentence.
+    /// A one-sentence description of the violation.
     pub sentence: String,
-    /// The operations that show the error, by their position in the history.
+    /// The operations in the history that demonstrate the violation.
     #[serde(default)]
     pub operations: Vec<OperationId>,
-    /// The events of the trace that show the error.
+    /// The trace events that demonstrate the violation.
     #[serde(default)]
     pub events: Vec<EventId>,
-    /// The reason why this is an error, as data for diagrams and reports.
+    /// A structured proof of the violation, for diagrams and reports.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<Proof>,
-    /// The last event that made the answer of the last operation wrong, if it is known.
+    /// The most recent event that turned the last operation's response from correct to wrong, if
+    /// known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub turning_point: Option<TurningPoint>,
 }
 
-/// An event after which a request would have had a wrong answer, and before it a correct one.
+/// The event at which the response to a request would have changed from correct to wrong.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TurningPoint {
     /// The event.
     pub event: EventId,
-    /// The correct answer.
+    /// The correct response, as it would have been before the event.
     pub before: String,
-    /// The wrong one.
+    /// The wrong response, as it would have been after the event.
     pub after: String,
 }
 
-/// The reason why a history is invalid, as data.
+/// A structured explanation of why a history is invalid.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Proof {
-    /// No order of all operations explains their answers. `order` contains as many operations as
-    /// possible, and `next` says why none of the others can follow.
+    /// No ordering of all the operations is consistent with their responses.
     Stuck {
-        /// The longest order of operations that explains their answers.
+        /// The longest sequence of operations that is consistent with their responses.
         order: Vec<Point>,
-        /// The candidates for the next place in this order, each with the reason why it does not
-        /// fit.
+        /// The operations that were candidates to come next, and why each was rejected.
         next: Vec<Refused>,
     },
     /// A cycle of operations: each must come before the next, and the last before the first.
     Cycle(Vec<Edge>),
 }
 
-/// The instant at which an operation takes effect.
+/// A linearization point: the instant at which an operation takes effect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Point {
     /// The operation.
     pub operation: OperationId,
-    /// The last request or answer before this instant, by its position among all requests and
-    /// answers. If several operations take effect between this one and the next request or answer,
-    /// they do so in the order of the list that contains their points.
+    /// The position of the last invocation or completion before this instant. Points with the same
+    /// position take effect in the order in which they are listed.
     pub after: u32,
 }
 
-/// An operation that does not fit at the end of an order.
+/// An operation that cannot come next in an ordering.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Refused {
     /// The operation.
     pub operation: OperationId,
-    /// The reason in one plain sentence.
+    /// A one-sentence explanation.
     pub why: String,
 }
 
@@ -84,9 +82,9 @@ pub struct Edge {
     pub from: OperationId,
     /// The operation that comes after it.
     pub to: OperationId,
-    /// The kind of the dependency, in the usual notation: `ww`, `wr`, `rw`, `process`, `realtime`.
+    /// The dependency type, in standard notation: `ww`, `wr`, `rw`, `process` or `realtime`.
     pub kind: Cow<'static, str>,
-    /// The reads and writes that show the dependency, in one plain sentence.
+    /// A sentence describing the reads and writes that establish the dependency.
     pub why: String,
 }
 
@@ -103,21 +101,21 @@ impl Finding {
         }
     }
 
-    /// Adds operations that show the error.
+    /// Adds operations that demonstrate the violation.
     #[must_use]
     pub fn operations(mut self, operations: impl IntoIterator<Item = OperationId>) -> Self {
         self.operations.extend(operations);
         self
     }
 
-    /// Adds events that show the error.
+    /// Adds events that demonstrate the violation.
     #[must_use]
     pub fn events(mut self, events: impl IntoIterator<Item = EventId>) -> Self {
         self.events.extend(events);
         self
     }
 
-    /// Adds the reason why this is an error, as data.
+    /// Attaches a structured proof.
     #[must_use]
     pub fn proof(mut self, proof: Proof) -> Self {
         self.proof = Some(proof);
@@ -125,20 +123,20 @@ impl Finding {
     }
 }
 
-/// The result of a judgement: valid, invalid or undecided.
+/// The overall result of a check: valid, invalid or unknown.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Validity {
-    /// No error was found.
+    /// No violation was found.
     Valid,
-    /// The judge could not decide, or there was nothing to judge.
+    /// The check was inconclusive, or there was nothing to check.
     Unknown,
-    /// An error was found.
+    /// A violation was found.
     Invalid,
 }
 
 impl Validity {
-    /// The program's exit status: 0 valid, 1 invalid, 2 unknown.
+    /// Returns the process exit status: 0 for valid, 1 for invalid and 2 for unknown.
     pub const fn exit_status(self) -> u8 {
         match self {
             Self::Valid => 0,
@@ -158,7 +156,7 @@ impl fmt::Display for Validity {
     }
 }
 
-/// The verdict of a judge on a run.
+/// The result of checking a run.
 ///
 /// ```
 /// # use splitbrain_core::{Finding, Validity, Verdict};
@@ -171,27 +169,26 @@ impl fmt::Display for Validity {
 /// ```
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct Verdict {
-    /// The errors, worst first.
+    /// The violations, most severe first.
     pub findings: Vec<Finding>,
-    /// The reasons why the judge could not decide, if it could not.
+    /// The reasons why the check was inconclusive, if any.
     #[serde(default)]
     pub undecided: Vec<String>,
-    /// Remarks that do not affect the validity, such as `("stable after p50", "12ms")`.
+    /// Warnings and statistics that do not affect validity, such as `("stable after p50", "12ms")`.
     #[serde(default)]
     pub remarks: Vec<(String, String)>,
-    /// For each value that all nodes must learn, the time until every read returned it, in
-    /// nanoseconds. This time starts when the value is known: acknowledged, or returned by a read.
+    /// The propagation delay of each value that all nodes must learn, in nanoseconds. It runs from
+    /// when the value is first acknowledged or read until every read returns it.
     #[serde(skip)]
     pub spread_ns: Vec<u64>,
-    /// An instant for each operation. If the operations take effect at these instants, they give
-    /// the recorded answers. The list is empty unless the history is valid and the caller has asked
-    /// for the instants.
+    /// A linearization point for each operation, which together explain the recorded responses.
+    /// Empty unless the history is valid and the caller requested them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<Point>,
 }
 
 impl Verdict {
-    /// The empty verdict: valid, without remarks.
+    /// An empty verdict, which counts as valid.
     pub const NOTHING: Self = Self {
         findings: Vec::new(),
         undecided: Vec::new(),
@@ -200,7 +197,8 @@ impl Verdict {
         points: Vec::new(),
     };
 
-    /// Invalid if there is a finding; otherwise unknown if something is undecided; otherwise valid.
+    /// Returns `Invalid` if there are any findings, `Unknown` if there are none but something is
+    /// undecided, and `Valid` otherwise.
     pub const fn validity(&self) -> Validity {
         if !self.findings.is_empty() {
             Validity::Invalid
@@ -211,13 +209,13 @@ impl Verdict {
         }
     }
 
-    /// The sum of the numbers in the remarks with this name, such as `("payments reversed", "3")`.
+    /// Sums the numeric values of all `remarks` named `name`, such as `("payments reversed", "3")`.
     pub fn count(&self, name: &str) -> u64 {
         let named = self.remarks.iter().filter(|(known, _)| known == name);
         named.filter_map(|(_, count)| count.parse::<u64>().ok()).sum()
     }
 
-    /// Adds the verdict of another judge on the same run.
+    /// Merges in another checker's verdict for the same run.
     pub fn merge(&mut self, other: Self) {
         self.findings.extend(other.findings);
         self.undecided.extend(other.undecided);

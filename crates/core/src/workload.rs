@@ -1,13 +1,15 @@
-//! Workloads: the requests of clients, their JSON form, and the generators that plan them.
+//! Workloads, which define the requests that clients send and how tests generate them.
 //!
-//! PROBLEM     A test must send the same requests to a node in Rust and to a program in Python, in
-//!             a simulator and over a pipe. Also, shrinking must be able to remove single
-//!             operations from a failing run.
-//! IDEA        A workload defines the [`Api`]. Its generator is a function of `(key, index)`:
-//!             operation 17 is the same whether or not the run contains operation 16.
-//! RULES       The JSON form is that of Maelstrom's protocol [maelstrom doc/workloads.md], without
-//!             `msg_id` and `in_reply_to`, which the transport adds.
-//! READ NEXT   echo.rs → lin_kv.rs; the judges are in `splitbrain-judges`.
+//! A workload defines an [`Api`] and a request generator, so that the same test can drive a Rust
+//! node in the simulator or a Python program over a pipe. The generator is a pure function of
+//! `(key, index)`: operation 17 is the same whether or not the run includes operation 16. This lets
+//! shrinking remove individual operations from a failing run.
+//!
+//! Requests and responses use Maelstrom's JSON format [maelstrom doc/workloads.md], except that the
+//! transport adds `msg_id` and `in_reply_to`.
+//!
+//! Start with [`echo`], the simplest workload, and then [`lin_kv`]. The checkers are in
+//! `splitbrain-judges`.
 
 pub mod bank;
 pub mod broadcast;
@@ -48,23 +50,23 @@ pub use topology::{Topology, TopologyError};
 
 use crate::{Api, Key, NodeId, Operation, Rng};
 
-/// The short form of a request: its first word, and the function that makes the request from the
-/// numbers that follow. The function returns `None` if these are not the right numbers.
+/// The shorthand syntax for a request: a keyword, and a function that builds the request from the
+/// numbers after it. The function returns `None` if the numbers are invalid.
 pub type Spelling<R> = (&'static str, fn(&[u64]) -> Option<R>);
 
-/// An [`Api`] with a generator and a JSON form.
+/// An [`Api`] with a request generator and a JSON encoding.
 ///
-/// Requests and responses serialise as the `body` of Maelstrom's messages, with the tag `type`.
+/// Requests and responses are serialized as the `body` of a Maelstrom message, tagged by `type`.
 pub trait Workload: Api<Request: Wire, Response: Wire> {
-    /// The workload's name, as in Maelstrom's option `-w`.
+    /// The workload's name, as passed to Maelstrom's `-w` option.
     const NAME: &'static str;
 
-    /// Whether a read returns everything that was ever written. Long runs then contain few reads,
-    /// because thousands of long answers would fill the memory.
+    /// Whether a read returns everything ever written. If so, long runs issue few reads, because
+    /// thousands of large responses would use too much memory.
     const SHOWS_ALL: bool = false;
 
-    /// Whether all simulated clients share one [`Progress`], as the connections of one application
-    /// do. A request to one node can then continue where the answer of another has ended.
+    /// Whether all simulated clients share one [`Progress`], like the connections of a single
+    /// application. A request to one node can then resume where another node's response left off.
     const SHARES_PROGRESS: bool = false;
 
     /// Whether a read can be long, though it is not one that [shows all](Self::SHOWS_ALL).
@@ -88,39 +90,41 @@ pub trait Workload: Api<Request: Wire, Response: Wire> {
     #[doc(hidden)]
     const NEEDS_GIVEN: bool = false;
 
-    /// The requests that a scenario can contain in short form, such as `write x=1`. It can contain
-    /// every request as JSON.
+    /// The requests that scenarios can write in shorthand, such as `write x=1`. Any request can
+    /// also be written as JSON.
     const SCENARIO_REQUESTS: &'static [Spelling<Self::Request>] = &[];
 
-    /// The request that each node gets before the first operation and after each restart, if any.
+    /// Returns the request, if any, to send to each node before the first operation and after each
+    /// restart.
     fn setup(node: NodeId, node_count: u16, topology: Topology) -> Option<Self::Request> {
         let _ = (node, node_count, topology);
         None
     }
 
-    /// Generates operation `draw.index` of a run. The same draw gives the same request, whatever
+    /// Generates operation number `draw.index`. The result must depend only on `draw`, not on which
     /// other operations the run contains.
     fn generate(draw: Draw) -> Self::Request;
 
-    /// Replaces the values that a request writes by values that do not grow from one operation to
-    /// the next: see [`scattered`]. If values grow, the largest one is usually the newest, so a
-    /// node that wrongly keeps the largest value would pass.
+    /// Scrambles the values that a request writes, using [`scattered`].
+    ///
+    /// If values always increased, the largest would usually be the newest, so a node that
+    /// incorrectly keeps the largest value would pass.
     fn scattered(request: Self::Request) -> Self::Request {
         request
     }
 
-    /// Replaces the key of a request by one that a load has drawn. Key 0 is the most popular one.
-    /// By default, the request stays as it is.
+    /// Redirects a request to a key chosen by the load generator, where key 0 is the most popular.
+    /// By default, returns the request unchanged.
     fn for_key(request: Self::Request, key: u64) -> Self::Request {
         let _ = key;
         request
     }
 
-    /// The last request of each client, after all faults have ended and the cluster has had time to
-    /// settle. `draw.index` continues the numbers of the planned operations.
+    /// Returns a client's final request, sent after all faults have ended and the cluster has had
+    /// time to recover. `draw.index` continues counting from the planned operations.
     fn last(draw: Draw) -> Option<Self::Request>;
 
-    /// The next request after an answer, if the answer says that more data follows.
+    /// Returns the next request to send if `response` indicates that there is more data to fetch.
     fn follow_up(request: &Self::Request, response: &Self::Response) -> Option<Self::Request> {
         let _ = (request, response);
         None
@@ -131,25 +135,25 @@ pub trait Workload: Api<Request: Wire, Response: Wire> {
         let _ = (progress, response);
     }
 
-    /// Adapts a planned request to the client's progress: a consumer continues where it stopped
-    /// reading, and commits the offsets that it has read.
+    /// Adapts a planned request to the client's progress. For example, a consumer resumes where it
+    /// left off and commits only offsets that it has read.
     fn informed(planned: Self::Request, progress: &Progress) -> Self::Request {
         let _ = progress;
         planned
     }
 
-    /// Whether the request changes nothing. Such a request counts as failed if its answer never
-    /// arrives.
+    /// Returns whether the request is read-only. A read-only request counts as failed if no
+    /// response arrives.
     fn is_query(request: &Self::Request) -> bool;
 
-    /// A short description of the request, such as `write x=7`.
+    /// Returns a short description of the request, such as `write x=7`.
     fn describe_request(request: &Self::Request) -> String;
 
-    /// A short description of the response, such as `7`. Empty if there is nothing to show.
+    /// Returns a short description of the response, such as `7`. It may be empty.
     fn describe_response(response: &Self::Response) -> String;
 
-    /// What an operation stores, and what its response has shown. Without facts, a story cannot
-    /// follow a lost or wrong value.
+    /// Returns the values that an operation wrote or observed. Failure timelines need these to
+    /// track a lost or incorrect value.
     fn facts(request: &Self::Request, response: Option<&Self::Response>) -> Vec<Fact> {
         let _ = (request, response);
         Vec::new()
@@ -166,22 +170,22 @@ pub trait Workload: Api<Request: Wire, Response: Wire> {
     }
 }
 
-/// A type that can be written as bytes and read back.
+/// A type that can be serialized, deserialized and shared between threads.
 pub trait Wire: Serialize + DeserializeOwned + Send + Sync {}
 impl<T: Serialize + DeserializeOwned + Send + Sync> Wire for T {}
 
-/// The number of the operation to generate, and the randomness for it.
+/// The input to a request generator: an operation's index and its source of randomness.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Draw {
     /// The run's random stream for operations.
     pub key: Key,
-    /// The operation's number in the original plan of the run, from 0.
+    /// The operation's zero-based index in the run's original plan.
     pub index: u32,
-    /// The number of keys, and the load on each of them.
+    /// The limits on keys, transaction length and writes.
     pub sizes: Sizes,
 }
 
-/// The number of keys that a run uses, and the load on each of them. `None` selects the workload's
+/// Limits on the keys, transaction length and writes in a run. `None` selects the workload's
 /// default.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Sizes {
@@ -196,24 +200,24 @@ pub struct Sizes {
 /// A client's progress in reading logs.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Progress {
-    /// The offset at which the client continues to read, for each log.
+    /// The next offset to read in each log.
     pub next: BTreeMap<u64, u64>,
     /// The last offset that the client has read, for each log.
     pub shown: BTreeMap<u64, u64>,
 }
 
 impl Draw {
-    /// The draw for the operation with this number, with the workload's default sizes.
+    /// Creates the input for operation `index`, with the workload's default sizes.
     pub const fn new(key: Key, index: u32) -> Self {
         Self { key, index, sizes: Sizes { keys: None, transaction: None, writes: None } }
     }
 
-    /// A generator for this operation's random numbers.
+    /// Returns a random number generator for this operation.
     pub const fn rng(self) -> Rng {
         self.key.derive(self.index as u64).rng()
     }
 
-    /// The draw for an earlier operation: the one that is `back` places before this one.
+    /// Returns the input for operation `index - back`, or `None` if there is no such operation.
     pub const fn earlier(self, back: u32) -> Option<Self> {
         match self.index.checked_sub(back) {
             Some(index) => Some(Self { index, ..self }),
@@ -230,8 +234,7 @@ fn list_or_null<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
-/// Replaces a written value by another one. Different values stay different, but their order
-/// changes. The value 0 stays 0.
+/// Permutes written values so that they stay distinct but change order. Zero maps to zero.
 pub const fn scattered(value: u64) -> u64 {
     /// Each value is replaced by a value of the same block of 4,096 values. The factor is odd, so
     /// no two values are replaced by the same one.
@@ -240,7 +243,7 @@ pub const fn scattered(value: u64) -> u64 {
     value / BLOCK * BLOCK + value % BLOCK * FACTOR % BLOCK
 }
 
-/// The name of a key for people: x, y, z, k3, k4, ...
+/// Returns a key's display name: `x`, `y`, `z`, `k3`, `k4` and so on.
 pub fn key_name(key: u64) -> String {
     match key {
         0 => "x".into(),

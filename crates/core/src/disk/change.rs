@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use super::{Disk, Undo, Wal};
 
-/// The change that one or more writes make to a [`Wal`]. It is applied in the order of the fields.
+/// The combined effect of one or more writes to a [`Wal`]. The fields are applied in order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Change<Register, Entry> {
     /// The new register, if it is overwritten.
     pub register: Option<Register>,
     /// The number of entries to remove from the front of the log.
     pub discard: u64,
-    /// The number of the remaining entries to keep. The entries after them are removed.
+    /// How many of the remaining entries to keep. The rest are truncated.
     pub keep: u64,
     /// The entries to append.
     pub append: Vec<Entry>,
@@ -25,7 +25,7 @@ where
     Register: Clone + Eq + Hash + Debug + Default + 'static,
     Entry: Clone + Eq + Hash + Debug + 'static,
 {
-    /// The change that the oldest `writes` unsynced writes make.
+    /// Returns the combined effect of the oldest `writes` unsynced writes.
     ///
     /// ```
     /// # use splitbrain_core::{Disk, Wal};
@@ -47,7 +47,7 @@ where
         self.changed(count, self)
     }
 
-    /// The change that turns an empty disk into this one.
+    /// Returns the change that turns an empty disk into this one.
     pub fn state(&self) -> Change<Register, Entry> {
         let (register, append) = (Some(self.register.clone()), self.log.clone());
         Change { register, discard: 0, keep: 0, append }

@@ -4,9 +4,10 @@ use super::inner::{Either, Inner};
 use super::{OpaqueDisk, OpaqueNode, Request};
 use crate::{Context, NodeId, RequestId, Shapes};
 
-/// The node `A` on the first `FIRST` machines of a cluster, and the node `B` on the others. Both
-/// have the same API and the same messages. For a third type, `B` is another `Mixed`, with a
-/// larger `FIRST`.
+/// A node that runs `A` on the first `FIRST` machines in a cluster, and `B` on the rest.
+///
+/// The two types must have the same API and messages. To add a third type, make `B` another `Mixed`
+/// with a larger `FIRST`.
 #[derive(Debug)]
 pub struct Mixed<A, B, const FIRST: u16 = 1>(Either<A, B>);
 
@@ -15,12 +16,12 @@ pub struct Mixed<A, B, const FIRST: u16 = 1>(Either<A, B>);
 pub struct Disks<A, B>(pub A, pub B);
 
 impl<A, B, const FIRST: u16> Mixed<A, B, FIRST> {
-    /// The node, if it is of the first type.
+    /// Returns the inner node if it is an `A`.
     pub const fn first(&self) -> Option<&A> {
         if let Either::Given(node) = &self.0 { Some(node) } else { None }
     }
 
-    /// The node, if it is of the second type.
+    /// Returns the inner node if it is a `B`.
     pub const fn second(&self) -> Option<&B> {
         if let Either::Other(node) = &self.0 { Some(node) } else { None }
     }

@@ -1,9 +1,8 @@
 //! The difference between two values, computed from their `Debug` output.
 //!
-//! IDEA        The output of `derive(Debug)` is a tree of brackets and commas. Two parts with the
-//!             same name are compared item by item: fields and entries by their keys, the elements
-//!             of lists and sets by their text.
-//! RULES       Any text is accepted. A part without this structure counts as one value.
+//! Derived `Debug` output forms a tree of brackets and commas. Subtrees with the same name are
+//! compared item by item, matching fields and map entries by key, and list and set elements by
+//! their text. Any input is accepted, and text without this structure is treated as a single value.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +13,8 @@ pub(super) type Change = (String, String, String);
 /// Deeper parts count as one value.
 const DEPTH_MAX: usize = 12;
 
-/// The first `most` differences between the `Debug` outputs of two values: each with its field, the
-/// old value or the lost elements, and the new value or the gained elements.
+/// Compares two `Debug` outputs and returns up to `most` differences as `(field, old, new)`. For a
+/// collection, `old` and `new` hold the removed and added elements.
 pub fn difference(before: &str, after: &str, most: usize) -> Vec<(String, String, String)> {
     let mut changes = Changes { all: Vec::new(), most };
     changes.compare("", before, after, 0);

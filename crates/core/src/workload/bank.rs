@@ -10,22 +10,22 @@ use crate::Api;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Bank;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Take money from one account and add it to another: both, or neither. If the first account
-    /// does not have enough money, the request is refused.
+    /// Atomically move money from one account to another. The request is rejected if the source
+    /// account has insufficient funds.
     Transfer {
         /// The account that pays.
         from: u64,
         /// The account that receives the money.
         to: u64,
-        /// The amount, more than zero.
+        /// The amount, which is always positive.
         amount: i64,
     },
-    /// Read the balance of an account. It must include all transfers that were acknowledged before
-    /// this request was sent. A node that does not know the balance answers with the error
+    /// Read an account's balance, which must reflect every transfer acknowledged before this
+    /// request was sent. A node that does not know the balance replies with
     /// [`TEMPORARILY_UNAVAILABLE`](crate::ErrorCode::TEMPORARILY_UNAVAILABLE).
     Balance {
         /// The account.
@@ -33,7 +33,7 @@ pub enum Request {
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
@@ -41,7 +41,7 @@ pub enum Response {
     TransferOk,
     /// The result of reading a balance.
     BalanceOk {
-        /// The balance, never below zero.
+        /// The balance, which is never negative.
         balance: i64,
     },
 }
@@ -52,7 +52,7 @@ impl Api for Bank {
 }
 
 impl Bank {
-    /// The number of accounts. They are `0..ACCOUNTS` during the whole run.
+    /// The number of accounts. Their IDs are `0..ACCOUNTS` throughout the run.
     pub const ACCOUNTS: u64 = 6;
     /// The initial balance of each account.
     pub const OPENING: i64 = 50;
@@ -75,7 +75,7 @@ impl Workload for Bank {
         }),
     ];
 
-    /// Of four operations, three are transfers and one reads a balance, on average.
+    /// Generates 75% transfers and 25% balance reads, on average.
     fn generate(draw: Draw) -> Request {
         let mut rng = draw.rng();
         let account = rng.below(Self::ACCOUNTS);

@@ -7,38 +7,38 @@ use serde::{Deserialize, Serialize};
 use super::{Draw, Fact, Spelling, Topology, Workload, list, list_or_null, scattered};
 use crate::{Api, NodeId};
 
-/// Clients send messages to nodes and read the messages that a node knows.
+/// Clients broadcast messages through any node, and read the messages that a node has received.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Broadcast;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// A hint: the neighbours to which a node should send its messages. Each node gets this request
-    /// at every start, and may ignore the hint.
+    /// Suggests which neighbours each node should forward messages to. A node receives this request
+    /// every time it starts, and is free to ignore the suggestion.
     Topology {
         /// The neighbours of every node.
         topology: BTreeMap<NodeId, Vec<NodeId>>,
     },
     /// Send a message to all nodes.
     Broadcast {
-        /// The message. No two broadcasts of a run send the same one.
+        /// The message, which is unique within a run.
         message: u64,
     },
-    /// Read the messages that this node knows.
+    /// Read all messages that this node has received.
     Read,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The node has received the hint.
+    /// Acknowledges the topology.
     TopologyOk,
-    /// All nodes will learn the message.
+    /// Acknowledges the broadcast. The message must now eventually reach every node.
     BroadcastOk,
-    /// All messages that this node knows.
+    /// All messages that this node has received.
     ReadOk {
         /// The messages, in any order.
         #[serde(deserialize_with = "list_or_null")]
@@ -66,8 +66,7 @@ impl Workload for Broadcast {
         Some(Request::Topology { topology: topology.map(node_count) })
     }
 
-    /// Half of the operations are reads, chosen at random. A message is the number of its
-    /// operation.
+    /// Generates reads and broadcasts with equal probability. Each message is its operation index.
     fn generate(draw: Draw) -> Request {
         if draw.rng().below(2) == 0 {
             Request::Broadcast { message: u64::from(draw.index) }

@@ -1,11 +1,9 @@
 //! `cache`: clients read and write the rows of a slow database, through the nodes under test.
 //!
-//! PROBLEM     A judge that sees only values cannot tell which of two concurrent writes came last,
-//!             nor how long a cache has kept a value that happens to be still right.
-//! IDEA        Every answer contains a [`Row`], which only the given [`Database`] makes. A row
-//!             knows its version and the moment at which it was read. The judge looks at these; the
-//!             nodes under test do not.
-//! READ NEXT   cache/database.rs; the judge is in `splitbrain-judges`.
+//! From values alone, a checker cannot tell which of two concurrent writes came last, or how long a
+//! cache has held a value that happens to still be correct. Every response therefore contains a
+//! [`Row`], which only the provided [`Database`] can create. A row records its version and when it
+//! was read. That metadata is for the checker in `splitbrain-judges`, not for the nodes under test.
 
 mod database;
 
@@ -18,15 +16,17 @@ use super::{Draw, Fact, Spelling, Workload, key_name, scattered};
 use crate::{Api, Time, ms};
 pub use database::{Database, Message};
 
-/// Clients read single keys, and seldom write them. Every key has the value 0 at first.
+/// A read-heavy workload on individual keys. Every key starts with the value 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Cache;
 
-/// How long a row may be used after the database has read it. Other programs may change the
-/// database, too, and tell no cache. This is the time within which their changes must show.
+/// How long a row may be served after it was read from the database.
+///
+/// Other programs may update the database without invalidating any cache, and their changes must
+/// become visible within this time.
 pub const AGE_MAX: Duration = ms(1_000);
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
@@ -44,7 +44,7 @@ pub enum Request {
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
@@ -55,13 +55,13 @@ pub enum Response {
     },
     /// The value was written.
     WriteOk {
-        /// The row with which the database has confirmed the write.
+        /// The row that the database returned when it acknowledged the write.
         row: Row,
     },
 }
 
-/// A key with its value, as the [`Database`] had it at some moment. Only the database makes rows.
-/// Of two rows, the greater one need not be the newer one.
+/// A key and its value at some point in time. Only the [`Database`] creates rows. Comparing two
+/// rows does not tell you which is newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Row {
     key: u64,
@@ -72,7 +72,7 @@ pub struct Row {
 }
 
 impl Request {
-    /// The key of the request.
+    /// Returns the key that the request accesses.
     pub const fn key(&self) -> u64 {
         match self {
             Self::Read { key } | Self::Write { key, .. } => *key,
@@ -81,12 +81,12 @@ impl Request {
 }
 
 impl Row {
-    /// The key.
+    /// Returns the row's key.
     pub const fn key(&self) -> u64 {
         self.key
     }
 
-    /// The value.
+    /// Returns the row's value.
     pub const fn value(&self) -> u64 {
         self.value
     }
@@ -129,7 +129,7 @@ impl Workload for Cache {
         }),
     ];
 
-    /// No value is written twice, and values do not grow with time.
+    /// Written values are unique, but not in increasing order.
     fn generate(draw: Draw) -> Request {
         let mut rng = draw.rng();
         let key = rng.below(draw.sizes.keys.unwrap_or(KEYS).max(1).into());
@@ -139,7 +139,7 @@ impl Workload for Cache {
         }
     }
 
-    /// The most popular key is only read, so that it stays in a cache until it expires.
+    /// The most popular key is never written, so it stays cached until it expires.
     fn for_key(request: Request, key: u64) -> Request {
         match request {
             Request::Write { value, .. } if key > 0 => Request::Write { key, value },

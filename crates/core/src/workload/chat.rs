@@ -1,5 +1,5 @@
-//! `chat`: a conversation that all nodes show in the same order, with every answer after its
-//! question.
+//! `chat`: a conversation that all nodes show in the same order, with replies always after the
+//! messages that they respond to.
 
 use std::ops::Range;
 
@@ -12,20 +12,19 @@ use crate::Api;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Chat;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     /// Post a message to everyone.
     Post {
-        /// The message: a number that is posted only once. It says nothing about the order of the
-        /// messages.
+        /// The message: a unique number that reveals nothing about the order of posts.
         message: u64,
     },
     /// Read the conversation.
     Read,
-    /// Ask whether one of two messages happened before the other. If the node does not know one of
-    /// them, the answer is the error [`KEY_DOES_NOT_EXIST`](crate::ErrorCode::KEY_DOES_NOT_EXIST).
+    /// Ask whether one message happened before another. A node that has not received both replies
+    /// with [`KEY_DOES_NOT_EXIST`](crate::ErrorCode::KEY_DOES_NOT_EXIST).
     Compare {
         /// A message.
         first: u64,
@@ -34,27 +33,27 @@ pub enum Request {
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// All nodes will learn the message.
+    /// Acknowledges the post. The message must now eventually reach every node.
     PostOk,
-    /// All messages that this node knows.
+    /// All messages that this node has received.
     ReadOk {
-        /// The messages, in the order that all nodes show.
+        /// The messages, in an order that all nodes must agree on.
         #[serde(deserialize_with = "list_or_null")]
         messages: Vec<u64>,
     },
-    /// The relation of the two messages.
+    /// The result of a comparison.
     CompareOk {
-        /// The relation, as far as the node knows it.
+        /// The causal relationship, as precisely as the node can determine it.
         relation: Relation,
     },
 }
 
-/// The relation of two messages. The first happened before the second if the node that accepted the
-/// second could already know the first.
+/// The causal relationship between two messages. The first *happened before* the second if the node
+/// that accepted the second could already have known about the first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Relation {
@@ -71,7 +70,7 @@ pub enum Relation {
 }
 
 impl Relation {
-    /// The relation as text for the middle of a sentence: `17 {} 54`.
+    /// Returns a phrase to put between two messages, as in `17 happened before 54`.
     pub const fn words(self) -> &'static str {
         match self {
             Self::Before => "happened before",

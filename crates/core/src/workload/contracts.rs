@@ -1,73 +1,73 @@
-//! `contracts`: clients send money and call programs that keep money, and pay for each step.
+//! `contracts`: clients transfer coins and call smart contracts, paying gas for each step.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Spelling, Workload, list};
 use crate::{Api, Rng};
 
-/// A ledger that computes. Clients send transactions, which move coins or call a *contract*: a
-/// program that has an account of its own. The execution of a program costs *gas*, and each unit of
-/// gas costs a coin. The nodes agree on one order of all transactions.
+/// A ledger with smart contracts.
 ///
-/// The contracts exist from the beginning. Each has an account, and an input:
+/// Clients send transactions that transfer coins or call a *contract*, which is a program with its
+/// own account. Execution consumes *gas*, at one coin per unit. The nodes agree on a total order of
+/// transactions.
 ///
-/// - [`TOKEN`](Self::TOKEN), `[amount, a, b]`: moves `amount` tokens from the caller to `a`, and
-///   the same amount to `b`. If the caller has too few tokens, the contract reverts.
-/// - [`ESCROW`](Self::ESCROW), `[seller]`: if the caller sends coins, the contract keeps them for
-///   this seller. If the caller sends none, the contract pays the seller the coins that this caller
-///   has deposited for him, and reverts if there are none.
-/// - [`OLD_ESCROW`](Self::OLD_ESCROW), `[seller]`: the same, but a thief can rob it. Nobody can
-///   change a contract, so it is still there.
-/// - [`THIEF`](Self::THIEF), `[escrow]`: deposits the caller's coins in this escrow, with itself as
-///   the seller, and asks the escrow to pay them out. Each time it is paid, it asks for the same
-///   coins again. If the deposit is refused, as by the token contract, the thief pays the coins
-///   back to its caller.
-/// - [`ENDLESS`](Self::ENDLESS), `[]`: never ends by itself.
+/// The following contracts are predeployed. Each is listed with its input:
+///
+/// - [`TOKEN`](Self::TOKEN), `[amount, a, b]`: transfers `amount` tokens from the caller to each of
+///   `a` and `b`. Reverts if the caller has too few tokens.
+/// - [`ESCROW`](Self::ESCROW), `[seller]`: holds any coins sent with the call for the seller. A
+///   call without coins releases the caller's deposit to the seller, or reverts if there is none.
+/// - [`OLD_ESCROW`](Self::OLD_ESCROW), `[seller]`: an earlier version that is vulnerable to
+///   reentrancy. It still exists because contracts are immutable.
+/// - [`THIEF`](Self::THIEF), `[escrow]`: deposits the caller's coins in the given escrow, with
+///   itself as the seller, and releases them. Each time it is paid, it asks for the same coins
+///   again. If the deposit is rejected, for example by the token contract, it refunds the caller.
+/// - [`ENDLESS`](Self::ENDLESS), `[]`: loops until it runs out of gas.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Contracts;
 
 impl Contracts {
-    /// The number of people. Their accounts are `1..=PEOPLE`.
+    /// The number of users. Their accounts are `1..=PEOPLE`.
     pub const PEOPLE: u64 = 4;
-    /// The coins that each of them has at the beginning. Nobody else has any.
+    /// Each user's initial coin balance. All other accounts start empty.
     pub const COINS: u64 = 20_000;
-    /// The tokens that each of them has at the beginning.
+    /// Each user's initial token balance.
     pub const TOKENS: u64 = 100;
-    /// The account that gets the coins for gas.
+    /// The account that collects gas fees.
     pub const FEES: u64 = 0;
-    /// The contract that knows who has how many tokens.
+    /// The contract that tracks token balances.
     pub const TOKEN: u64 = 100;
     /// The contract that keeps coins for a seller until the buyer releases them.
     pub const ESCROW: u64 = 101;
-    /// The contract that tries to rob the escrow.
+    /// The contract that attempts a reentrancy attack on an escrow.
     pub const THIEF: u64 = 102;
-    /// The contract with an endless loop.
+    /// The contract that loops forever.
     pub const ENDLESS: u64 = 103;
     /// The first version of the escrow. Only demos call it.
     pub const OLD_ESCROW: u64 = 104;
-    /// Every call that ends by itself uses less gas than this.
+    /// A gas limit high enough for any call that terminates.
     pub const ENOUGH_GAS: u64 = 1_000;
 
-    /// Whether this account can send transactions. Contracts have no key to sign with.
+    /// Returns whether `account` can send transactions. Contracts have no signing key.
     pub const fn can_sign(account: u64) -> bool {
         account != Self::FEES && account < Self::TOKEN
     }
 }
 
-/// A transaction, which was signed by the owner of the account `from`.
+/// A transaction signed by the owner of the `from` account.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Transaction {
-    /// The name of the transaction. A node that gets it again must not execute it again.
+    /// The transaction's unique ID. A node must not execute the same transaction twice.
     pub id: u64,
     /// The account that pays.
     pub from: u64,
     /// The account that is paid or, if it is a contract, called.
     pub to: u64,
-    /// The coins for `to`.
+    /// The number of coins to transfer.
     pub value: u64,
-    /// The gas that the execution may use. What it does not use is paid back.
+    /// The gas limit. Unused gas is refunded.
     pub gas: u64,
-    /// The input of the contract.
+    /// The arguments to the contract.
     pub input: Vec<u64>,
 }
 
@@ -75,65 +75,65 @@ pub struct Transaction {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// It was executed.
+    /// The transaction succeeded.
     Done,
-    /// The contract has refused it: only the gas that was used is paid.
+    /// The contract reverted the transaction. The sender pays only for the gas used.
     Reverted,
-    /// The gas was not enough: all of it is paid, and nothing else happens.
+    /// The transaction ran out of gas. The sender pays for all of it, and nothing else changes.
     OutOfGas,
-    /// It was not executed, and costs nothing: the sender cannot sign, or has fewer coins than
-    /// `value` and `gas` together.
+    /// The transaction was rejected at no cost, because the sender cannot sign or has fewer than
+    /// `value + gas` coins.
     Refused,
 }
 
-/// What happened to a transaction. It is the same on all nodes.
+/// The result of a transaction, which must be the same on all nodes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Receipt {
-    /// The transaction.
+    /// The transaction's ID.
     pub id: u64,
-    /// How it ended.
+    /// How the transaction ended.
     pub outcome: Outcome,
-    /// The gas that was used, and paid.
+    /// The amount of gas charged.
     pub gas: u64,
 }
 
-/// The coins and tokens of an account.
+/// An account's balances.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Holding {
     /// The account.
     pub account: u64,
-    /// Its coins.
+    /// The coin balance.
     pub coins: u64,
-    /// Its tokens.
+    /// The token balance.
     pub tokens: u64,
 }
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     /// Execute a transaction.
     Transact(Transaction),
-    /// Read the state of the node, which may lack the newest transactions.
+    /// Read the node's state, which may not include the latest transactions.
     Read,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The transaction has its place in the order, and was executed there.
+    /// The transaction was ordered and executed.
     TransactOk {
-        /// How it ended.
+        /// How the transaction ended.
         outcome: Outcome,
-        /// The gas that was used, and paid.
+        /// The amount of gas charged.
         gas: u64,
     },
     /// The state of the node.
     ReadOk {
-        /// All transactions that the node has executed, in their order.
+        /// A receipt for every transaction that the node has executed, in order.
         receipts: Vec<Receipt>,
-        /// The coins and tokens of every account that has any, after these transactions.
+        /// The balances of all non-empty accounts after these transactions.
         holdings: Vec<Holding>,
         /// A hash of the whole state, including the storage of all contracts.
         digest: u64,
@@ -221,8 +221,8 @@ impl Workload for Contracts {
         ("read", |words| words.is_empty().then_some(Request::Read)),
     ];
 
-    /// A quarter of the operations are reads. The id of a transaction is the number of its
-    /// operation. One transaction in five has too little gas for most calls.
+    /// A quarter of the operations are reads. Each transaction's ID is its operation index, and one
+    /// in five has too little gas for most calls.
     fn generate(draw: Draw) -> Request {
         let mut rng = draw.rng();
         if rng.below(4) == 0 {
@@ -275,7 +275,7 @@ impl Workload for Contracts {
 }
 
 impl Outcome {
-    /// The outcome in words: `out of gas`.
+    /// Returns the outcome's display name, such as `out of gas`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Done => "done",
@@ -286,7 +286,7 @@ impl Outcome {
     }
 }
 
-/// The name of an account for people: the number of a person, or the contract's name.
+/// Returns an account's display name: a user's number or a contract's name.
 pub fn name(account: u64) -> String {
     match account {
         Contracts::FEES => "fees".into(),

@@ -5,18 +5,18 @@ use serde::{Deserialize, Serialize};
 use super::{Draw, Fact, Spelling, Workload};
 use crate::Api;
 
-/// Clients store values, and look them up by their keys. The key of a value is its hash, so anyone
-/// can check whether a value belongs to a key.
+/// Clients store values and look them up by key. A value's key is its hash, so anyone can verify
+/// the result of a lookup.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Dht;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     /// Store a value.
     Store {
-        /// The value. No two requests of a run store the same one.
+        /// The value, which is unique within a run.
         value: u32,
     },
     /// Look up a value.
@@ -26,25 +26,25 @@ pub enum Request {
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// Enough nodes have the value.
+    /// The value is stored on enough nodes.
     StoreOk,
-    /// The result of a look-up.
+    /// The result of a lookup.
     FindOk {
-        /// The value; `None` if no node has it.
+        /// The value, or `None` if no node has it.
         #[serde(default)]
         value: Option<u32>,
     },
 }
 
-/// Returns the key of a value. Different values have different keys, and the keys of similar values
-/// have nothing in common.
+/// Returns the key for a value. Distinct values have distinct keys, and similar values have
+/// unrelated keys.
 ///
-/// A real system needs a cryptographic hash function, such as SHA-256, because there people search
-/// for another value with the same key.
+/// A real system needs a cryptographic hash function, such as SHA-256, because attackers will
+/// search for collisions.
 ///
 /// ```
 /// assert_eq!(splitbrain_core::workload::dht::hash(7), 0x18c9_aec4);
@@ -59,7 +59,7 @@ pub const fn hash(value: u32) -> u32 {
     hash ^ (hash >> 16)
 }
 
-/// A short name for a key: its first bits, as `#18c9`.
+/// Abbreviates a key to its first 16 bits, such as `#18c9`.
 pub fn name(key: u32) -> String {
     format!("#{:04x}", key >> 16)
 }
@@ -99,8 +99,8 @@ impl Workload for Dht {
         }),
     ];
 
-    /// Half of the operations store a value: the number of the operation. The others look up a
-    /// value of an earlier operation, which may still be under way.
+    /// Half of the operations store their own index as the value. The rest look up the value from
+    /// an earlier operation, which may still be in flight.
     fn generate(draw: Draw) -> Request {
         match Self::stored(draw) {
             Some(value) => Request::Store { value },

@@ -1,32 +1,32 @@
-//! `echo`: a node sends each text back.
+//! `echo`: a node replies with the string that it receives.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Workload};
 use crate::Api;
 
-/// Clients send a text and expect it back.
+/// Clients send a string and expect the same string back.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Echo;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Send this text back.
+    /// Send this string back.
     Echo {
-        /// The text.
+        /// The string to echo.
         echo: String,
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The text from the request.
+    /// The response to `Echo`.
     EchoOk {
-        /// The text.
+        /// The string from the request.
         echo: String,
     },
 }

@@ -1,7 +1,7 @@
-//! What an operation does to the data, in the same terms for all workloads.
+//! Workload-independent descriptions of what an operation reads and writes.
 //!
-//! RULES       In a trace, a fact is a text to which no event refers: the word `fact`, the
-//!             operation, and the fact as JSON, separated by tabs.
+//! Each fact is stored in the trace's string table as three tab-separated values: `fact`, the
+//! operation, and the fact as JSON. No event refers to these strings.
 
 use std::collections::BTreeSet;
 
@@ -12,33 +12,33 @@ use crate::{OperationId, Trace};
 /// The beginning of the text of a fact.
 const MARK: &str = "fact\t";
 
-/// Something that an operation stores or has seen. A story follows these values through the
-/// messages and the states of the nodes.
+/// A value that an operation wrote or observed. Failure timelines track these values through
+/// messages and node states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Fact {
-    /// It adds this element to a set, a list or a log.
+    /// The operation adds this element to a set, list or log.
     Adds(u64),
-    /// Its answer shows this element more than once.
+    /// The response contains this element more than once.
     SeesTwice(u64),
-    /// It stores a value under a key.
+    /// The operation writes a value to a key.
     Writes {
         /// The key.
         key: u64,
         /// The value.
         value: u64,
     },
-    /// Its answer shows the value of a key.
+    /// The response contains a key's value.
     Reads {
         /// The key.
         key: u64,
         /// The value.
         value: u64,
     },
-    /// It adds this amount to a counter.
+    /// The operation adds this amount to a counter.
     Counts(i128),
-    /// Its answer shows this value of the counter.
+    /// The response contains this counter value.
     SeesCount(i128),
 }
 

@@ -1,4 +1,4 @@
-//! `g-counter`: a counter that only grows.
+//! `g-counter`: a grow-only counter.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,26 +9,26 @@ use crate::Api;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct GCounter;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     /// Add to the counter.
     Add {
-        /// The amount, zero or more.
+        /// The amount to add, which may be zero.
         delta: u64,
     },
     /// Read the counter.
     Read,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     /// The amount was added.
     AddOk,
-    /// The sum of all additions that this node knows.
+    /// The sum of all increments that this node has seen.
     ReadOk {
         /// The sum.
         value: u64,

@@ -1,4 +1,4 @@
-//! `g-set`: a set that only grows.
+//! `g-set`: a grow-only set.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,20 +9,20 @@ use crate::Api;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct GSet;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
     /// Add an element.
     Add {
-        /// The element. No two requests of a run add the same one.
+        /// The element, which is unique within a run.
         element: u64,
     },
     /// Read the set.
     Read,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
@@ -52,8 +52,7 @@ impl Workload for GSet {
         ("read", |words| words.is_empty().then_some(Request::Read)),
     ];
 
-    /// Half of the operations are reads, chosen at random. An added element is the number of its
-    /// operation.
+    /// Generates reads and adds with equal probability. Each element is its operation index.
     fn generate(draw: Draw) -> Request {
         if draw.rng().below(2) == 0 {
             Request::Add { element: u64::from(draw.index) }

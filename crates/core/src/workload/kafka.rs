@@ -1,19 +1,17 @@
-//! `kafka`: logs with many writers and readers. Each reader continues where it stopped.
+//! `kafka`: append-only logs with many producers and consumers.
 //!
-//! PROBLEM     A consumer remembers how far it has read, and continues from there. But the requests
-//!             of a run are planned before any answer is known.
-//! IDEA        Each poll contains the offsets at which it starts, so the server need not know the
-//!             client. A planned poll starts at the expected end of a log, a little earlier, or at
-//!             0, like a consumer that is up to date, late, or new. The expected end assumes that
-//!             every earlier send has succeeded. The last polls start at 0 and continue until no
-//!             more messages come.
-//!             Programs for Maelstrom expect consumers that read their logs in order. With such
-//!             programs, a poll skips no message that its client has not read, and a commit
-//!             contains the last offset that the client has read ([`Workload::informed`])
-//!             [maelstrom workload/kafka.clj].
-//! RULES       The result of a poll begins with the first message at or after the requested offset,
-//!             and skips no message. This must hold for each poll alone, so no two polls need to
-//!             come from the same consumer.
+//! Each poll specifies its starting offsets, so servers need not track consumers. The result must
+//! begin with the first message at or after the requested offset, and must not skip any. This
+//! applies to each poll independently, regardless of which consumer sent it.
+//!
+//! A real consumer resumes where it left off, but a run's requests are planned before any response
+//! is known. The generator therefore predicts where each log ends, assuming that all earlier sends
+//! succeed. A poll starts there, slightly earlier or at 0, to mimic a consumer that is caught up,
+//! lagging or new. The final polls start at 0 and repeat until they return no more messages.
+//!
+//! Programs written for Maelstrom expect consumers to read in order [maelstrom workload/kafka.clj].
+//! For these, [`Workload::informed`] adjusts requests so that a client never skips unread messages,
+//! and commits the last offset that it has read.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,11 +22,11 @@ use super::{Draw, Fact, Progress, Spelling, Workload, key_name};
 use crate::Api;
 use crate::shared_sort::map_of;
 
-/// Clients append to logs, read them, and store on the server how far they have read.
+/// Clients append messages to logs, poll them, and commit the offsets that they have consumed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Kafka;
 
-/// The name of a log. In JSON it is a text: `"7"`.
+/// The name of a log, encoded in JSON as a string such as `"7"`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct LogName(pub u64);
 
@@ -52,23 +50,23 @@ impl<'de> Deserialize<'de> for LogName {
     }
 }
 
-/// A message and its offset in its log. In JSON: `[offset, message]`.
+/// A message and its offset, encoded in JSON as `[offset, message]`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Record(pub u64, pub u64);
 
 impl Record {
-    /// The position in the log. Some offsets may be unused, but none is used twice.
+    /// Returns the record's offset. Offsets are unique within a log, but may have gaps.
     pub const fn offset(self) -> u64 {
         self.0
     }
 
-    /// The message.
+    /// Returns the message.
     pub const fn message(self) -> u64 {
         self.1
     }
 }
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
@@ -76,28 +74,28 @@ pub enum Request {
     Send {
         /// The log.
         key: LogName,
-        /// The message. No two sends of a run send the same one.
+        /// The message, which is unique within a run.
         msg: u64,
     },
-    /// Read messages from logs. The answer may stop early, but it must begin with the first message
-    /// at or after the offset, and must not skip any.
+    /// Read messages from logs. The response may be partial, but it must begin with the first
+    /// message at or after the offset, and must not skip any.
     Poll {
-        /// The logs, each with the offset at which to start.
+        /// The offset to start from in each log.
         offsets: BTreeMap<LogName, u64>,
     },
-    /// Store how far these logs were read.
+    /// Record how far these logs have been consumed.
     CommitOffsets {
         /// The last offset that was read in each log.
         offsets: BTreeMap<LogName, u64>,
     },
-    /// Ask how far these logs were read.
+    /// Fetch the committed offsets for these logs.
     ListCommittedOffsets {
         /// The logs.
         keys: Vec<LogName>,
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
@@ -108,13 +106,13 @@ pub enum Response {
     },
     /// The result of a poll.
     PollOk {
-        /// The messages of each requested log that has any.
+        /// The messages from each requested log that has any.
         #[serde(deserialize_with = "records")]
         msgs: BTreeMap<LogName, Vec<Record>>,
     },
-    /// The offsets are stored.
+    /// The offsets were committed.
     CommitOffsetsOk,
-    /// The committed offsets that this node knows.
+    /// The committed offsets known to this node.
     ListCommittedOffsetsOk {
         /// The last committed offset of each log. Logs without a committed offset are left out.
         #[serde(deserialize_with = "committed")]
@@ -231,8 +229,8 @@ impl Workload for Kafka {
         }),
     ];
 
-    /// A message is the number of its operation. A poll reads all logs in use; one poll in four
-    /// reads them from the beginning.
+    /// Each message is its operation index. A poll reads all active logs, and one poll in four
+    /// starts from the beginning.
     fn generate(draw: Draw) -> Request {
         let mut rng = draw.key.derive(u64::from(draw.index)).derive(0).rng();
         let log = |place: usize| Self::log(draw, place, Self::sent(draw)[place]);
@@ -256,7 +254,7 @@ impl Workload for Kafka {
         }
     }
 
-    /// A poll of every log from its beginning.
+    /// Polls every log from the beginning.
     fn last(draw: Draw) -> Option<Request> {
         let mut offsets = BTreeMap::new();
         for era in 0..=Self::era(draw) {

@@ -7,40 +7,40 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::{Draw, Fact, Spelling, Workload, list};
 use crate::{Api, Fingerprint};
 
-/// Clients pay with coins, and read the list of all payments. Some clients try to spend a coin that
-/// another client spends at the same time.
+/// Clients pay with coins and read the list of payments. Some payments attempt to double-spend a
+/// coin that another client is spending concurrently.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Ledger;
 
-/// A payment: it spends the whole coin.
+/// A payment, which always spends a whole coin.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Payment {
     /// The coin.
     pub coin: u64,
-    /// The receiver. No two payments of a run have the same one.
+    /// The recipient, which is unique within a run.
     pub to: u64,
 }
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Spend a coin. A node may refuse a payment if it knows another one with the same coin.
+    /// Spend a coin. A node may reject the payment if it has seen another that spends that coin.
     Pay(Payment),
     /// Read the ledger.
     Read,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    /// The node has accepted the payment. In the end the coin will be spent: by this payment, or by
-    /// another one that was faster.
+    /// The node accepted the payment. The coin will eventually be spent, either by this payment or
+    /// by a conflicting one that is confirmed first.
     PayOk,
     /// The confirmed payments.
     ReadOk {
-        /// The payments, in the order of the ledger.
+        /// The payments, in ledger order.
         #[serde(deserialize_with = "payments_or_null")]
         payments: Vec<Payment>,
     },
@@ -50,9 +50,10 @@ fn payments_or_null<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Payment>, 
     super::list_or_null(from)
 }
 
-/// Returns a hash that identifies the value: equal values have equal hashes, and different values
-/// almost certainly have different hashes. A real ledger needs a cryptographic hash function, such
-/// as SHA-256, because there, attackers search for two values with the same hash.
+/// Returns a hash that identifies `value`.
+///
+/// Accidental collisions are very unlikely. A real ledger needs a cryptographic hash function, such
+/// as SHA-256, because attackers will search for collisions deliberately.
 pub fn hash(value: &impl Hash) -> u64 {
     Fingerprint::of(value).0
 }
@@ -79,9 +80,8 @@ impl Workload for Ledger {
         ("read", |words| words.is_empty().then_some(Request::Read)),
     ];
 
-    /// A third of the operations are reads. The receiver of a payment is the number of its
-    /// operation. Half of the payments spend the coin with the same number. The others spend the
-    /// coin with the number of an earlier operation.
+    /// A third of the operations are reads. Each payment uses its operation index as the recipient.
+    /// Half of the payments also use it as the coin, and the rest use an earlier operation's index.
     fn generate(draw: Draw) -> Request {
         let mut rng = draw.rng();
         if rng.below(3) == 0 {

@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 use super::{Draw, Fact, Spelling, Workload, key_name, scattered};
 use crate::Api;
 
-/// Clients read, write and compare-and-set single keys.
+/// Clients read, write and compare-and-set individual keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct LinKv;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Read a key. If the key was never written, the answer is the error
+    /// Read a key. If the key has never been written, reply with
     /// [`KEY_DOES_NOT_EXIST`](crate::ErrorCode::KEY_DOES_NOT_EXIST).
     Read {
         /// The key.
@@ -26,9 +26,10 @@ pub enum Request {
         /// The new value.
         value: u64,
     },
-    /// Write a key, but only if it has the expected value. If it has another value, the answer is
-    /// the error [`PRECONDITION_FAILED`](crate::ErrorCode::PRECONDITION_FAILED). If it has none,
-    /// the error is [`KEY_DOES_NOT_EXIST`](crate::ErrorCode::KEY_DOES_NOT_EXIST).
+    /// Compare-and-set: write a key only if it has the expected value.
+    ///
+    /// Reply with [`PRECONDITION_FAILED`](crate::ErrorCode::PRECONDITION_FAILED) if the value
+    /// differs, or [`KEY_DOES_NOT_EXIST`](crate::ErrorCode::KEY_DOES_NOT_EXIST) if there is none.
     Cas {
         /// The key.
         key: u64,
@@ -40,7 +41,7 @@ pub enum Request {
 }
 
 impl Request {
-    /// The key of the request.
+    /// Returns the key that the request accesses.
     pub const fn key(&self) -> u64 {
         match self {
             Self::Read { key } | Self::Write { key, .. } | Self::Cas { key, .. } => *key,
@@ -48,7 +49,7 @@ impl Request {
     }
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
@@ -109,9 +110,8 @@ impl Workload for LinKv {
         }),
     ];
 
-    /// Of five operations, two are reads, two are writes, and one is a compare-and-set, on average.
-    /// A compare-and-set expects the value of one of the last few writes to its key, so that some
-    /// succeed.
+    /// Generates 40% reads, 40% writes and 20% compare-and-sets, on average. A compare-and-set
+    /// expects a value that was recently written to its key, so that some of them succeed.
     fn generate(draw: Draw) -> Request {
         let key = Self::key(draw);
         match Self::kind(draw) {
@@ -146,7 +146,7 @@ impl Workload for LinKv {
         }
     }
 
-    /// A read of a key that is still in use.
+    /// Reads a key that is still in use.
     fn last(draw: Draw) -> Option<Request> {
         Some(Request::Read { key: Self::key(draw) })
     }

@@ -1,4 +1,4 @@
-//! `pn-counter`: a counter that goes up and down.
+//! `pn-counter`: a counter that supports increments and decrements.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use crate::Api;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct PnCounter;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
@@ -22,13 +22,13 @@ pub enum Request {
     Read,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     /// The amount was added.
     AddOk,
-    /// The sum of all additions that this node knows.
+    /// The sum of all updates that this node has seen.
     ReadOk {
         /// The sum.
         value: i64,

@@ -1,16 +1,15 @@
-//! `service`: gateways pass reads and writes on to backends, which take time for each of them.
+//! `service`: gateways forward reads and writes to backends, which take time to process them.
 //!
-//! PROBLEM     Load is measured in answers per second. A gateway that makes answers up, or repeats
-//!             old ones, would win every contest.
-//! IDEA        Each request has a number of its own, and its answer is a [`Receipt`] that only a
-//!             [`Backend`] makes. A receipt also names the backend's latest write, so that a judge
-//!             sees writes whose own answers never arrived.
-//! RULES       A read may be executed any number of times. A write stores a record under its
-//!             number: at one backend, a second copy changes nothing, but two backends must not
-//!             both execute it.
-//! CAVEATS     The seal of a receipt is a hash without a secret. It stops mistakes and shortcuts,
-//!             not a program that copies this file.
-//! READ NEXT   service/backend.rs
+//! A read may be executed any number of times. A write stores a record under its request ID, so
+//! retrying it on the same backend is harmless, but two different backends must not execute it.
+//!
+//! A gateway could inflate its throughput by fabricating or reusing responses. To prevent this,
+//! every request has a unique ID, and its response contains a [`Receipt`] that only a [`Backend`]
+//! can create. A receipt also identifies the backend's latest write, which lets the checker see
+//! writes whose responses were lost.
+//!
+//! Receipts are protected by an unkeyed hash. This catches mistakes and shortcuts, but not
+//! deliberate forgery.
 
 mod backend;
 
@@ -28,31 +27,31 @@ const WRITE_EVERY: u64 = 50;
 /// The number of keys, unless a load chooses them.
 const KEYS: u64 = 1_000;
 
-/// Clients send reads and writes, which only a [`Backend`] can answer.
+/// Clients send reads and writes that only a [`Backend`] can execute.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Service;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Changes nothing, so several backends may execute it.
+    /// A read, which has no side effects and may be executed by several backends.
     Read {
-        /// The number of the request.
+        /// The request's unique ID.
         id: u32,
-        /// What it is about, for gateways that route by key. Every backend serves every key.
+        /// The key, which gateways may use for routing. Every backend serves every key.
         key: u32,
     },
-    /// At most one backend may execute it.
+    /// A write, which at most one backend may execute.
     Write {
-        /// The number of the request.
+        /// The request's unique ID.
         id: u32,
-        /// What it is about.
+        /// The key, which gateways may use for routing.
         key: u32,
     },
 }
 
-/// The response of a backend.
+/// A backend's response.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
@@ -62,7 +61,7 @@ pub enum Response {
     WriteOk(Receipt),
 }
 
-/// The proof that a backend has executed one certain request.
+/// Proof that a backend executed a particular request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Receipt {
     backend: NodeId,
@@ -74,40 +73,40 @@ pub struct Receipt {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Message {
-    /// To a backend: execute this request.
+    /// Asks a backend to execute a request.
     Ask {
-        /// The gateway's name for the request. It comes back with the answer.
+        /// The gateway's ID for the request, which the backend's reply echoes.
         id: RequestId,
         /// The client's request.
         request: Request,
     },
-    /// From a backend: it has executed the request.
+    /// The backend executed the request.
     Answer {
-        /// The name from `Ask`.
+        /// The ID from `Ask`.
         id: RequestId,
         /// The response for the client.
         response: Response,
     },
-    /// From a backend: it has not executed the request, and will not.
+    /// The backend rejected the request and will not execute it.
     Refused {
-        /// The name from `Ask`.
+        /// The ID from `Ask`.
         id: RequestId,
     },
 }
 
 impl Request {
-    /// Whether it is a write.
+    /// Returns whether the request is a write.
     pub const fn is_write(self) -> bool {
         matches!(self, Self::Write { .. })
     }
 
-    /// Its number.
+    /// Returns the request's unique ID.
     pub const fn id(self) -> u32 {
         let (Self::Read { id, .. } | Self::Write { id, .. }) = self;
         id
     }
 
-    /// Its key.
+    /// Returns the request's key.
     pub const fn key(self) -> u32 {
         let (Self::Read { key, .. } | Self::Write { key, .. }) = self;
         key
@@ -123,18 +122,18 @@ impl Response {
         if request.is_write() { Self::WriteOk(receipt) } else { Self::ReadOk(receipt) }
     }
 
-    /// Whether a backend has made this response for this request.
+    /// Returns whether a backend created this response for `request`.
     pub fn answers(self, request: Request) -> bool {
         self == Self::new(request, self.backend(), self.last_write())
     }
 
-    /// The backend that has executed the request.
+    /// Returns the backend that executed the request.
     pub const fn backend(self) -> NodeId {
         let (Self::ReadOk(receipt) | Self::WriteOk(receipt)) = self;
         receipt.backend
     }
 
-    /// The number of the last write that this backend had executed before.
+    /// Returns the ID of the last write that the backend executed before this request.
     pub const fn last_write(self) -> Option<u32> {
         let (Self::ReadOk(receipt) | Self::WriteOk(receipt)) = self;
         receipt.last_write

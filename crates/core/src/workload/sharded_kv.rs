@@ -1,11 +1,8 @@
-//! `sharded-kv`: the store of `lin-kv`, split into shards, while an operator adds and removes
-//! servers.
+//! `sharded-kv`: a sharded version of `lin-kv`, in which an operator adds and removes servers.
 //!
-//! PROBLEM     One server cannot hold all keys. When servers come and go, keys must move, and
-//!             clients must not notice.
-//! IDEA        Each key belongs to a shard. A given [`Directory`] says which server owns which
-//!             shard; the servers move the data.
-//! READ NEXT   sharded_kv/configuration.rs → directory.rs
+//! When the keys do not fit on one server, they are divided into shards. As servers join and leave,
+//! shards must migrate without clients noticing. The provided [`Directory`] publishes a
+//! [`Configuration`] that assigns each shard to a server, and the servers migrate the data.
 
 mod configuration;
 mod directory;
@@ -22,33 +19,33 @@ pub use directory::{Directory, Message};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ShardedKv;
 
-/// A request of a client or of the operator.
+/// A request from a client or the operator.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Request {
-    /// To the directory: give this server its share of the shards.
+    /// Asks the directory to assign this server its share of the shards.
     Join {
         /// The server.
         node: NodeId,
     },
-    /// To the directory: take all shards from this server. After the answer, the operator may
-    /// remove the server with its disk.
+    /// Asks the directory to move all shards off this server. Once the directory responds, the
+    /// operator may remove the server and its disk.
     Leave {
         /// The server.
         node: NodeId,
     },
-    /// To any server: a request of a client.
+    /// A client request, which may be sent to any server.
     #[serde(untagged)]
     Store(lin_kv::Request),
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Response {
-    /// The server is a member. Its shards may still be on their way.
+    /// The server is now a member, although its shards may still be migrating.
     JoinOk,
     /// No shard depends on the server any more.
     LeaveOk,
@@ -103,7 +100,7 @@ impl Workload for ShardedKv {
         ("leave", |words| node(words).map(|node| Request::Leave { node })),
     ];
 
-    /// Only requests of clients. Those of the operator are the orders of a deployment.
+    /// Generates only client requests. Operator requests come from the deployment's orders.
     fn generate(draw: Draw) -> Request {
         use lin_kv::Request::{Cas, Read, Write};
         let (draw, lane) = Self::lane(draw);
@@ -123,7 +120,7 @@ impl Workload for ShardedKv {
         Self::map(request, LinKv::scattered)
     }
 
-    /// Six clients in a row read the six keys that are still in use.
+    /// Any six consecutive clients read the six keys that are still in use.
     fn last(draw: Draw) -> Option<Request> {
         let at_once = 2 * u64::from(LANES);
         let first = LinKv::last(Self::lane(draw).0)?.key() / 2 * at_once;

@@ -1,11 +1,10 @@
-//! `store`: the requests to a sharded, replicated, transactional store. The last project of the
-//! course builds such a store.
+//! `store`: the API of the sharded, replicated, transactional store in the course's final project.
 //!
-//! PROBLEM     One program grows from a single machine to transactions across shards. Its requests
-//!             must not change on the way, and must not dictate its design.
-//! IDEA        Keys and values are texts, and every request of a client is a transaction. Until a
-//!             deployment sets `transaction_length`, each has one operation.
-//! READ NEXT   store/op.rs → generate.rs
+//! The project grows from a single machine to cross-shard transactions, so its API must suit every
+//! step without dictating a design. Keys and values are strings, and every client request is a
+//! transaction. Each transaction has one operation unless the deployment sets `transaction_length`.
+//!
+//! `store/op.rs` defines the operations, and `store/generate.rs` generates them.
 
 mod generate;
 mod op;
@@ -21,29 +20,29 @@ pub use op::{Executed, OK, Op, Value, execute};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Store;
 
-/// A request of a client or of the operator. Any machine in service may get it.
+/// A request from a client or the operator, which may be sent to any machine in service.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Request {
-    /// Execute these operations in their order, all at one instant, or execute none of them.
+    /// Execute these operations atomically and in order: all at one instant, or not at all.
     Txn(Vec<Op>),
-    /// Let this machine take its share of the data. The request may be repeated.
+    /// Add this machine and give it its share of the data. The request may be retried.
     Join(NodeId),
-    /// Move all data away from this machine. The request may be repeated.
+    /// Move all data off this machine. The request may be retried.
     Leave(NodeId),
 }
 
-/// A response of the store.
+/// The store's response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Response {
-    /// The transaction was executed, with this result of each operation.
+    /// The transaction committed. Contains one result per operation.
     TxnOk(Vec<Value>),
-    /// The machine is a member. Its data may still be on its way.
+    /// The machine is now a member, although its data may still be migrating.
     JoinOk,
-    /// Nothing depends on the machine any more: it may vanish with its disk.
+    /// Nothing depends on the machine any more, so it can be removed along with its disk.
     LeaveOk,
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::NodeId;
 use crate::shared_sort::map_of;
 
-/// The shape of a neighbour graph, with the names of Maelstrom's option `--topology`.
+/// The shape of the neighbour graph. The names match Maelstrom's `--topology` option.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Topology {
@@ -62,7 +62,7 @@ impl FromStr for Topology {
 }
 
 impl Topology {
-    /// The neighbours of `node` in a cluster of `count` nodes, in ascending order.
+    /// Returns the neighbours of `node` in a cluster of `count` nodes, in ascending order.
     pub fn neighbors(self, node: NodeId, count: u16) -> Vec<NodeId> {
         let (me, count) = (u32::from(node.0), u32::from(count));
         let near: Vec<Option<u32>> = match self {
@@ -93,7 +93,7 @@ impl Topology {
         std::iter::once(parent).chain(children).collect()
     }
 
-    /// The neighbours of every node.
+    /// Returns a map from each node to its neighbours.
     pub fn map(self, count: u16) -> BTreeMap<NodeId, Vec<NodeId>> {
         map_of(NodeId::all(count).map(|node| (node, self.neighbors(node, count))))
     }

@@ -1,10 +1,10 @@
 //! The common parts of the two transaction workloads: the keys that a transaction accesses, and the
 //! JSON form of a micro-operation.
 //!
-//! IDEA        A few keys are in use at a time, in places with the numbers 0, 1, 2, ... If the
-//!             number of writes per key is limited, a new key takes the place of each full key. So
-//!             the current key of a place depends on the number of earlier writes to this place. To
-//!             count them, the generator draws the earlier operations again; it need not run them.
+//! Only a few keys are active at a time, each in a numbered slot (`place` in the code). If writes
+//! per key are limited, a key that reaches the limit is replaced by a new one. A slot's current key
+//! thus depends on the number of earlier writes to that slot, which the generator counts by
+//! regenerating the earlier operations without running them.
 
 use std::borrow::Cow;
 

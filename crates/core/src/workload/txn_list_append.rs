@@ -1,7 +1,7 @@
 //! `txn-list-append`: transactions that read lists and append to them.
 //!
-//! A list shows all its appends and their order. So a few reads show a judge most of the
-//! dependencies between transactions. If you can choose, choose this workload.
+//! Reading a list reveals every append to it and their order, so a checker can infer most
+//! dependencies between transactions from a few reads. Prefer this workload if you have a choice.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use super::transaction::{self, Access, Triple, Value, words};
 use super::{Draw, Fact, Workload, key_name, scattered};
 use crate::Api;
 
-/// Clients send transactions of reads of lists and appends to lists.
+/// Clients send transactions that read lists and append to them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct TxnListAppend;
 
@@ -21,37 +21,36 @@ pub enum Op {
     Read {
         /// The list's key.
         key: u64,
-        /// The list, oldest element first. `None` in a request, and for a list without appends.
+        /// The list, oldest element first. `None` in a request, or if nothing has been appended.
         list: Option<Vec<u64>>,
     },
     /// Append an element to a list.
     Append {
         /// The list's key.
         key: u64,
-        /// The element. No two appends of a run append the same one.
+        /// The element, which is unique within a run.
         element: u64,
     },
 }
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Execute all micro-operations in this order, as if there were no other clients, or execute
-    /// none of them.
+    /// Execute the micro-operations in order, atomically and in isolation from other clients.
     Txn {
         /// The micro-operations.
         txn: Vec<Op>,
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     /// The transaction was executed.
     TxnOk {
-        /// The micro-operations of the request, with the results of the reads.
+        /// The request's micro-operations, with the read results filled in.
         txn: Vec<Op>,
     },
 }
@@ -117,7 +116,7 @@ impl Workload for TxnListAppend {
         Request::Txn { txn: txn.into_iter().map(op).collect() }
     }
 
-    /// Reads of the lists that were last in use.
+    /// Reads the most recently used lists.
     fn last(draw: Draw) -> Option<Request> {
         let txn = transaction::last(draw).map(|key| Op::Read { key, list: None }).collect();
         Some(Request::Txn { txn })
@@ -131,7 +130,7 @@ impl Workload for TxnListAppend {
         words(&txn.iter().map(Op::describe).collect::<Vec<_>>())
     }
 
-    /// The results of the reads.
+    /// Describes the read results.
     fn describe_response(Response::TxnOk { txn }: &Response) -> String {
         let reads = txn.iter().filter_map(|op| match op {
             Op::Read { key, list: None } => Some(format!("{} nothing", key_name(*key))),

@@ -1,7 +1,8 @@
 //! `txn-rw-register`: transactions that read and write registers.
 //!
-//! This is similar to a table with a primary key. A read shows one value, but not the value that it
-//! replaced. So reads of registers show a judge less than reads of lists (see txn_list_append.rs).
+//! The registers resemble rows in a table with a primary key. A read reveals the current value but
+//! not the one it replaced, so a checker can infer less than with
+//! [`txn_list_append`](super::txn_list_append).
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +10,7 @@ use super::transaction::{self, Access, Triple, Value, words};
 use super::{Draw, Fact, Workload, key_name, scattered};
 use crate::Api;
 
-/// Clients send transactions of reads and writes of registers.
+/// Clients send transactions that read and write registers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct TxnRwRegister;
 
@@ -21,37 +22,36 @@ pub enum Op {
     Read {
         /// The register's key.
         key: u64,
-        /// The value. `None` in a request, and for a register without writes.
+        /// The value. `None` in a request, or if the register has never been written.
         value: Option<u64>,
     },
     /// Write a register.
     Write {
         /// The register's key.
         key: u64,
-        /// The new value. No two writes of a run write the same one.
+        /// The new value, which is unique within a run.
         value: u64,
     },
 }
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Execute all micro-operations in this order, as if there were no other clients, or execute
-    /// none of them.
+    /// Execute the micro-operations in order, atomically and in isolation from other clients.
     Txn {
         /// The micro-operations.
         txn: Vec<Op>,
     },
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
     /// The transaction was executed.
     TxnOk {
-        /// The micro-operations of the request, with the results of the reads.
+        /// The request's micro-operations, with the read results filled in.
         txn: Vec<Op>,
     },
 }
@@ -115,7 +115,7 @@ impl Workload for TxnRwRegister {
         Request::Txn { txn: txn.into_iter().map(op).collect() }
     }
 
-    /// Reads of the registers that were last in use.
+    /// Reads the most recently used registers.
     fn last(draw: Draw) -> Option<Request> {
         let txn = transaction::last(draw).map(|key| Op::Read { key, value: None }).collect();
         Some(Request::Txn { txn })
@@ -129,7 +129,7 @@ impl Workload for TxnRwRegister {
         words(&txn.iter().map(Op::describe).collect::<Vec<_>>())
     }
 
-    /// The results of the reads.
+    /// Describes the read results.
     fn describe_response(Response::TxnOk { txn }: &Response) -> String {
         let reads = txn.iter().filter_map(|op| match op {
             Op::Read { key, value: None } => Some(format!("{} nothing", key_name(*key))),

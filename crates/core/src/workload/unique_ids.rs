@@ -1,4 +1,4 @@
-//! `unique-ids`: each client request gets an id that no other request gets.
+//! `unique-ids`: nodes generate globally unique IDs.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,25 +9,25 @@ use serde_json::value::RawValue;
 use super::{Draw, Spelling, Workload};
 use crate::Api;
 
-/// Clients ask for ids; no two may be equal.
+/// Clients request IDs, which must all be distinct.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct UniqueIds;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    /// Generate an id.
+    /// Generate an ID.
     Generate,
 }
 
-/// A response of a node.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", from = "Body")]
 pub enum Response {
-    /// The generated id.
+    /// The response to `Generate`.
     GenerateOk {
-        /// The id.
+        /// The generated ID.
         id: Id,
     },
 }
@@ -91,7 +91,7 @@ fn exact(raw: &str) -> serde_json::Result<String> {
     }
 }
 
-/// An id: any JSON value, stored as its text. Two ids are equal if their texts are equal.
+/// An ID, which can be any JSON value except `null`. IDs are stored and compared as JSON text.
 ///
 /// ```
 /// # use splitbrain_core::workload::unique_ids::Id;
@@ -166,7 +166,7 @@ impl Workload for UniqueIds {
         Some(Request::Generate)
     }
 
-    /// An id that was generated but never arrived has the same effect as no id.
+    /// Generating an ID has no observable effect if the response never arrives.
     fn is_query(_: &Request) -> bool {
         true
     }

@@ -1,9 +1,9 @@
-//! The given node of the workload `cache`: a slow database with a few connections.
+//! The slow database, with a limited number of connections, that the `cache` workload provides.
 //!
-//! RULES       A read sees the row as it is when its work begins, and answers when its work ends. A
-//!             write takes effect when its work ends, and only once for each client's request.
-//!             Jobs wait for a connection in one queue without a bound.
-//! MESSAGES    `Read` → `Found` and `Write` → `Written`, from any node and back to it.
+//! Any node can send it a `Read` or a `Write`, and gets back `Found` or `Written`. Jobs wait for a
+//! connection in a single unbounded queue. A read sees the row as it was when the job started, but
+//! responds only when the job finishes. A write takes effect when its job finishes, and at most
+//! once per client request.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -15,25 +15,25 @@ use super::{Cache, Request, Row};
 use crate::workload::key_name;
 use crate::{Context, Data, ErrorCode, Given, Node, NodeId, RequestId, Shapes, Wal, ms, us};
 
-/// The messages of a cluster with a [`Database`]. `T` is the type of those that the other nodes
-/// send to one another.
+/// A message in a cluster with a [`Database`]. `T` is your own message type, for communication
+/// between the other nodes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Message<T> {
-    /// To the database: read a row.
+    /// Asks the database to read a row.
     Read {
         /// The key.
         key: u64,
-        /// Any number. The answer repeats it.
+        /// A number of your choice, which the response echoes.
         tag: u64,
     },
-    /// From the database: the row as it was when the read began.
+    /// The database's response to `Read`, with the row as it was when the read started.
     Found {
         /// The row.
         row: Row,
-        /// The number in the `Read`.
+        /// The tag from the `Read`.
         tag: u64,
     },
-    /// To the database: write a row. If the message is repeated, only the answer is.
+    /// Asks the database to write a row. A duplicate is acknowledged but not applied again.
     Write {
         /// The client's request.
         id: RequestId,
@@ -42,27 +42,27 @@ pub enum Message<T> {
         /// The new value.
         value: u64,
     },
-    /// From the database: the write is on disk.
+    /// The database's response to `Write`, sent once the write is durable.
     Written {
         /// The client's request.
         id: RequestId,
-        /// The row as the write has left it.
+        /// The row immediately after the write.
         row: Row,
     },
-    /// Any other message. The database ignores it.
+    /// One of your own messages, which the database ignores.
     Own(T),
 }
 
-/// A slow database, in the part `database` of a cluster.
+/// A slow database that runs in the cluster's `database` part.
 ///
-/// | parameter | meaning | usual value |
+/// | Parameter | Meaning | Default |
 /// |---|---|---|
-/// | `database.connections` | the number of jobs on which it works at once | 8 |
-/// | `database.read-ms` | the mean time of a read; each takes half to 1.5 times as long | 40 |
-/// | `database.write-ms` | the time of a write | 5 |
+/// | `database.connections` | maximum number of concurrent jobs | 8 |
+/// | `database.read-ms` | mean read time; each read varies by up to 50% | 40 |
+/// | `database.write-ms` | write time | 5 |
 ///
-/// It reports the gauge `queue`, and the counters `reads`, `writes` and `miss`. A read counts as a
-/// miss of its own unless an earlier read of its key is still open, and no write came between.
+/// It reports a `queue` gauge and `reads`, `writes` and `miss` counters. A read counts as a new
+/// miss unless an earlier read of the same key is still pending, with no write in between.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Database<T> {
     rows: BTreeMap<u64, Row>,
@@ -106,7 +106,7 @@ impl<T: Data> Given for Database<T> {
 impl<T: Data> Node for Database<T> {
     type Api = Cache;
     type Message = Message<T>;
-    /// The connection whose work ends.
+    /// Fires when a connection finishes its job.
     type Timer = Done;
     type Disk = Wal<(), (RequestId, Row)>;
 
@@ -164,7 +164,7 @@ impl<T: Data> Node for Database<T> {
     }
 }
 
-/// The timer of a [`Database`]: the work of this connection ends.
+/// The [`Database`] timer, which identifies the connection that finished its job.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Done(u64);
 
@@ -212,7 +212,7 @@ impl<T: Data> Database<T> {
     }
 }
 
-/// A verdict shows how the fields change, so only those appear that explain an answer.
+/// Shows only the fields that help to explain a response in a failure report.
 impl<T> fmt::Debug for Database<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let read = |(_, job): &(NodeId, Job)| match job {
@@ -227,7 +227,7 @@ impl<T> fmt::Debug for Database<T> {
     }
 }
 
-/// A message of the other nodes is printed like its content.
+/// Formats `Own` messages without the wrapper.
 impl<T: fmt::Debug> fmt::Debug for Message<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -1,4 +1,4 @@
-//! The given node of the workload `service`: a server with some cores and a queue.
+//! The backend that the `service` workload provides: a server with several cores and a queue.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -7,20 +7,20 @@ use std::time::Duration;
 use super::{Message, Request, Response, Service};
 use crate::{Context, ErrorCode, Given, Node, NodeId, RequestId, Shapes, Time, ms, us};
 
-/// A server that executes each request on one of its cores. Further requests wait in its queue, the
-/// oldest first. It does not know whether anybody still waits for an answer. It serves gateways,
-/// and clients that ask it directly.
+/// A server that executes one request per core and keeps the rest in a FIFO queue.
 ///
-/// Only the nodes of the part `backend` can read its parameters:
+/// It serves both gateways and clients, and cannot tell whether a caller has stopped waiting.
 ///
-/// | parameter | meaning | default |
+/// Its parameters are visible only to nodes in the `backend` part:
+///
+/// | Parameter | Meaning | Default |
 /// |---|---|---|
-/// | `backend.cores` | the requests that it executes at once | 1 |
-/// | `backend.work-us` | the mean time of a request, in microseconds | 20,000 |
-/// | `backend.constant` | 1 if all requests take this time, 0 if times are exponential | 0 |
-/// | `backend.queue` | the requests that may wait; it refuses further ones | any number |
-/// | `backend.failing` | the backend, from 1, that refuses all requests for a while | none |
-/// | `backend.fails-at-ms`, `backend.fails-ms` | when this begins, and how long it lasts | always |
+/// | `backend.cores` | maximum number of concurrent requests | 1 |
+/// | `backend.work-us` | mean service time, in microseconds | 20,000 |
+/// | `backend.constant` | 1 for constant service times, 0 for exponential ones | 0 |
+/// | `backend.queue` | queue capacity, beyond which requests are rejected | unlimited |
+/// | `backend.failing` | which backend (from 1) rejects all requests during an outage | none |
+/// | `backend.fails-at-ms`, `backend.fails-ms` | the outage's start and duration | whole run |
 ///
 /// It reports the gauge `queue`, and counts requests as `asked`, `refused`, `waited` (all cores
 /// were busy) and `finished`.
@@ -146,7 +146,7 @@ impl Backend {
 }
 
 impl fmt::Debug for Backend {
-    /// Counts the jobs: a trace prints the state after each event, and a queue may hold thousands.
+    /// Shows only job counts, because a queue may hold thousands and is printed after every event.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Backend")
             .field("busy", &self.busy())

@@ -1,7 +1,7 @@
-//! A configuration: the owner of each shard.
+//! Configurations, which assign each shard to a server.
 //!
-//! RULES       The numbers of the members' shards differ by at most one. A change of the members
-//!             moves as few shards as this allows.
+//! Shard counts differ by at most one between members. A membership change moves as few shards as
+//! possible while keeping that balance.
 
 use std::collections::BTreeSet;
 
@@ -15,19 +15,19 @@ pub(super) const SERVERS: &str = "server";
 const SHARDS: u64 = 6;
 const SHARDS_MAX: u64 = 16_384;
 
-/// The owner of each shard. All configurations of a cluster have the same number of shards.
+/// An assignment of shards to servers. The number of shards never changes within a cluster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Configuration {
-    /// Its number. The first configuration has the number 0.
+    /// The configuration's sequence number, starting at 0.
     pub number: u64,
-    /// The owners, in the order of the shards.
+    /// The owner of each shard, indexed by shard.
     pub owners: Vec<NodeId>,
 }
 
 impl Configuration {
-    /// Configuration 0, which every node knows: the shards are dealt out to the servers that are
-    /// not spare.
+    /// Returns configuration 0, which every node can compute locally. It assigns shards round-robin
+    /// to all servers except spares.
     pub fn first<N: Node>(cx: &Context<N>) -> Self {
         let shards = cx.parameter("shards", SHARDS).clamp(1, SHARDS_MAX);
         let members = first_members(cx);
@@ -35,12 +35,12 @@ impl Configuration {
         Self { number: 0, owners: owners.collect() }
     }
 
-    /// The shard of a key. It is the same in all configurations.
+    /// Returns the shard that contains `key`, which is the same in every configuration.
     pub fn shard_of(&self, key: u64) -> usize {
         usize::try_from(key.checked_rem(self.owners.len() as u64).unwrap_or(0)).unwrap_or(0)
     }
 
-    /// The shards that a server owns, in ascending order.
+    /// Returns the shards that `server` owns, in ascending order.
     pub fn shards_of(&self, server: NodeId) -> Vec<usize> {
         (0..self.owners.len()).filter(|shard| self.owners[*shard] == server).collect()
     }

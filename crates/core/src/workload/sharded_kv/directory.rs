@@ -1,13 +1,13 @@
-//! The directory: a given node that decides which server owns which shard.
+//! The directory, a provided node that assigns shards to servers.
 //!
-//! IDEA        Each join and each leave makes a new configuration. The directory does not wait for
-//!             the servers, so a slow server can be several configurations behind.
-//! RULES       A leave is acknowledged only when all servers are done with its configuration. The
-//!             word of the leaving server alone is not enough: another one may still wait for its
-//!             answer.
-//! MESSAGES    `Configuration`  directory → server, again and again, until the server is done
-//!             `Done`           server → directory
-//! CAVEATS     It is one node. A real directory is replicated, for example by Raft.
+//! Every join or leave creates a new configuration, which the directory resends to each server
+//! until that server replies with `Done`. The directory does not wait before creating the next one,
+//! so a slow server can fall several configurations behind.
+//!
+//! A leave is acknowledged only once all servers have completed its configuration. Hearing from the
+//! departing server is not enough, because another server may still be waiting for its response.
+//!
+//! This directory is a single node. A real one would be replicated, for example with Raft.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,23 +23,23 @@ use crate::{Context, Data, ErrorCode, Given, Node, NodeId, RequestId, Shapes, Wa
 /// How long the directory waits for a server before it repeats its configurations.
 const REPEAT: Duration = ms(200);
 
-/// A message in a cluster with a [`Directory`]. `T` is the type of those between servers.
+/// A message in a cluster with a [`Directory`]. `T` is your own server-to-server message type.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Message<T> {
-    /// From the directory. It repeats each configuration until the server is done with it.
+    /// A configuration from the directory, resent until the server replies with `Done`.
     Configuration(Configuration),
-    /// To the directory: the server has got all its shards of this configuration, and has handed
-    /// over all others. It needs neither this configuration nor an earlier one again.
+    /// Tells the directory that the server has received all its shards for this configuration and
+    /// handed off the rest. It no longer needs this configuration or any earlier one.
     Done {
-        /// The number of the configuration.
+        /// The configuration number.
         number: u64,
     },
-    /// From one server to another.
+    /// One of your own messages between servers.
     Own(T),
 }
 
-/// The node that publishes the configurations, in the part `directory`. It counts the servers that
-/// it has `released`.
+/// The node that publishes configurations. It runs in the cluster's `directory` part, and its
+/// `released` counter tracks how many servers have finished leaving.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Directory<T> {
     /// The last configuration that each server is done with.
@@ -49,7 +49,7 @@ pub struct Directory<T> {
     messages: PhantomData<fn() -> T>,
 }
 
-/// What the directory keeps on disk.
+/// The directory's persistent state.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct Records {
     /// All configurations, in the order of their numbers.
@@ -59,7 +59,7 @@ pub struct Records {
     leaving: BTreeMap<NodeId, u64>,
 }
 
-/// The timer of the directory.
+/// The directory's retransmission timer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Repeat;
 

@@ -1,4 +1,4 @@
-//! The operations of a transaction, and what they mean on a single machine.
+//! Transaction operations and their single-machine semantics.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ErrorCode;
 
-/// The value of a key, or the result of an operation; `None` if there is none.
+/// A key's value or an operation's result. `None` means that there is no value.
 pub type Value = Option<String>;
 
 /// The result of an operation that replaces a value.
@@ -18,25 +18,25 @@ pub const OK: &str = "OK";
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Op {
-    /// Its result is the value.
+    /// Returns the key's value.
     Read {
         /// The key.
         key: String,
     },
-    /// Replaces the value. Its result is `OK`.
+    /// Sets the key's value and returns `OK`.
     Write {
         /// The key.
         key: String,
         /// The new value.
         value: String,
     },
-    /// Removes the key. Its result is the old value.
+    /// Removes the key and returns its old value.
     Delete {
         /// The key.
         key: String,
     },
-    /// Replaces the expected value, with the result `OK`. With another value, the transaction fails
-    /// with `PRECONDITION_FAILED`, and without one with `KEY_DOES_NOT_EXIST`.
+    /// Sets the value to `to` if it equals `from`, and returns `OK`. The transaction fails with
+    /// `PRECONDITION_FAILED` if the value differs, or `KEY_DOES_NOT_EXIST` if there is none.
     Cas {
         /// The key.
         key: String,
@@ -45,36 +45,37 @@ pub enum Op {
         /// The new value.
         to: String,
     },
-    /// Extends the value. Its result is the new length in bytes.
+    /// Appends to the value and returns its new length in bytes.
     Append {
         /// The key.
         key: String,
-        /// The text to put at the end.
+        /// The string to append.
         value: String,
     },
-    /// Adds to a number; a missing key counts as 0. Its result is the sum. If the value or the sum
-    /// is no `i64`, the transaction fails with `MALFORMED_REQUEST`.
+    /// Adds to an integer value and returns the sum, treating a missing key as 0. The transaction
+    /// fails with `MALFORMED_REQUEST` if the value is not an `i64` or the sum overflows.
     Add {
         /// The key.
         key: String,
         /// The number to add.
         amount: i64,
-        /// With a sum below this, the transaction fails with `PRECONDITION_FAILED`.
+        /// The minimum allowed sum. Below it, the transaction fails with `PRECONDITION_FAILED`.
         floor: Option<i64>,
     },
 }
 
-/// What a transaction answers, and what it changes.
+/// A transaction's results and write set.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Executed {
     /// The result of each operation.
     pub results: Vec<Value>,
-    /// The new value of each key that is written; `None` removes the key.
+    /// The new value of each written key, or `None` if the key is deleted.
     pub writes: BTreeMap<String, Value>,
 }
 
-/// Computes a transaction, and changes nothing. `read` returns the value of a key before it.
+/// Evaluates a transaction without applying its writes. `read` must return a key's value as of the
+/// start of the transaction.
 ///
 /// ```
 /// # use splitbrain_core::workload::store::{Op, execute};
@@ -85,7 +86,7 @@ pub struct Executed {
 /// ```
 ///
 /// # Errors
-/// The code of the first operation that fails.
+/// Returns the error code of the first operation that fails.
 pub fn execute(ops: &[Op], mut read: impl FnMut(&str) -> Value) -> Result<Executed, ErrorCode> {
     let mut done = Executed::default();
     for op in ops {
@@ -99,7 +100,7 @@ pub fn execute(ops: &[Op], mut read: impl FnMut(&str) -> Value) -> Result<Execut
 }
 
 impl Op {
-    /// Its key.
+    /// Returns the key that the operation accesses.
     pub fn key(&self) -> &str {
         let (Self::Read { key }
         | Self::Write { key, .. }
@@ -110,7 +111,7 @@ impl Op {
         key
     }
 
-    /// Whether it changes nothing.
+    /// Returns whether the operation is read-only.
     pub const fn is_read(&self) -> bool {
         matches!(self, Self::Read { .. })
     }
@@ -146,7 +147,7 @@ impl Op {
     }
 }
 
-/// Short words, because stories show messages by their `Debug`: `write x=7`.
+/// Uses a compact form such as `write x=7`, because failure timelines show `Debug` output.
 impl fmt::Debug for Op {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
