@@ -52,11 +52,11 @@ struct Path {
     followed: Followed,
 }
 
-/// Searches around a run of the simulator, given by its trace. The model must come from
+/// Explores the states near a simulated run, given its trace. The model must come from
 /// [`Model::along`].
 ///
 /// # Errors
-/// When the model cannot be explored.
+/// Returns an error if the model cannot be explored.
 pub fn around<N>(
     model: Model<N>,
     trace: &Trace,

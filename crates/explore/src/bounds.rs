@@ -1,10 +1,9 @@
 //! The events that the explored runs may contain, and how often each may happen.
 //!
-//! PROBLEM     Without bounds, a search never ends: a network can always lose one more message.
-//! IDEA        Every fault is paid for from a budget, and the remaining budget is part of the
-//!             state. So "holds" means that a property holds in every run with at most this many
-//!             losses, crashes and so on, in any order.
-//! RULES       The bounds are complete: they tell the reader exactly which runs were explored.
+//! An unbounded search would never end, because the network can always lose one more message. Each
+//! fault therefore has a budget, and the remaining budget is part of the state. A property that
+//! holds does so in every run with at most that many losses, crashes and so on, in any order. The
+//! bounds fully describe which runs were explored.
 
 use std::fmt;
 use std::time::Duration;
@@ -18,9 +17,9 @@ use splitbrain_core::NodeId;
 pub struct Budget(pub u8);
 
 impl Budget {
-    /// Never.
+    /// The event never happens.
     pub const NONE: Self = Self(0);
-    /// No limit: the state does not count the event.
+    /// The event may happen any number of times, and is not counted in the state.
     pub const UNLIMITED: Self = Self(u8::MAX);
 
     /// The budget after one more event, or `None` if the budget is used up.
@@ -46,26 +45,26 @@ impl fmt::Display for Budget {
     }
 }
 
-/// The order in which the messages of one link arrive.
+/// The order in which a link delivers messages.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Order {
-    /// Any order.
+    /// Messages may be reordered.
     Any,
-    /// The order in which they were sent.
+    /// Messages arrive in the order in which they were sent.
     Fifo,
 }
 
-/// How requests and answers travel between clients and nodes.
+/// How requests and responses travel between clients and nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Asking {
-    /// A client can send a request at any time. Requests and answers arrive at once, as in the
-    /// simulator. Delays on the way would only make operations longer, and the judge allows more
-    /// answers for longer operations. So no wrong answer is missed.
+    /// Clients can send requests at any time, and requests and responses arrive instantly, as in
+    /// the simulator. This misses no wrong responses, because delays would only lengthen
+    /// operations, which makes the checker more permissive.
     AtOnce,
-    /// Requests and answers travel as messages, and a client sends its next request as soon as it
-    /// has an answer. This gives many more states.
+    /// Requests and responses travel as messages, and a client sends its next request as soon as it
+    /// gets a response. This produces many more states.
     ByMessage,
 }
 
@@ -75,8 +74,8 @@ pub enum Asking {
 pub enum Timers {
     /// Any armed timer, as if every timeout could be too short.
     Any,
-    /// Any armed timer, unless one that was armed earlier is sure to expire first. This is so if
-    /// the longest duration of the earlier timer is at most the shortest duration of the later one.
+    /// Any armed timer, unless one that was armed earlier must fire first because its maximum delay
+    /// is no longer than the later timer's minimum delay.
     Ordered,
 }
 
@@ -100,26 +99,26 @@ pub enum Cuts {
     Isolate,
     /// Any two groups, with no messages between them.
     Groups,
-    /// The partitions of `Groups`, and also those in which messages are lost in one direction only.
+    /// Like `Groups`, but also includes partitions that block only one direction.
     OneWay,
 }
 
-/// The fairness assumptions: an action that stays possible is taken eventually.
+/// Fairness assumptions: the actions that must eventually happen if they remain enabled.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Fairness {
     /// Messages arrive.
     pub deliveries: bool,
     /// Timers expire, and clocks tick.
     pub timers: bool,
-    /// Clients send the requests of their scripts.
+    /// Clients send their scripted requests.
     pub clients: bool,
     /// Nodes that are down restart.
     pub restarts: bool,
     /// Partitions heal.
     pub heals: bool,
-    /// An assumption about all of these actions: a step that is possible again and again is taken
-    /// eventually, as if every step were chosen at random (Pnueli 1983). Random timeouts give
-    /// exactly this guarantee.
+    /// Strengthens the other assumptions, so that a step that is enabled infinitely often is
+    /// eventually taken, as if steps were chosen at random (Pnueli 1983). Randomized timeouts
+    /// provide this guarantee.
     pub chance: bool,
 }
 
@@ -136,7 +135,7 @@ impl Fairness {
     /// Messages arrive, timers expire and clients send their requests. Restarts, healed partitions
     /// and `chance` are not assumed.
     pub const STANDARD: Self = Self { deliveries: true, timers: true, clients: true, ..Self::NONE };
-    /// As [`STANDARD`](Self::STANDARD), and nodes restart and partitions heal as well.
+    /// Like [`STANDARD`](Self::STANDARD), but nodes also restart and partitions heal.
     pub const ALL: Self = Self { restarts: true, heals: true, ..Self::STANDARD };
 }
 
@@ -146,12 +145,13 @@ impl Fairness {
 pub struct Bounds {
     /// The order in which messages arrive.
     pub order: Order,
-    /// The maximum number of equal messages under way at once. If links keep their order, only
-    /// equal messages in direct succession count. Any further equal message is dropped, and does
-    /// not count as a loss. Without this limit, a node that keeps repeating a message to a dead
-    /// node has infinitely many states.
+    /// The maximum number of identical messages in flight.
+    ///
+    /// On FIFO links, only consecutive messages count. Extra copies are dropped without using the
+    /// loss budget. Without this limit, retransmitting to a dead node would produce infinitely many
+    /// states.
     pub alike: Budget,
-    /// How requests and answers travel.
+    /// How requests and responses travel.
     pub asking: Asking,
     /// The order in which timers expire.
     pub timers: Timers,
@@ -174,10 +174,10 @@ pub struct Bounds {
     pub cuts: Cuts,
     /// The maximum number of times that a client gives up waiting and sends its next request.
     pub impatience: Budget,
-    /// The nodes that may lie.
+    /// The nodes that may be Byzantine.
     pub liars: Vec<NodeId>,
-    /// The maximum number of messages from these nodes that are withheld, or replaced as
-    /// [`Model::forge`] says.
+    /// The maximum number of messages that Byzantine nodes may withhold, or replace using
+    /// [`Model::forge`].
     ///
     /// [`Model::forge`]: crate::Model::forge
     pub lies: Budget,
@@ -222,8 +222,8 @@ impl fmt::Display for Bounds {
 }
 
 impl Bounds {
-    /// Bounds without faults: messages are delayed and overtake each other, and timers expire in
-    /// any order.
+    /// Returns fault-free bounds, in which messages may still be delayed and reordered. Timers do
+    /// not fire until you raise [`expiries`](Self::expiries).
     pub const fn calm() -> Self {
         Self {
             order: Order::Any,

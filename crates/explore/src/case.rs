@@ -1,4 +1,4 @@
-//! A model that a program offers for exploration. It has a name, and no type parameters.
+//! Named, type-erased models that a program offers for exploration.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::scenario::{Scenario, ScenarioError};
 use crate::search::System;
 use crate::state::Care;
 
-/// A model that can be explored, whatever its types are.
+/// A type-erased [`Model`] with a name.
 pub trait Case: Send + Sync {
     /// The name of the model.
     fn name(&self) -> &'static str;
@@ -28,16 +28,16 @@ pub trait Case: Send + Sync {
     /// The events that may happen, and how often.
     fn bounds(&self) -> Bounds;
 
-    /// The number of nodes, the number of clients, and the number of operations of all clients.
+    /// Returns the node count, client count and total operation count.
     fn size(&self) -> (u16, usize, usize);
 
     /// The names of the model's goals.
     fn goals(&self) -> Vec<&'static str>;
 
-    /// Explores the model as the plan says.
+    /// Explores the model according to `plan`.
     ///
     /// # Errors
-    /// When the model cannot be explored.
+    /// Returns an error if the model cannot be explored.
     fn explore(
         &self,
         bounds: &Bounds,
@@ -45,17 +45,18 @@ pub trait Case: Send + Sync {
         control: Control<'_>,
     ) -> Result<Explored, ExploreError>;
 
-    /// Returns a case with the same node, whose runs include this run of the simulator. The run is
-    /// given by its trace and its history file.
+    /// Returns a case for the same node that covers a simulated run, given the run's trace and
+    /// history file.
     ///
     /// # Errors
     /// If the run is too large, or the history cannot be read.
     fn along(&self, trace: &Trace, history: &str) -> Result<Box<dyn Case>, ExploreError>;
 
-    /// Searches around a run. This case must be the result of [`along`](Self::along) for the run.
+    /// Explores the states near a run. This case must come from [`along`](Self::along) for that
+    /// run.
     ///
     /// # Errors
-    /// When the model cannot be explored.
+    /// Returns an error if the model cannot be explored.
     fn around(
         &self,
         trace: &Trace,
@@ -64,16 +65,16 @@ pub trait Case: Send + Sync {
         control: Control<'_>,
     ) -> Result<Explored, ExploreError>;
 
-    /// Repeats the steps of a counterexample.
+    /// Replays the steps of a counterexample.
     ///
     /// # Errors
-    /// When the model cannot be explored.
+    /// Returns an error if the model cannot be explored.
     fn replay(&self, bounds: &Bounds, steps: &[String]) -> Result<Replay, ExploreError>;
 
     /// Plays a scenario with this node, even if the scenario names another node.
     ///
     /// # Errors
-    /// Names the line of an impossible step, and lists steps that would be possible there.
+    /// If a step is impossible, returns its line number and the steps that are possible there.
     fn play(&self, scenario: &Scenario) -> Result<Played, ScenarioError>;
 
     /// Plays the first steps of a run on the stage, and then a reader's moves.
@@ -102,8 +103,8 @@ struct NamedModel<N: Node> {
     ask: Ask<N>,
 }
 
-/// Gives a name to the model that `build` makes. `read` reads the history of a simulator's run, and
-/// `ask` reads a request of a scenario.
+/// Creates a named case from the model that `build` returns. `read` parses a simulated run's
+/// history, and `ask` parses a request in a scenario.
 pub fn case<N>(
     name: &'static str,
     workload: &'static str,
@@ -119,8 +120,8 @@ where
     case_started_by(name, workload, N::start, build, read, ask)
 }
 
-/// The same as [`case`], but `start` starts the nodes: an [`Erased`](splitbrain_core::Erased) node
-/// cannot start itself.
+/// Like [`case`], but creates nodes with `start`, because an [`Erased`](splitbrain_core::Erased)
+/// node cannot start itself.
 pub fn case_started_by<N>(
     name: &'static str,
     workload: &'static str,

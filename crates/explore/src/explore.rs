@@ -22,15 +22,15 @@ where
     /// [`Limits::STANDARD`](crate::Limits::STANDARD).
     ///
     /// # Errors
-    /// When the model cannot be explored.
+    /// Returns an error if the model cannot be explored.
     pub fn run(self) -> Result<Explored, ExploreError> {
         self.run_as(Plan::STANDARD)
     }
 
-    /// Explores as the plan says, on one thread.
+    /// Explores the model according to `plan`, on one thread.
     ///
     /// # Errors
-    /// When the model cannot be explored.
+    /// Returns an error if the model cannot be explored.
     pub fn run_as(self, plan: impl Into<Plan>) -> Result<Explored, ExploreError> {
         let stop = AtomicBool::new(false);
         let control = Control { progress: &|_| (), stop: &stop, threads: 1 };
@@ -42,7 +42,7 @@ where
 /// the search is breadth-first.
 ///
 /// # Errors
-/// When the model cannot be explored.
+/// Returns an error if the model cannot be explored.
 pub fn explore<N>(
     model: Model<N>,
     plan: impl Into<Plan>,

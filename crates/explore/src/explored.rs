@@ -1,4 +1,4 @@
-//! The result of a search, with its error in words.
+//! Search results.
 
 use crate::describe::Counterexample;
 use crate::plan::{Progress, Stopped, Strategy};
@@ -8,20 +8,18 @@ use crate::state::Run;
 /// The result of a search.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Explored {
-    /// The size of the search.
+    /// Statistics about the search.
     pub progress: Progress,
-    /// The reason why the search did not see everything within the bounds. `None` if it saw
-    /// everything, or ended because of an error.
+    /// Why the search was incomplete, or `None` if it was exhaustive or found a violation.
     pub stopped: Option<Stopped>,
-    /// The error and a path to it, if the search found one.
+    /// The violation and the run that leads to it, if the search found one.
     pub counterexample: Option<Counterexample>,
-    /// Whether no run with fewer steps shows an error.
+    /// Whether the counterexample is known to be as short as possible.
     pub is_shortest: bool,
-    /// The goals, each with the number of steps to it: the smallest number in a breadth-first
-    /// search, and the number on the first path found in other searches. `None` if the search did
-    /// not reach the goal.
+    /// The number of steps to each goal, or `None` if it was not reached. This is the shortest
+    /// distance in a breadth-first search, and the length of the first path found otherwise.
     pub goals: Vec<(&'static str, Option<usize>)>,
-    /// The goals of the plan, each with the number of steps after which the search continued.
+    /// The plan's intermediate goals, each with the step count from which the search continued, or
     /// `None` if the goal was not reached.
     pub stages: Vec<(String, Option<usize>)>,
     /// The liveness properties that could not be decided, each with the number of states that
@@ -29,34 +27,33 @@ pub struct Explored {
     pub undecided: Vec<(&'static str, u64)>,
     /// The order in which the search visited the states.
     pub strategy: Strategy,
-    /// How far the simulator's run was followed, for a search around a run.
+    /// How much of the simulated run was reproduced, when searching around a run.
     pub followed: Option<Followed>,
     /// The number of times that a handler ran.
     pub calls: u64,
 }
 
-/// How far a simulator's run was followed.
+/// How much of a simulated run the explorer could reproduce.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Followed {
-    /// The number of inputs that were followed: messages and requests that arrived, timers,
-    /// crashes, starts.
+    /// The number of inputs reproduced, counting messages, requests, timers, crashes and starts.
     pub inputs: usize,
-    /// The number of inputs of the whole run.
+    /// The total number of inputs in the run.
     pub of: usize,
-    /// The first input without a matching step of the explorer, if there was one. If this is `None`
-    /// and `inputs` is less than `of`, the explorer stopped at an error, or the run is too long.
+    /// The first input that no explorer step matched, if any. If this is `None` but `inputs < of`,
+    /// the explorer found a violation or the run was too long.
     pub diverged: Option<String>,
 }
 
 impl Explored {
-    /// Whether the search found no error, saw everything, and decided every property.
+    /// Returns whether the search was exhaustive, decided every property and found no violation.
     pub const fn holds(&self) -> bool {
         self.counterexample.is_none() && self.stopped.is_none() && self.undecided.is_empty()
     }
 
-    /// Returns `n` if one in `n` such searches mistakes a new state for a known one, and so may
-    /// miss an error. Returns `None` if no search does. The estimate assumes that hashes are as
-    /// good as random numbers.
+    /// Estimates the odds, as one in `n`, that a hash collision made the search skip a state and
+    /// possibly miss a violation. Returns `None` if that cannot happen. The estimate assumes
+    /// uniformly random hashes.
     pub fn omission(&self) -> Option<u64> {
         match self.strategy {
             Strategy::DepthFirst => one_in(self.progress.unique),
@@ -67,8 +64,8 @@ impl Explored {
     /// Asserts that [`holds`](Self::holds) is true, for tests.
     ///
     /// # Panics
-    /// If the search found an error; the message lists the steps to it. Also if the search did not
-    /// see or decide everything.
+    /// Panics with the counterexample's steps if the search found a violation. Also panics if the
+    /// search was incomplete or left a property undecided.
     pub fn assert_holds(&self) {
         if let Some(found) = &self.counterexample {
             let steps = found.steps.join("\n  ");

@@ -10,50 +10,48 @@ use crate::bounds::Bounds;
 use crate::error::ExploreError;
 use crate::symmetry::Symmetry;
 
-/// A cluster of nodes of one type with its clients, and the properties that must hold in all its
-/// runs.
+/// A system to model check: a cluster of `N` nodes, its clients, and the properties that must hold
+/// in every run.
 pub struct Model<N: Node> {
     /// The number of nodes; at most [`NODES_MAX`].
     pub nodes: u16,
-    /// The requests of each client in order, each with the node that receives it.
+    /// Each client's script, as an ordered list of `(node, request)` pairs.
     pub clients: Vec<Vec<(NodeId, Request<N>)>>,
-    /// Makes the request that a node receives after every start, from the node's id and the number
-    /// of nodes.
+    /// Builds the request that a node receives after every start, given its ID and the node count.
     pub setup: Option<fn(NodeId, u16) -> Option<Request<N>>>,
     /// The events that may happen, and how often.
     pub bounds: Bounds,
-    /// Makes the messages that a lying node may send in place of a message. The default is
+    /// Returns the forgeries that a Byzantine node may send instead of a message. Defaults to
     /// [`Node::lies`].
     pub forge: Option<fn(&N::Message) -> Vec<N::Message>>,
-    /// The judge of the clients' histories. It runs once for each distinguishable history.
+    /// The checker for client histories, which runs once per distinct history.
     pub judge: Option<fn(&History<N::Api>) -> Verdict>,
-    /// Describes the operations of a history in words. The default is their `Debug` output.
+    /// Formats a history's operations for display. Defaults to their `Debug` output.
     pub describe: Option<fn(&History<N::Api>) -> Vec<Described>>,
-    /// Writes a history as a file, for counterexamples that keep it.
+    /// Serializes a history, so that counterexamples can include it.
     pub write: Option<fn(&History<N::Api>) -> String>,
     /// Describes a node in a few characters, for diagrams.
     pub sketch: Option<fn(&N) -> String>,
-    /// Further properties: conditions that must hold always, eventually, or in at least one state.
+    /// Additional safety, liveness and reachability properties.
     pub properties: Vec<Property<N>>,
     /// This has no effect.
     pub symmetry: Option<Symmetry<N>>,
 }
 
-/// The maximum number of nodes. A set of links is a 64-bit number with one bit per link, so eight
-/// nodes fill it.
+/// The maximum number of nodes. Link sets are 64-bit masks, which have room for eight nodes.
 pub const NODES_MAX: u16 = 8;
 /// The maximum number of clients.
 pub const CLIENTS_MAX: usize = 32;
 /// The maximum number of operations per client.
 pub const OPERATIONS_MAX: usize = 200;
 
-/// A node that threads can share, with its messages and its clients' values. Plain values satisfy
-/// these bounds.
+/// A node whose state, messages, timers and disk can be sent between threads. Any node made of
+/// plain data qualifies.
 pub trait Shareable: Node<Message: Send, Timer: Send, Disk: Disk + Send, Api: Send> + Send {}
 impl<N> Shareable for N where N: Node<Message: Send, Timer: Send, Disk: Send, Api: Send> + Send {}
 
 impl<N: Node> Model<N> {
-    /// A cluster without clients, faults and properties.
+    /// Creates a model with `nodes` nodes and no clients, faults or properties.
     pub fn new(nodes: u16) -> Self {
         Self {
             nodes,
@@ -123,9 +121,9 @@ impl<N: Node> fmt::Debug for Model<N> {
     }
 }
 
-/// A named condition. Findings contain the name.
+/// A named condition for the explorer to check.
 pub struct Property<N: Node> {
-    /// The name: `one leader per term`.
+    /// The name shown in findings, such as `one leader per term`.
     pub name: &'static str,
     /// The condition.
     pub says: Says<N>,
@@ -133,27 +131,25 @@ pub struct Property<N: Node> {
 
 /// The condition of a property.
 pub enum Says<N: Node> {
-    /// For each node that is up, in every state. It is evaluated once per node state.
+    /// An invariant for each running node, evaluated once per node state.
     Node(Box<dyn Fn(NodeId, &N, &N::Disk) -> bool + Send + Sync>),
-    /// For each two nodes that are up, in every state. It is evaluated once per pair of node
-    /// states.
+    /// An invariant for each pair of running nodes, evaluated once per pair of states.
     Pair(Box<dyn Fn(&N, &N) -> bool + Send + Sync>),
-    /// For the whole cluster, in every state.
+    /// An invariant for the whole cluster.
     World(Box<dyn Fn(&View<'_, N>) -> bool + Send + Sync>),
-    /// For the whole cluster: every fair run reaches a state in which it holds.
+    /// A condition that every fair run must eventually satisfy.
     Eventually(Box<dyn Fn(&View<'_, N>) -> bool + Send + Sync>),
-    /// For the whole cluster: whenever the first condition holds, the second holds in the same
-    /// state or later, in every fair run.
+    /// In every fair run, whenever the first condition holds, the second must hold then or later.
     LeadsTo(
         Box<dyn Fn(&View<'_, N>) -> bool + Send + Sync>,
         Box<dyn Fn(&View<'_, N>) -> bool + Send + Sync>,
     ),
-    /// For the whole cluster: it holds in at least one state of at least one run.
+    /// A condition that at least one reachable state must satisfy.
     Reachable(Box<dyn Fn(&View<'_, N>) -> bool + Send + Sync>),
 }
 
 impl<N: Node> Property<N> {
-    /// A property that each node that is up must always satisfy.
+    /// Creates an invariant that every running node must satisfy.
     pub fn node(
         name: &'static str,
         holds: impl Fn(NodeId, &N, &N::Disk) -> bool + Send + Sync + 'static,
@@ -161,7 +157,7 @@ impl<N: Node> Property<N> {
         Self { name, says: Says::Node(Box::new(holds)) }
     }
 
-    /// A property that each two nodes that are up must always satisfy.
+    /// Creates an invariant that every pair of running nodes must satisfy.
     pub fn pair(
         name: &'static str,
         holds: impl Fn(&N, &N) -> bool + Send + Sync + 'static,
@@ -171,7 +167,7 @@ impl<N: Node> Property<N> {
 }
 
 impl<N: Node> Property<N> {
-    /// A property that the whole cluster must always satisfy.
+    /// Creates an invariant for the whole cluster.
     pub fn world(
         name: &'static str,
         holds: impl Fn(&View<'_, N>) -> bool + Send + Sync + 'static,
@@ -179,7 +175,7 @@ impl<N: Node> Property<N> {
         Self { name, says: Says::World(Box::new(holds)) }
     }
 
-    /// A property that holds in at least one state of every fair run.
+    /// Creates a liveness property that every fair run must eventually satisfy.
     pub fn eventually(
         name: &'static str,
         holds: impl Fn(&View<'_, N>) -> bool + Send + Sync + 'static,
@@ -187,8 +183,8 @@ impl<N: Node> Property<N> {
         Self { name, says: Says::Eventually(Box::new(holds)) }
     }
 
-    /// Two conditions: whenever `when` holds, every fair run must reach a state in which `then`
-    /// holds.
+    /// Creates a liveness property: whenever `when` holds, every fair run must reach a state in
+    /// which `then` holds.
     pub fn leads_to(
         name: &'static str,
         when: impl Fn(&View<'_, N>) -> bool + Send + Sync + 'static,
@@ -197,7 +193,7 @@ impl<N: Node> Property<N> {
         Self { name, says: Says::LeadsTo(Box::new(when), Box::new(then)) }
     }
 
-    /// A property that the whole cluster must satisfy in at least one state of at least one run.
+    /// Creates a property that at least one reachable state must satisfy.
     pub fn reachable(
         name: &'static str,
         holds: impl Fn(&View<'_, N>) -> bool + Send + Sync + 'static,
@@ -227,14 +223,14 @@ impl<N: Node> fmt::Debug for Property<N> {
     }
 }
 
-/// A state of the whole cluster, as a property sees it.
+/// A read-only view of the cluster's state, passed to properties.
 pub struct View<'a, N: Node> {
-    /// The nodes, in the order of their ids; `None` for a node that is down.
+    /// The nodes, indexed by ID. A node that is down is `None`.
     pub nodes: Vec<Option<&'a N>>,
-    /// The disks of the nodes.
+    /// Each node's disk.
     pub disks: Vec<&'a N::Disk>,
-    /// The messages under way between nodes: sender, receiver, message.
+    /// The messages in flight between nodes, as `(sender, receiver, message)`.
     pub messages: Vec<(NodeId, NodeId, &'a N::Message)>,
-    /// The number of answered operations of each client.
+    /// The number of responses that each client has received.
     pub answered: Vec<usize>,
 }

@@ -1,12 +1,12 @@
-//! The plan of a search: its order, its stages and its limits.
+//! Search plans: the strategy, intermediate goals and resource limits.
 //!
-//! PROBLEM     There may be too many runs within the bounds for the available time or memory.
-//! IDEA        A breadth-first search sees all states and finds shortest paths, but stores every
-//!             state. A depth-first search stores eight bytes per state. A walk stores nothing. A
-//!             stage is a goal that the search must reach first; the states behind this goal are
-//!             then closer to the start of the search.
-//! RULES       The result says in numbers what the plan leaves out: see [`Stopped`] and
-//!             [`Explored::omission`](crate::Explored::omission).
+//! Even a bounded model may be too large for the available time or memory. Breadth-first search
+//! finds shortest paths but stores every state, depth-first search stores eight bytes per state,
+//! and random walks store nothing. A *stage* is an intermediate goal from which the search
+//! restarts, which brings deeper states within reach.
+//!
+//! The result reports what a plan may have missed. See [`Stopped`] and
+//! [`Explored::omission`](crate::Explored::omission).
 
 use std::fmt;
 use std::sync::atomic::AtomicBool;
@@ -14,22 +14,21 @@ use std::sync::atomic::AtomicBool;
 /// The order in which a search visits the states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Strategy {
-    /// Level by level, with an exact set of states. It finds an error on a shortest path.
+    /// Visits states level by level and stores each in full. Finds a shortest counterexample.
     BreadthFirst,
-    /// It follows one run to its end, and then goes back to the last state from which it can
-    /// continue differently. It stores a *fingerprint* of eight bytes instead of each state. So it
-    /// needs little memory, and has a small probability of mistaking a new state for a known one.
+    /// Follows each run to its end and then backtracks. It stores only an eight-byte fingerprint
+    /// per state, which saves memory at a small risk of hash collisions.
     DepthFirst,
     /// Random runs. They prove nothing, but they quickly reach states far from the start.
     Walks {
         /// The number of runs.
         walks: u64,
-        /// The seed of all random steps. The same seed gives the same walks.
+        /// The random seed. The same seed produces the same walks.
         seed: u64,
     },
 }
 
-/// Shortcuts of a search. They save work, and change neither the verdict nor the length of a
+/// Optimizations that reduce a search's work without changing its verdict or the length of its
 /// counterexample.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Reductions {
@@ -39,18 +38,18 @@ pub struct Reductions {
     pub sleep_sets: bool,
 }
 
-/// The plan of a search.
+/// How to search a model.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Plan {
     /// The order in which the search visits the states.
     pub strategy: Strategy,
-    /// Goals that the search must reach one after the other before its main part begins. A goal is
-    /// the name of a [reachable](crate::Says::Reachable) property, or a text in the `Debug` output
-    /// of a node's state: `role: Leader`.
+    /// Intermediate goals to reach, in order, before the main search begins. Each is either the
+    /// name of a [reachability](crate::Says::Reachable) property or a substring of a node's `Debug`
+    /// output, such as `role: Leader`.
     pub reach: Vec<String>,
-    /// The shortcuts of the search.
+    /// The optimizations to use.
     pub reductions: Reductions,
-    /// The limits of the search.
+    /// The resource limits.
     pub limits: Limits,
 }
 
@@ -70,14 +69,14 @@ impl From<Limits> for Plan {
     }
 }
 
-/// The limits of a search.
+/// Resource limits for a search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// The maximum number of different states.
+    /// The maximum number of distinct states.
     pub states: u64,
     /// The maximum number of steps from the start.
     pub depth: u32,
-    /// The maximum memory.
+    /// The maximum memory usage.
     pub memory_bytes: u64,
 }
 
@@ -87,22 +86,22 @@ impl Limits {
         Self { states: u32::MAX as u64, depth: u32::MAX, memory_bytes: 4 << 30 };
 }
 
-/// The reason why a search did not see everything.
+/// Why a search was not exhaustive.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Stopped {
-    /// The search reached its limit of states.
+    /// The search reached its state limit.
     States,
-    /// The search reached its limit of steps.
+    /// The search reached its depth limit.
     Depth,
-    /// The search reached its limit of memory.
+    /// The search reached its memory limit.
     Memory,
-    /// The search was stopped from outside.
+    /// The caller cancelled the search.
     Asked,
-    /// The search saw only the states that follow its stages.
+    /// The search covered only the states after its intermediate goals.
     Staged,
-    /// The search saw only random walks.
+    /// The search only sampled random walks.
     Walked,
-    /// The search saw only the states near a run.
+    /// The search covered only the states near one run.
     Around,
 }
 
@@ -120,16 +119,15 @@ impl fmt::Display for Stopped {
     }
 }
 
-/// The size of a search so far.
+/// Statistics about a search so far.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Progress {
-    /// The number of states examined: the first states, and the state after each step that was
-    /// tried, whether new or known.
+    /// The number of states examined, including initial states and repeat visits.
     pub states: u64,
-    /// The number of different states. Walks do not recognise repeated states, so they count every
+    /// The number of distinct states. Random walks do not detect repeats, so they count every
     /// visit.
     pub unique: u64,
-    /// The number of different states whose successors were all examined.
+    /// The number of distinct states whose successors have all been examined.
     pub expanded: u64,
     /// The number of levels that a breadth-first search has begun, or the number of states on the
     /// longest path of another search. Both numbers include the start.
@@ -151,12 +149,12 @@ impl Progress {
     }
 }
 
-/// The means to watch a search and to stop it from outside.
+/// Progress reporting, cancellation and parallelism for a search.
 #[derive(Clone, Copy)]
 pub struct Control<'a> {
-    /// A function that is called from time to time.
+    /// A callback that periodically receives the search's progress.
     pub progress: &'a (dyn Fn(Progress) + Sync),
-    /// Set this to true to end the search. It returns the results so far.
+    /// Set this to `true` to stop the search and get its results so far.
     pub stop: &'a AtomicBool,
     /// The number of threads. The verdict does not depend on it. Only a breadth-first search uses
     /// more than one thread.

@@ -17,10 +17,10 @@ use crate::scenario::{Action, Line, MessageFilter, Scenario, ScenarioError, Scen
 use crate::search::{Expander, System};
 use crate::state::{Content, EffectText, Link, Step, StepKind, Violation};
 
-/// A scenario that was played.
+/// The result of playing a scenario.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Played {
-    /// The errors in the run.
+    /// The violations found in the run.
     pub findings: Vec<Finding>,
     /// A description of each step, in the form that [`replay`](crate::replay) reads.
     pub steps: Vec<String>,
@@ -28,14 +28,15 @@ pub struct Played {
     pub trace: Trace,
     /// The crashes and partitions of the run.
     pub faults: Vec<Injection>,
-    /// The history of the clients as a file, if the model has a function that writes it.
+    /// The contents of the history file, if the model can write one.
     pub history: Option<String>,
-    /// The parts of the story, in order.
+    /// The scenario's narration, events and state summaries, in order.
     pub told: Vec<ScenarioPart>,
 }
 
 impl Played {
-    /// Whether the result is the one that the scenario announces: the named finding, or no finding.
+    /// Returns whether the run produced the finding that the scenario expects, or no findings if it
+    /// expects none.
     pub fn is_as_told(&self, scenario: &Scenario) -> bool {
         match &scenario.finds {
             Some(id) => self.findings.iter().any(|finding| finding.id == id.as_str()),
@@ -49,7 +50,7 @@ impl Played {
 pub enum ScenarioPart {
     /// A paragraph.
     Said(String),
-    /// Events of the trace, by their indices.
+    /// A range of trace events.
     Done(Range<usize>),
     /// A heading, and a short description of each node's state.
     Shown(String, Vec<String>),

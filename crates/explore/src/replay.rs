@@ -1,4 +1,4 @@
-//! Repeats the steps of a counterexample.
+//! Replays the steps of a counterexample.
 
 use splitbrain_core::{Request, Response};
 
@@ -11,11 +11,11 @@ use crate::state::{Run, Step, Violation};
 /// The result of a replay.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Replay {
-    /// An error was found again, perhaps before the last step.
+    /// A violation occurred, possibly before the last step.
     Fails(Box<Counterexample>),
-    /// All steps were taken, and there was no error.
+    /// All steps completed without a violation.
     Holds,
-    /// This step is impossible now, because the node behaved differently before it.
+    /// A step is no longer possible, because the node behaved differently earlier in the run.
     Diverges {
         /// The index of the step, from 0.
         at: usize,
@@ -24,10 +24,10 @@ pub enum Replay {
     },
 }
 
-/// Repeats the steps of a [`Counterexample`].
+/// Replays the steps of a [`Counterexample`].
 ///
 /// # Errors
-/// When the model cannot be explored.
+/// Returns an error if the model cannot be explored.
 pub fn replay<N>(model: Model<N>, steps: &[impl AsRef<str>]) -> Result<Replay, ExploreError>
 where
     N: Shareable,

@@ -68,7 +68,7 @@ use crate::state::StepKind;
 /// The line between a scenario and its result.
 const END: &str = "---";
 
-/// A scenario that was read from a text.
+/// A parsed scenario: a scripted run with narration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Scenario {
     /// The title.
@@ -77,26 +77,26 @@ pub struct Scenario {
     pub node: String,
     /// The number of nodes.
     pub nodes: u16,
-    /// The id of the finding that the run must show; `None` if it must show none.
+    /// The ID of the expected finding, or `None` if the run should pass.
     pub finds: Option<String>,
-    /// The source of the story.
+    /// The paper or other source that describes the run.
     pub source: Option<String>,
     /// Timers that expire as soon as they are armed.
     pub at_once: Vec<String>,
-    /// How far a clock moves at a tick.
+    /// How far a clock advances on each tick.
     pub tick: Option<Duration>,
-    /// The nodes that may lie.
+    /// The nodes that may be Byzantine.
     pub liars: Vec<NodeId>,
     /// The paragraphs and the steps, in order.
     pub(crate) lines: Vec<Line>,
 }
 
-/// An error in a scenario: its text cannot be read, or it cannot be played.
+/// An error from parsing or playing a scenario.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScenarioError {
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// A description of the error, and of correct text for this line.
+    /// What is wrong with the line, and what was expected.
     pub why: String,
 }
 
@@ -123,7 +123,7 @@ impl Line {
 }
 
 impl Scenario {
-    /// The beginning of a line that is shown as it is, such as a line of a program.
+    /// The prefix for a line that is displayed verbatim, such as source code.
     pub const VERBATIM: &str = "| ";
 }
 
@@ -191,10 +191,10 @@ pub(crate) struct MessageFilter {
 }
 
 impl Scenario {
-    /// Reads the text above the line `---`.
+    /// Parses a scenario, ignoring everything after a `---` line.
     ///
     /// # Errors
-    /// Names the line that cannot be read, and describes correct text for it.
+    /// Returns the number of the invalid line and the expected syntax.
     pub fn parse(text: &str) -> Result<Self, ScenarioError> {
         let text = text.trim_start_matches('\u{feff}');
         let lines: Vec<&str> = text.lines().take_while(|line| *line != END).collect();

@@ -1,11 +1,11 @@
-//! The trait of all judges: a function from a history to a verdict.
+//! The trait that every checker implements: a function from a history to a verdict.
 
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{History, Injection, Verdict};
 
 use crate::consistency::Model;
 
-/// A workload whose histories can be judged.
+/// A workload with a checker for its histories.
 ///
 /// ```
 /// use splitbrain_judges::Judge;
@@ -20,34 +20,33 @@ use crate::consistency::Model;
     note = "checking transactions and logs requires the default features of `splitbrain`: see Cargo.toml"
 )]
 pub trait Judge: Workload {
-    /// Whether a node must learn something from the other nodes to answer correctly. If so, a pass
-    /// under partitions that have stopped no message proves nothing: the data took another way.
+    /// Whether nodes must communicate to respond correctly. If so, passing under partitions that
+    /// blocked no messages proves nothing, because the data must have bypassed the network.
     const NEEDS_MESSAGES: bool = true;
 
-    /// Returns the verdict: everything that is wrong with the history.
+    /// Checks a history and returns a verdict with the violations found.
     ///
-    /// The same history always gives the same verdict. No history makes this function panic or run
-    /// forever.
+    /// This function is deterministic, and terminates without panicking on any history.
     fn judge(history: &History<Self>) -> Verdict;
 
-    /// Like [`judge`](Self::judge), but checks the history against `models` instead of the model
-    /// that the workload promises. Workloads with a single promise ignore `models`.
+    /// Like [`judge`](Self::judge), but checks against `models` instead of the workload's default
+    /// consistency model. Workloads that support only one model ignore `models`.
     fn judge_as(history: &History<Self>, models: &[Model]) -> Verdict {
         let _ = models;
         Self::judge(history)
     }
 
-    /// Like [`judge`](Self::judge), for a node that promises more than its workload does: whatever
-    /// it has once shown as final stays as it is. Most workloads always require this.
+    /// Like [`judge`](Self::judge), but also checks that a result reported as final is never rolled
+    /// back. Most workloads always require this.
     fn judge_final(history: &History<Self>) -> Verdict {
         Self::judge(history)
     }
 
-    /// The further errors that only somebody can see who knows the true faults, such as a member
-    /// that is declared dead while it is healthy. The simulator calls it after
-    /// [`judge`](Self::judge). A crash lasts from the moment at which its node stopped until the
-    /// node started again, even if the cause was a panic. A usual loss of more than one message in
-    /// ten is a fault of all links, for the whole run.
+    /// Checks for violations that depend on which faults actually occurred, such as a healthy
+    /// member being declared dead. The simulator calls this after [`judge`](Self::judge).
+    ///
+    /// In `faults`, a crash lasts from when the node stopped until it restarted, even if a panic
+    /// caused it. A baseline loss rate above 10% appears as a fault on all links for the whole run.
     fn judge_faults(history: &History<Self>, faults: &[Injection]) -> Verdict {
         let _ = (history, faults);
         Verdict::NOTHING

@@ -1,7 +1,7 @@
-//! An API of one's own, from a sequential model of it.
+//! Defines a custom API from a sequential model.
 //!
-//! PROBLEM     A new API needs a workload, a judge, a specification, and words for its findings.
-//! IDEA        All of them follow from two functions: one draws a request, one answers it.
+//! A new API normally needs a workload, a checker, a specification and failure messages. This
+//! module derives them all from two functions: one generates a request, and the other executes it.
 
 use std::cmp::Ordering;
 use std::fmt::Debug;
@@ -14,40 +14,42 @@ use splitbrain_judges::linearizability::{Asked, Entry, OperationText, Words, jud
 use splitbrain_judges::spec::Spec;
 use splitbrain_judges::{Budget, Judge};
 
-/// A single copy of a service, which executes one request at a time. Its default is its state
-/// before the first request. A node that serves it has the API [`Linearizable`].
+/// A sequential specification: a single instance of a service that executes one request at a time.
+///
+/// Its `Default` value is the initial state. To test a node against it, use [`Linearizable`] as the
+/// node's API.
 pub trait Model: Clone + Eq + Hash + Debug + Default + 'static {
-    /// A request of a client.
+    /// A client request.
     type Request: Data + Wire;
-    /// Its result. A refusal that depends on the state, such as "empty", is a response, too.
+    /// A request's result, including any rejection that depends on the state, such as "empty".
     type Response: Data + Wire;
 
     /// The name of the workload in saved runs.
     const NAME: &'static str = "model";
 
-    /// Draws a request. No other request of the run has the number `unique`: use it as the value
-    /// to write, so that each response tells which writes it has seen.
+    /// Generates a request. `unique` differs for every request in a run, so use it as the value to
+    /// write. Each response then reveals which writes it observed.
     fn generate(rng: &mut Rng, unique: u64) -> Self::Request;
 
     /// Executes a request.
     fn apply(&mut self, request: &Self::Request) -> Self::Response;
 
-    /// Whether the request never changes any state. This makes the judge faster.
+    /// Returns whether the request is always read-only. Overriding this speeds up the checker.
     fn is_query(request: &Self::Request) -> bool {
         let _ = request;
         false
     }
 
-    /// The key of the request, if requests with different keys never affect one another. Each key
-    /// is then judged alone, which is much faster.
+    /// Returns the request's key, if requests with different keys are independent. Each key is then
+    /// checked separately, which is much faster.
     fn key(request: &Self::Request) -> Option<u64> {
         let _ = request;
         None
     }
 }
 
-/// The API of the model `M`. Its judge looks for an order of all operations that agrees with their
-/// times, and in which the model gives the same responses.
+/// The API for model `M`, checked for linearizability. The checker searches for an ordering of the
+/// operations that respects real time and makes the model return the same responses.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Linearizable<M>(PhantomData<fn() -> M>);
 

@@ -1,19 +1,20 @@
-//! Messages that cannot be copied.
+//! Messages that cannot be cloned.
 
 use std::fmt::{self, Debug};
 use std::sync::{Arc, Mutex};
 
-/// A message without `Clone`. If the network duplicates it, only the first arrival has the value.
+/// Wraps a message that is not `Clone`. If the network duplicates it, only the first delivery
+/// carries the value.
 pub struct Moved<T>(Arc<(Mutex<Option<T>>, String)>);
 
 impl<T: Debug> Moved<T> {
-    /// Wraps a message. Stories show the text that it has now.
+    /// Wraps a message, capturing its `Debug` output for failure timelines.
     pub fn new(message: T) -> Self {
         let text = format!("{message:?}");
         Self(Arc::new((Mutex::new(Some(message)), text)))
     }
 
-    /// The message; `None` if a copy has arrived before.
+    /// Takes the message, or returns `None` if it was already taken from a duplicate.
     pub fn take(self) -> Option<T> {
         self.0.0.lock().ok()?.take()
     }

@@ -1,11 +1,11 @@
 //! Repeats runs in a second process.
 //!
-//! PROBLEM     Some hashers are seeded once in each process, and addresses differ from one process
-//!             to the next. Such code repeats within a test, but tomorrow its recipe is worthless.
-//! IDEA        The program starts itself again, with the same test. When the second process reaches
-//!             the same call, it writes the digests of its runs and ends. If one differs, a third
-//!             process writes the trace of that run.
-//! CAVEATS     The code of the test before this call runs in these processes, too.
+//! Hash seeds and memory addresses can differ between processes. Code that depends on them looks
+//! deterministic within one test, but its saved recipes do not replay.
+//!
+//! To detect this, the program runs the same test in a second process, which prints its runs'
+//! digests and exits when it reaches the same call. If a digest differs, a third process writes
+//! that run's trace. Any test code before the call also runs in these processes.
 
 #![expect(clippy::disallowed_methods, reason = "it finds its own test, and starts it again")]
 
@@ -30,7 +30,7 @@ const ATTEMPTS: usize = 5;
 
 thread_local!(static CALLS: Cell<u32> = const { Cell::new(0) });
 
-/// The result of running the same clusters in two processes. Printing it shows the verdict.
+/// The result of a determinism check across two processes. Print it to see the verdict.
 #[derive(Clone, Debug)]
 pub struct Repeated {
     name: String,
@@ -41,7 +41,7 @@ pub struct Repeated {
 }
 
 impl Repeated {
-    /// Whether each cluster has had the same run in both processes.
+    /// Returns whether every run was identical in both processes.
     pub const fn is_valid(&self) -> bool {
         self.difference.is_none()
     }

@@ -1,4 +1,4 @@
-//! An API of one's own that promises less than linearizability: requests without a model.
+//! Defines a custom API without a sequential model, for guarantees weaker than linearizability.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -8,23 +8,23 @@ use splitbrain_core::workload::{Draw, Fact, Wire, Workload};
 use splitbrain_core::{Api, Data, History, Rng, Verdict};
 use splitbrain_judges::Judge;
 
-/// A request that clients send to a node with the API [`Unjudged`].
+/// A client request for a node whose API is [`Unjudged`].
 pub trait Generate: Data + Wire {
-    /// The answer to it.
+    /// The response type.
     type Response: Data + Wire;
 
-    /// Draws a request. No other request of the run has the number `unique`.
+    /// Generates a request. `unique` differs for every request in a run.
     fn generate(rng: &mut Rng, unique: u64) -> Self;
 
-    /// The element that the request gives to the cluster, such as a message to broadcast.
-    /// `Test::delivers` looks for it, and a story follows it.
+    /// Returns the element that the request adds, such as a message to broadcast. `Test::delivers`
+    /// checks that it is delivered, and failure timelines track it.
     fn adds(&self) -> Option<u64> {
         None
     }
 }
 
-/// The API with the requests `R`. Clients expect an answer, and any answer is right. Assertions
-/// judge the nodes, such as those of `Test::converges`.
+/// An API with request type `R`, in which clients expect a response but accept any value. Check the
+/// nodes with assertions instead, such as `Test::converges`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Unjudged<R>(PhantomData<fn() -> R>);
 

@@ -1,4 +1,4 @@
-//! Timers for libraries that schedule events of their own, and expect each of them back.
+//! Timers for libraries that schedule their own events and expect every one to fire.
 
 use std::cmp::Ordering;
 use std::fmt::{self, Debug};
@@ -17,13 +17,13 @@ pub struct Scheduled<T> {
 }
 
 impl<T: Clone + Debug + 'static> Scheduled<T> {
-    /// Passes the value to `on_timer` after this time, unless the node crashes first.
+    /// Passes `value` to `on_timer` after the given delay, unless the node crashes first.
     pub fn set<N: OpaqueNode<Timer = Self>>(cx: &mut Context<N>, value: T, after: Duration) {
         let id = [cx.choose(u32::MAX), cx.choose(u32::MAX)];
         cx.set_timer(Self { id, value }, after);
     }
 
-    /// The value.
+    /// Returns the value that the timer carries.
     pub fn into_inner(self) -> T {
         self.value
     }

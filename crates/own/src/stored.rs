@@ -1,9 +1,9 @@
 //! A disk that a library's storage can own.
 //!
-//! PROBLEM     A storage trait wants an object that owns its data, but `cx.disk` is only lent. And
-//!             a log of records would need a second set of types beside the library's.
-//! IDEA        The disk is a handle to any value. A write is a closure that changes the value, and
-//!             the disk keeps it. After a crash, the closures that have survived build a new value.
+//! Storage traits usually expect an object that owns its data, but `cx.disk` can only be borrowed,
+//! and a record log would duplicate the library's types. [`Stored`] is instead a shared handle to
+//! any value. It records each write as a closure, and after a crash it rebuilds the value by
+//! replaying the writes that survived.
 
 use std::fmt;
 use std::ops::Deref;
@@ -11,8 +11,8 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Try
 
 use splitbrain_core::opaque::OpaqueDisk;
 
-/// A value of the type `T` on the disk of a node. Its copies are handles to the same value, until
-/// the node crashes.
+/// A value of type `T` on a node's simulated disk. Clones are handles to the same value until the
+/// node crashes.
 ///
 /// ```
 /// # use splitbrain_core::opaque::OpaqueDisk;
@@ -38,16 +38,17 @@ struct Shared<T> {
 type Write<T> = Arc<dyn Fn(&mut T) + Send + Sync>;
 
 impl<T> Stored<T> {
-    /// The value with all writes, synced or not.
+    /// Returns the current value, including unsynced writes.
     pub fn read(&self) -> impl Deref<Target = T> {
         reading(&self.0.value)
     }
 
-    /// Changes the value. A crash loses the change as a whole, unless it was synced. The closure is
-    /// called again after each crash, so it must do nothing but change the value.
+    /// Atomically modifies the value. A crash may lose the write unless it has been synced.
+    ///
+    /// The closure is replayed after each crash, so it must have no other side effects.
     ///
     /// # Panics
-    /// If a result of [`read`](Self::read) is still in use.
+    /// Panics if a guard returned by [`read`](Self::read) is still alive.
     #[track_caller]
     pub fn write<R>(&self, change: impl FnOnce(&mut T) -> R + Clone + Send + Sync + 'static) -> R {
         let result = change.clone()(&mut writing(&self.0.value));
@@ -55,7 +56,7 @@ impl<T> Stored<T> {
         result
     }
 
-    /// The value with only the synced writes, for assertions.
+    /// Returns the value with only its synced writes applied, for use in assertions.
     pub fn synced(&self) -> impl Deref<Target = T> {
         let (writes, durable) = &*reading(&self.0.writes);
         if reading(&self.0.synced).1 < *durable {

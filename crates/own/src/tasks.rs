@@ -1,14 +1,12 @@
-//! Nodes that are written with `async`, on the real tokio.
+//! Async nodes, which run on a real Tokio runtime.
 //!
-//! PROBLEM     Libraries call `tokio::spawn` and `tokio::time` themselves, so no executor of our
-//!             own can run them.
-//! IDEA        Each node has a runtime with one thread and a paused clock. A handler advances this
-//!             clock, passes its input on, and runs all tasks until each of them waits. What they
-//!             have asked of their [`Io`] becomes the effects of the handler.
-//! RULES       A crash drops the runtime. A panic in any task fails the handler.
-//! CAVEATS     tokio does not tell when its next timer expires. So the clock advances in ticks, and
-//!             a timer may be late by one tick. Tasks that are ready run in tokio's fixed order.
-//! READ NEXT   tasks/io.rs
+//! Libraries call `tokio::spawn` and `tokio::time` directly, so a custom executor cannot run them.
+//! Instead, each node gets a single-threaded runtime with a paused clock. A handler advances the
+//! clock, delivers its input, and runs all tasks until they are idle. Their [`Io`] calls become the
+//! handler's effects. A crash drops the runtime, and a panic in any task fails the handler.
+//!
+//! Tokio does not expose its next timer deadline, so the clock advances in ticks and a timer may
+//! fire up to one tick late. Ready tasks always run in Tokio's fixed order.
 
 mod io;
 
@@ -30,46 +28,47 @@ use crate::Stored;
 use io::Envelope;
 pub use io::{Disconnected, Io};
 
-/// A server that is written with `async`. The simulator runs it as [`Async`]. Each request and
-/// each call has a task of its own.
+/// An async server. Wrap it in [`Async`] to simulate it. Each request and call runs in its own
+/// task.
 pub trait AsyncNode: Send + Sync + Sized + 'static {
-    /// The requests and responses that the node serves.
+    /// The client API that the node serves.
     type Api: Workload;
-    /// What a node asks of another one: see [`Io::call`].
+    /// An RPC request from one node to another. See [`Io::call`].
     type Call: Clone + Debug + Send + 'static;
     /// The result of a call.
     type Reply: Debug + Send + 'static;
-    /// The value on the disk: see [`Io::disk`].
+    /// The node's persistent state. See [`Io::disk`].
     type Disk: Default + Send + Sync + 'static;
 
-    /// The steps in which the clock advances while nothing arrives. Choose a tenth of the shortest
-    /// timeout that matters; shorter steps make the test slower.
+    /// How far the clock advances at a time while the node is idle. Use about a tenth of the
+    /// shortest relevant timeout, because smaller ticks slow down the test.
     const TICK: Duration = ms(10);
 
-    /// Starts the node, for the first time and after every crash. Requests and calls wait until
-    /// it has returned.
+    /// Starts the node, at first boot and after every crash. Requests and calls wait until this
+    /// completes.
     fn start(io: Io<Self>) -> impl Future<Output = Self> + Send;
 
-    /// Answers a request of a client.
+    /// Handles a client request.
     fn on_request(
         &self,
         id: RequestId,
         request: <Self::Api as Api>::Request,
     ) -> impl Future<Output = Result<<Self::Api as Api>::Response, ErrorCode>> + Send;
 
-    /// Handles a call of another node. With `None`, the caller gets no reply.
+    /// Handles an RPC from another node. Return `None` to send no reply.
     fn on_call(
         &self,
         from: NodeId,
         call: Self::Call,
     ) -> impl Future<Output = Option<Self::Reply>> + Send;
 
-    /// The current role, such as `leader`. Stories tell its changes, and faults aim at it.
+    /// Returns the node's current role, such as `leader`. Failure timelines show role changes, and
+    /// faults can target a role.
     fn role(&self) -> Option<&'static str> {
         None
     }
 
-    /// Names the parts of the state that stories and pictures show.
+    /// Describes the state to show in failure timelines and diagrams.
     fn show_shapes(&self, shapes: &mut Shapes) {
         let _ = shapes;
     }
@@ -80,7 +79,7 @@ pub trait AsyncNode: Send + Sync + Sized + 'static {
     }
 }
 
-/// The node `N` with its runtime.
+/// Runs the [`AsyncNode`] `N` in the simulator, on its own Tokio runtime.
 pub struct Async<N: AsyncNode> {
     runtime: Runtime,
     /// The runtime notifies it when all tasks wait.
@@ -99,7 +98,7 @@ pub struct Async<N: AsyncNode> {
 pub struct Tick;
 
 impl<N: AsyncNode> Async<N> {
-    /// The node, once its start has returned.
+    /// Returns the inner node, or `None` until its `start` has completed.
     pub fn node(&self) -> Option<&N> {
         self.node.get()
     }

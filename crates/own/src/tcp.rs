@@ -1,18 +1,18 @@
-//! Dialling and closing, for nodes whose links are TCP.
+//! Opening and closing simulated TCP connections.
 
 use splitbrain_core::opaque::OpaqueNode;
 use splitbrain_core::{Context, NodeId};
 use splitbrain_sim::{CLOSES, DIALS};
 
-/// What a node can do with its connections, if its links are `Delivery::Tcp`. On other links, these
-/// calls only leave a note.
+/// Connection management for nodes that use `Delivery::Tcp`. With other delivery modes, these
+/// methods only add a note to the trace.
 pub trait Tcp: sealed::Sealed {
-    /// Begins a connection to `peer`, unless there is one. A send does this, too. It ends with
-    /// `on_reconnect`, or with `on_disconnect` if the peer refuses.
+    /// Starts connecting to `peer`, unless a connection exists. Sending a message also does this.
+    /// The node then gets `on_reconnect`, or `on_disconnect` if the connection is refused.
     fn dial(&mut self, peer: NodeId);
 
     /// Closes the connection to `peer`, which gets `on_disconnect` after all earlier messages.
-    /// Messages that still wait for the handshake are lost.
+    /// Messages that are still waiting for the handshake are lost.
     fn close(&mut self, peer: NodeId);
 }
 

@@ -16,21 +16,20 @@ use crate::clusters::{Clusters, consistency_model};
 use crate::error::{Result, bail};
 use crate::model::SmallCluster;
 
-/// Something that a node survives, though a correct node need not. A node is tested for it only if
-/// it declares it.
+/// An optional guarantee that goes beyond correctness. It is tested only if a node declares it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Tolerates {
-    /// Every request is answered while a minority of the nodes is down for ever.
+    /// Every request gets a response even if a minority of the nodes is permanently down.
     MinorityGone,
-    /// A node repairs its damaged disk with the help of the others.
+    /// A node recovers from disk corruption with help from its peers.
     DamagedDisk,
-    /// A leader that can reach the others stays the leader. Its role is `leader` or `primary`.
+    /// A node with the role `leader` or `primary` keeps it as long as it can reach its peers.
     SteadyLeader,
-    /// Snapshots replace old requests, so a long history slows nothing down.
+    /// Old requests are compacted into snapshots, so a long history does not slow the node down.
     LongHistory,
-    /// Fewer than a third of the nodes may lie. The clusters then have four to seven nodes.
+    /// Fewer than a third of the nodes may be Byzantine. Runs then use four to seven nodes.
     Liars,
 }
 

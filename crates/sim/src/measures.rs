@@ -1,12 +1,14 @@
-//! What is measured over time in a run with a deployment: users, answers, latencies, counters and
-//! gauges.
+//! Time series for runs with a deployment: users, responses, latencies, counters and gauges.
 //!
-//! PROBLEM     An average over a whole run hides when the trouble began, and whether it ended.
-//! IDEA        A run is a list of rows, each for about 100 ms. Rows can be added, so a phase, a
-//!             column of a chart and a whole search are all a [`Tally`].
-//! RULES       A user, and everything that happens to their tries, counts in the row of their
-//!             arrival. Only `offered` and `goodput` count at the moment of the event.
-//! READ NEXT   measures/measure.rs → limit.rs → reading.rs → pool.rs; metrics.rs for whole runs
+//! An average over a whole run hides when a problem started and whether it ended, so metrics are
+//! collected in rows of about 100 ms. Rows can be summed, and the same [`Tally`] type describes a
+//! row, a phase, a chart column or a whole search.
+//!
+//! A user and all their attempts are counted in the row in which the user arrived. Only `offered`
+//! and `goodput` are counted when the event occurs.
+//!
+//! Read `measures/measure.rs` first, then `limit.rs`, `reading.rs` and `pool.rs`. Whole-run metrics
+//! are in `metrics.rs`.
 
 mod amount;
 mod durations;
@@ -29,44 +31,43 @@ pub use pool::Pool;
 pub use reading::Reading;
 pub use tally::{Meter, Tally};
 
-/// The id of the finding for a required limit that a run misses.
+/// The finding ID for a run that misses a required limit.
 pub const LIMIT_MISSED: &str = "LOAD-LIMIT";
 
-/// Everything that was measured in one run.
+/// All metrics from one run.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub struct Measures {
-    /// The rows, without gaps, from the start to the end of the load and of all faults.
+    /// Consecutive intervals, from the start of the run until the load and all faults have ended.
     pub rows: Vec<Row>,
-    /// What was counted after the last row, the sizes of the nodes at the end, and the numbers
-    /// among the judge's remarks.
+    /// Everything outside the rows: later counts, final node sizes and the checker's statistics.
     pub rest: Tally,
-    /// The nodes of each part and of each region.
+    /// The nodes in each part and region.
     pub parts: Vec<(String, Vec<NodeId>)>,
-    /// The faults as they have happened.
+    /// The faults as they actually occurred.
     pub faults: Vec<Injection>,
 }
 
-/// A short time of a run: 100 ms, or more in a run of over two minutes.
+/// The metrics for one interval, which lasts 100 ms, or longer if the run exceeds two minutes.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub struct Row {
-    /// Its beginning.
+    /// The start of the interval.
     pub at: Time,
-    /// The name of its phase.
+    /// The name of the load phase that contains the interval.
     pub phase: String,
-    /// What has happened in it.
+    /// The totals for the interval.
     pub tally: Tally,
 }
 
 impl Measures {
-    /// The sum of the rows of a phase; without a phase, that of the whole run.
+    /// Returns the totals for `phase`, or for the whole run if it is `None`.
     pub fn tally(&self, phase: Option<&str>) -> Tally {
         let rows = self.rows.iter().filter(|row| phase.is_none_or(|phase| row.phase == phase));
         rows.map(|row| &row.tally).chain(phase.is_none().then_some(&self.rest)).collect()
     }
 
-    /// The value of a limit's measure in this run; `None` if there was nothing to measure.
+    /// Returns this run's value for a limit's metric, or `None` if there was nothing to measure.
     pub fn value(&self, limit: &Limit) -> Option<Amount> {
         limit.value(&self.tally_for(limit), &self.parts)
     }
@@ -81,8 +82,8 @@ impl Measures {
         phases.max_by_key(|tally| limit.value(tally, &self.parts)).unwrap_or_default()
     }
 
-    /// The moment at which things went wrong: the beginning of the worst time in which the limit
-    /// is missed in every second, among those times that reach into its phase.
+    /// Returns the start of the worst period in which the limit was missed every second,
+    /// considering only periods that overlap the limit's phase.
     pub fn trouble_begins(&self, limit: &Limit) -> Option<Time> {
         const SECOND: u64 = 1_000_000_000;
         if limit.measure == Measure::PeakGoodput {

@@ -1,21 +1,20 @@
-//! How much of an error budget is gone when an alert fires: `cargo example burn-rates`.
+//! Shows how much error budget is spent before an alert fires: `cargo example burn-rates`.
 //!
-//! PROBLEM     Why do alerts use the burn rates 14.4, 6 and 1?
-//! IDEA        Let a service with even traffic fail, and count its failures until the window of the
-//!             alert reaches its burn rate. They are the same part of the month's budget, however
-//!             bad the outage is. Only the time differs.
-//! RULES       The parts are exactly those of the SRE Workbook, Table 5-8: 2 %, 5 % and 10 %.
+//! Why do alerts use burn rates of 14.4, 6 and 1? This example starts an outage in a service with
+//! steady traffic, and counts failures until an alert's window reaches its burn rate. A more severe
+//! outage fires the alert sooner, but always after the same share of the monthly budget. The shares
+//! match Table 5-8 of the SRE Workbook: 2%, 5% and 10%.
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 
-/// The requests of one second.
+/// Requests per second.
 const REQUESTS: u64 = 10_000;
-/// An SLO of 99.9 % allows this many of them to fail.
+/// The failures per second that a 99.9% SLO allows.
 const ALLOWED: u64 = REQUESTS / 1_000;
 const HOUR: u64 = 3_600;
 const BUDGET: u64 = 30 * 24 * HOUR * ALLOWED;
-/// The hours of the window, the burn rate in tenths, and the Workbook's percentage of the budget.
+/// Each alert's window in hours, burn rate in tenths, and budget percentage from the Workbook.
 const ALERTS: [(u64, u64, u64); 3] = [(1, 144, 2), (6, 60, 5), (72, 10, 10)];
-/// The failures per second in some outages.
+/// Failures per second in outages of varying severity.
 const OUTAGES: [u64; 4] = [REQUESTS, REQUESTS / 10, REQUESTS / 100, REQUESTS / 500];
 
 fn main() {
@@ -38,14 +37,14 @@ fn main() {
     }
 }
 
-/// The second in which the alert fires, if a healthy service begins to have this many failures in
-/// each second. Once the window is full of the outage, its burn rate rises no more.
+/// Returns how many seconds into an outage the alert fires, at `failures` failures per second. The
+/// burn rate stops rising once the outage fills the window, so the alert may never fire.
 fn fires_after(hours: u64, tenths: u64, failures: u64) -> Option<u64> {
     let window = hours * HOUR;
     (1..=window).find(|seconds| 10 * seconds * failures >= tenths * window * ALLOWED)
 }
 
-/// The part of the budget that is gone then, in hundredths of a percent.
+/// Returns the share of the budget spent when the alert fires, in hundredths of a percent.
 fn gone(hours: u64, tenths: u64, failures: u64) -> Option<u64> {
     Some(fires_after(hours, tenths, failures)? * failures * 10_000 / BUDGET)
 }

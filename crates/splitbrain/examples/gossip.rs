@@ -1,5 +1,5 @@
-//! The node of `hopeful.rs` without its mistakes. It syncs each message before it acknowledges it,
-//! and it regularly sends all messages that it knows to all other nodes.
+//! A fixed version of `hopeful.rs`. It syncs each message to disk before acknowledging it, and
+//! periodically gossips all known messages to every other node.
 
 use std::collections::BTreeSet;
 

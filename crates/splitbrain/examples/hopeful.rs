@@ -1,5 +1,5 @@
-//! A first attempt: this node sends each message to all other nodes, but only once. The page
-//! docs/test/node.md shows this node, and the README its failure.
+//! A naive broadcast that sends each message to every other node once, without retries. It is
+//! listed in docs/test/node.md, which also explains why it fails.
 
 use std::collections::BTreeSet;
 

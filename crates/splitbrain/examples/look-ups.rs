@@ -1,9 +1,8 @@
-//! Look-ups among thousands of nodes, in numbers: `cargo example look-ups`.
+//! Measures Kademlia lookups among thousands of nodes: `cargo example look-ups`.
 //!
-//! PROBLEM     Does a look-up in Kademlia really ask only about log n nodes?
-//! IDEA        Build the whole network, without delays and faults. All messages that are under way
-//!             arrive together, so each request and its answer are one step.
-//! RULES       A value is stored at a random node, and looked up at another one [kademlia §3].
+//! A lookup should contact only about log n nodes [kademlia §3]. To check this, the example builds
+//! a network without delays or faults, stores each value through a random node, and looks it up
+//! from another. All in-flight messages are delivered together, and each round trip is one step.
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 
 use splitbrain_algorithms::kademlia::{Kademlia, Message, Timer};
@@ -11,7 +10,7 @@ use splitbrain_core::workload::dht::{Request, hash};
 use splitbrain_core::{Choices, Context, Effect, Key, Node, NodeId, RequestId, Rng};
 
 const LOOK_UPS: u32 = 1_000;
-/// The rounds of maintenance before the first look-up: in each one, the nodes find more neighbours.
+/// The number of maintenance rounds in which nodes discover neighbours before the first lookup.
 const ROUNDS: u32 = 10;
 
 fn main() {
@@ -33,7 +32,7 @@ fn main() {
     }
 }
 
-/// All nodes, and the messages under way: sender, receiver, message.
+/// The nodes, and the messages in flight as `(sender, receiver, message)`.
 struct Network {
     nodes: Vec<(Kademlia, Context<Kademlia>)>,
     under_way: Vec<(NodeId, NodeId, Message)>,
@@ -60,8 +59,8 @@ impl Network {
         network
     }
 
-    /// Sends a request to a node. Returns the number of steps until its answer, and that of all
-    /// messages.
+    /// Sends a request to a node. Returns the number of round trips before the response, and the
+    /// total number of messages.
     fn ask(&mut self, at: usize, request: Request) -> (u64, u64) {
         self.has_answer = false;
         let id = RequestId { client: 0, sequence: 0 };
@@ -76,7 +75,7 @@ impl Network {
         (hops.div_ceil(2), messages)
     }
 
-    /// Lets all messages arrive.
+    /// Delivers all messages in flight.
     fn deliver(&mut self) {
         for (from, to, message) in std::mem::take(&mut self.under_way) {
             self.handle(to.index(), |node, cx| node.on_message(cx, from, message));

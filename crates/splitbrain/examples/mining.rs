@@ -1,18 +1,17 @@
-//! Two attacks on proof of work, in numbers: `cargo example mining`.
+//! Simulates two attacks on proof of work: `cargo example mining`.
 //!
-//! PROBLEM     How many blocks should the receiver of a payment wait for? And is it worth while for
-//!             a miner to hide blocks?
-//! IDEA        Only the order counts in which the attacker and the honest miners find their blocks.
-//!             So a race is a list of draws: the next block is the attacker's with probability *q*.
-//! RULES       *Double spend*: the attacker pays, and secretly mines a chain without the payment.
-//!             The receiver waits for *z* blocks. The attacker wins if the secret chain ever gets
-//!             as long as the honest one [nakamoto2008 §11].
-//!             *Selfish mining*: the attacker hides its blocks, and publishes them when that makes
-//!             the blocks of others worthless [eyal2014]. To try an attack of your own, change
-//!             `selfish`.
-//! CAVEATS     Some attacks succeed once in a million races. So the races are drawn with chances
-//!             that let the attacker win, and each race counts as much as it is less probable in
-//!             reality (importance sampling).
+//! How many confirmations should a payment's recipient wait for, and can a miner profit from
+//! withholding blocks? Both depend only on the order in which blocks are found, so a race is a
+//! series of coin flips in which the attacker finds the next block with probability *q*.
+//!
+//! - In a *double spend*, the attacker pays and then secretly mines a chain without the payment.
+//!   The recipient waits for *z* blocks, and the attacker wins if the secret chain ever catches up
+//!   with the honest one [nakamoto2008 §11].
+//! - In *selfish mining*, the attacker withholds blocks until publishing them would orphan the
+//!   honest miners' blocks [eyal2014]. To try your own strategy, edit `selfish`.
+//!
+//! Some attacks succeed only once in a million races, so the example uses importance sampling. It
+//! biases the races in the attacker's favour, and weights each result to cancel out the bias.
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 #![expect(
     clippy::float_arithmetic,
@@ -43,9 +42,9 @@ fn main() {
     }
 }
 
-/// The probability that an attacker with the part `q` of all computing power reverses a payment
-/// after `z` blocks. With `by_time`, the receiver does not count blocks, but waits as long as the
-/// honest miners need for `z` blocks on average. That is the calculation in the Bitcoin paper.
+/// Returns the probability that an attacker with a share `q` of the hash rate reverses a payment
+/// after `z` blocks. With `by_time`, the recipient waits for the average time that honest miners
+/// take to find `z` blocks instead of counting them, as in the Bitcoin paper's calculation.
 fn reversed(q: f64, z: u32, by_time: bool) -> f64 {
     const UNIT: u64 = 1 << 32;
     let odds = q / (1.0 - q);
@@ -69,8 +68,8 @@ fn reversed(q: f64, z: u32, by_time: bool) -> f64 {
                 weight *= 2.0 * if is_hidden { q } else { 1.0 - q };
             }
         }
-        // Afterwards the attacker is faster by as much as it is slower in reality. So it closes
-        // each gap sooner or later, and each block of the gap makes the race less probable.
+        // From here on, swap the two hash rates so that the attacker always catches up. The weight
+        // shrinks with each block that the attacker had to make up.
         let mut gap = z.cast_signed() - hidden;
         while gap > 0 {
             let is_hidden = chance(&mut rng, 1.0 - q);
@@ -84,18 +83,18 @@ fn reversed(q: f64, z: u32, by_time: bool) -> f64 {
 
 /// What an attacker does after a new block.
 enum Move {
-    /// Keep its blocks secret, and go on.
+    /// Keep mining in secret.
     Wait,
-    /// Give up its secret blocks, and mine on the public chain.
+    /// Abandon the secret blocks and mine on the public chain.
     Adopt,
-    /// Publish as many blocks as the others have: now there are two equal chains.
+    /// Publish enough blocks to tie with the honest chain.
     Match,
-    /// Publish one block more than the others have: their blocks are worthless.
+    /// Publish enough blocks to overtake the honest chain, orphaning its blocks.
     Override,
 }
 
-/// Selfish mining. `hidden` is the number of the attacker's secret blocks, and `public` the number
-/// of blocks that the others have found since the two chains separated.
+/// The selfish mining strategy. `hidden` and `public` count the blocks that the attacker and the
+/// honest miners have found since the fork.
 fn selfish(hidden: u32, public: u32) -> Move {
     match hidden.checked_sub(public) {
         None => Move::Adopt,
@@ -105,8 +104,8 @@ fn selfish(hidden: u32, public: u32) -> Move {
     }
 }
 
-/// The attacker's part of the blocks that stay in the chain. In a tie, the part `helpers` of the
-/// honest miners mines on the attacker's chain.
+/// Returns the attacker's share of the blocks in the final chain. `helpers` is the fraction of
+/// honest miners who build on the attacker's chain during a tie.
 fn share(q: f64, helpers: f64, strategy: fn(u32, u32) -> Move) -> f64 {
     let mut rng = Rng::new(1);
     let (mut hidden, mut public, mut is_tie) = (0, 0, false);

@@ -1,16 +1,15 @@
-//! How evenly a ring spreads keys, by the number of points of each member: `cargo example rings`.
+//! Shows how virtual nodes even out the load on a consistent hash ring: `cargo example rings`.
 //!
-//! PROBLEM     How many virtual nodes does a member need?
-//! IDEA        A member's share of the keys is the sum of the gaps before its points. So no keys
-//!             are needed. The points are those of the exercise `placement`.
-//! RULES       The deviations are within 10 % of Figure 2 of Lamping and Veach, "A Fast, Minimal
-//!             Memory, Consistent Hash Algorithm" (2014).
+//! A member's share of the keys is the total length of the arcs that end at its virtual nodes, so
+//! it can be computed without placing any keys. The ring uses the same hashes as the `placement`
+//! exercise. The standard deviations are within 10% of those in Figure 2 of Lamping and Veach, "A
+//! Fast, Minimal Memory, Consistent Hash Algorithm" (2014).
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 
 use splitbrain::task::placement::{hash, mix};
 
 const MEMBERS: usize = 1_000;
-/// The points of each member, and the paper's deviation in ten-thousandths.
+/// Virtual nodes per member, and the paper's standard deviation in ten-thousandths.
 const PAPER: [(u64, u64); 4] = [(1, 9_979), (10, 3_152), (100, 997), (1_000, 316)];
 /// The mean share.
 const ONE: u64 = 10_000;

@@ -1,11 +1,11 @@
-//! How many tenants a bad one takes down with it: `cargo example shuffle-shards`.
+//! Shows how shuffle sharding limits a bad tenant's blast radius: `cargo example shuffle-shards`.
 //!
-//! PROBLEM     The requests of one tenant crash each server that they reach. With four fixed shards
-//!             of two servers, a quarter of all tenants lose both of their servers.
-//! IDEA        Give each tenant its own pair: the two servers with the highest scores of rendezvous
-//!             hashing. Another tenant is down only if it has the same pair.
-//! RULES       With *k* of *n* servers, that is one tenant in "*n* choose *k*", as the README of
-//!             Amazon's route53-infima says. Our count is within 10 % of that.
+//! Suppose that one tenant's requests crash every server they reach. With four fixed shards of two
+//! servers, a quarter of all tenants go down. Shuffle sharding instead picks a pair for each tenant
+//! by rendezvous hashing, so another tenant goes down only if it has exactly the same pair.
+//!
+//! With *k* of *n* servers per tenant, that affects one tenant in "*n* choose *k*", according to
+//! the README of Amazon's route53-infima. The measured results are within 10% of that.
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use splitbrain::task::placement::{hash, mix};
 
 const TENANTS: u64 = 20_000;
-/// The servers of a tenant, all servers, and the number of ways to choose them.
+/// Servers per tenant, total servers, and the number of possible shards.
 const CASES: [(usize, u64, u64); 4] = [(1, 8, 8), (2, 8, 28), (2, 16, 120), (4, 16, 1_820)];
 
 fn main() {
@@ -28,7 +28,7 @@ fn main() {
     }
 }
 
-/// The servers of the tenant with this hash, in ascending order.
+/// Returns a tenant's servers in ascending order, given the tenant's hash.
 fn shard(tenant: u64, each: usize, servers: u64) -> Vec<u64> {
     let mut all: Vec<u64> = (0..servers).collect();
     all.sort_by_cached_key(|server| u64::MAX - mix(*server, tenant));
@@ -37,7 +37,7 @@ fn shard(tenant: u64, each: usize, servers: u64) -> Vec<u64> {
     all
 }
 
-/// One in how many pairs of tenants has the same shard, in tenths.
+/// Returns `n`, in tenths, such that one in `n` pairs of tenants shares a shard.
 fn one_in(shard: impl Fn(u64) -> Vec<u64>) -> u64 {
     let mut tenants: BTreeMap<Vec<u64>, u64> = BTreeMap::new();
     for tenant in 0..TENANTS {

@@ -1,16 +1,15 @@
-//! The messages that PBFT needs for a request, in numbers: `cargo example votes`.
+//! Counts the messages that PBFT sends per request: `cargo example votes`.
 //!
-//! PROBLEM     In PBFT, every node tells every other one what it has heard. What does this cost?
-//! IDEA        Run clusters of three sizes on a network that loses nothing, and count the messages.
-//! RULES       The paper's figures leave out checkpoints. Here the client is one of the nodes, so
-//!             some of its messages need no network.
+//! PBFT's nodes send their votes to every other node. To measure the cost, this example runs three
+//! cluster sizes on a lossless network. The counts differ from the paper's, which exclude
+//! checkpoints. In addition, the client here is one of the nodes, so some messages stay local.
 
 #![expect(clippy::print_stdout, reason = "the table is for people")]
 
 use splitbrain_algorithms::pbft::Pbft;
 use splitbrain_sim::{Config, Detail, Hosted, Metrics, Recipe, Subject, run};
 
-/// The number of clusters of each size.
+/// The number of runs per cluster size.
 const WORLDS: u64 = 10;
 
 fn main() {
@@ -30,7 +29,7 @@ fn main() {
     }
 }
 
-/// Request, pre-prepare, prepare, commit and reply among this number of nodes [pbft §4.2].
+/// Counts the request, pre-prepare, prepare, commit and reply messages for one request [pbft §4.2].
 const fn paper(nodes: u16) -> u16 {
     let others = nodes - 1;
     1 + others + others * others + nodes * others + nodes

@@ -6,10 +6,10 @@ use super::recorder::{RecordedRun, Recorder};
 use super::step_text::{first_state, is_step};
 use crate::state::{Cluster, Layout, Run};
 
-/// A path to an error. In a breadth-first search, no path is shorter.
+/// A run that leads to a violation. A breadth-first search always finds a shortest one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Counterexample {
-    /// The error.
+    /// The violation.
     pub finding: Finding,
     /// A description of each step, in the form that [`replay`](crate::replay) reads.
     pub steps: Vec<String>,
@@ -17,11 +17,11 @@ pub struct Counterexample {
     pub trace: Trace,
     /// The crashes and partitions of the run.
     pub faults: Vec<Injection>,
-    /// The history of the clients as a file, if the model has a function that writes it.
+    /// The contents of the history file, if the model can write one.
     pub history: Option<String>,
-    /// For a liveness error: the number of steps before the cycle that repeats for ever. A line in
-    /// `steps` marks this place, too. If no step follows this line, the run may stay in its last
-    /// state for ever.
+    /// For a liveness violation, the number of steps before the infinite cycle. A marker line in
+    /// `steps` shows the same position. If no step follows it, the run can stay in its last state
+    /// forever.
     pub cycle: Option<usize>,
 }
 
@@ -44,13 +44,13 @@ impl Counterexample {
         Self { finding, steps, trace, faults, history, cycle }
     }
 
-    /// The number of steps, including one round of a cycle.
+    /// Returns the number of steps, including one iteration of any cycle.
     pub fn length(&self) -> usize {
         self.steps.iter().filter(|line| is_step(line)).count()
     }
 
-    /// A regression test in Rust that repeats these steps. It needs a function `model` that makes
-    /// the model.
+    /// Returns the source of a Rust regression test that replays these steps. The test expects a
+    /// `model` function that builds the model.
     pub fn as_test(&self, name: &str) -> String {
         let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '_' };
         let function: String = name.chars().map(plain).collect();

@@ -1,13 +1,14 @@
-//! Tests of a function: random inputs, a check of each output, and the smallest input that fails.
+//! Property-based tests for plain functions, with random inputs and shrinking.
 //!
-//! PROBLEM     Some parts of a distributed system are no nodes. An alert rule or the choice of a
-//!             shard is a function, and a simulated cluster would only hide its mistakes.
-//! IDEA        A [`Task`] draws an input from a seed, calls the function, and checks the output. If
-//!             the check fails, smaller inputs are tried as long as one of them has the same
-//!             finding. The task then draws that input as a picture.
-//! RULES       A panic of the function is a finding. Costs are counted, never timed, and the worst
-//!             input counts. The result depends only on the seeds, not on the number of threads.
-//! READ NEXT   task/search.rs → task/grade.rs → task/screen.rs
+//! Some parts of a distributed system, such as an alert rule or shard selection, are plain
+//! functions whose bugs a simulated cluster would only obscure. A [`Task`] generates an input from
+//! a seed, calls the function and checks the output. A failing input is shrunk for as long as it
+//! produces the same finding, and is then shown to the user.
+//!
+//! A panic in the function is a finding. Costs are counted rather than timed, and the worst case is
+//! reported. Results depend only on the seeds, not on the number of threads.
+//!
+//! Read `task/search.rs` next, then `task/grade.rs` and `task/screen.rs`.
 
 mod grade;
 mod screen;
@@ -24,7 +25,7 @@ use splitbrain_sim::measures::Amount;
 use super::SHRINK;
 use crate::report::style::{COLUMNS, Style, write};
 
-/// A cost of a function: a number with three decimals.
+/// A cost, as a fixed-point number with three decimal places.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
@@ -32,13 +33,13 @@ use crate::report::style::{COLUMNS, Style, write};
 pub struct Thousandths(pub u64);
 
 impl fmt::Display for Thousandths {
-    /// Writes one decimal, or none for a whole number. A number below 1 may have three.
+    /// Formats the cost with at most one decimal place, or up to three if it is below 1.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&Amount::from_thousandths(self.0).brief())
     }
 }
 
-/// A function under test, with its inputs and the rules for its outputs.
+/// A property-based test: a function, a generator for its inputs and a check for its outputs.
 ///
 /// ```
 /// use splitbrain_core::Finding;
@@ -82,25 +83,25 @@ pub trait Task: Sync {
     /// What the function returns.
     type Output: Hash;
 
-    /// The name on the screen. For an exercise, it is the name of the exercise.
+    /// Returns the name shown in reports. For an exercise, this is the exercise's name.
     fn name(&self) -> &str;
 
-    /// Draws an input. The same `draw` must give the same input.
+    /// Generates an input. The same `draw` must always produce the same input.
     fn draw(&self, draw: Draw) -> Self::Input;
 
-    /// Calls the function. A panic in here is the finding `TASK-PANIC`.
+    /// Calls the function under test. A panic is reported as `TASK-PANIC`.
     fn call(&self, input: &Self::Input) -> Self::Output;
 
-    /// The error in this output, if it has one.
+    /// Returns a finding if `output` is wrong for `input`.
     fn check(&self, input: &Self::Input, output: &Self::Output) -> Option<Finding>;
 
-    /// Inputs that are smaller than this one, the smallest first. Each must be a valid input.
+    /// Returns smaller inputs to try when shrinking, smallest first. Each must be a valid input.
     fn smaller(&self, _input: &Self::Input) -> Vec<Self::Input> {
         Vec::new()
     }
 
-    /// The input and its output as lines of at most `columns` columns. There is no output if the
-    /// function has panicked. The screen of an exercise has room for twelve lines.
+    /// Formats an input and its output as lines at most `columns` wide. `output` is `None` if the
+    /// function panicked. An exercise report has room for twelve lines.
     fn describe(
         &self,
         input: &Self::Input,
@@ -108,7 +109,7 @@ pub trait Task: Sync {
         columns: usize,
     ) -> Vec<String>;
 
-    /// The costs of a correct output, each with its name. An input need not have all of them.
+    /// Returns the named costs of a correct output. Not every input has to report every cost.
     fn costs(
         &self,
         _input: &Self::Input,
@@ -118,48 +119,48 @@ pub trait Task: Sync {
     }
 }
 
-/// What an input is drawn from.
+/// The seed and options from which an input is generated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Draw {
-    /// The seed. Consecutive inputs have consecutive seeds, so a task can take turns between kinds
-    /// of inputs.
+    /// The seed. Seeds are consecutive, so a task can use them to cycle through kinds of input.
     pub seed: u64,
-    /// The random numbers of this seed.
+    /// The random stream for this seed.
     pub key: Key,
-    /// Whether the input may be unusual: empty, huge, or with rare settings. An exercise asks for
-    /// such inputs only for its last medal.
+    /// Whether to include edge cases, such as empty or huge inputs and rare settings. Exercises
+    /// enable this only for their last medal.
     pub is_varied: bool,
 }
 
 impl Draw {
-    /// The draw of a usual input.
+    /// Requests a typical input for `seed`.
     pub const fn usual(seed: u64) -> Self {
         Self { seed, key: Key::new(seed), is_varied: false }
     }
 
-    /// The draw of an input that may be unusual.
+    /// Requests an input for `seed` that may be an edge case.
     pub const fn varied(seed: u64) -> Self {
         Self { seed, key: Key::new(seed).derive(1), is_varied: true }
     }
 }
 
-/// The result of a function that has passed.
+/// The result of a passing test.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Passed {
-    /// Each cost, with its highest value in all inputs.
+    /// Each cost's maximum across all inputs.
     pub costs: Vec<(&'static str, Thousandths)>,
 }
 
-/// The smallest input on which a function fails. It prints as a screen, also in `unwrap`.
+/// A failing test's smallest input. Both `Display` and `Debug` print the full report, so `unwrap`
+/// shows it too.
 #[non_exhaustive]
 pub struct Failed<Input> {
-    /// The draw of the input that failed first, before it was shrunk.
+    /// The seed and options that generated the first failing input, before shrinking.
     pub draw: Draw,
     /// The smallest input with the same finding.
     pub input: Input,
-    /// The error in the output of this input.
+    /// What is wrong with the output for this input.
     pub finding: Finding,
     screen: String,
 }
@@ -178,10 +179,10 @@ impl<Input> fmt::Debug for Failed<Input> {
 
 impl<Input> std::error::Error for Failed<Input> {}
 
-/// Tests a function with the usual input of each seed, and then with the varied one.
+/// Tests a function on a typical input for each seed, and then on a varied input for each seed.
 ///
 /// # Errors
-/// The first input that fails, shrunk.
+/// Returns the first failing input, after shrinking it.
 pub fn test<T: Task>(task: &T, seeds: Range<u64>) -> Result<Passed, Box<Failed<T::Input>>> {
     let mut draws = seeds.clone().map(Draw::usual).chain(seeds.map(Draw::varied));
     let found = search::search(task, &mut draws, 1, &|_| ());

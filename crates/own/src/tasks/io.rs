@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use super::{Async, AsyncNode};
 use crate::{Moved, Stored};
 
-/// The access of an async node to its peers and its disk. For time, use `tokio::time`.
+/// An async node's handle to the network and its disk. For time, use `tokio::time`.
 pub struct Io<N: AsyncNode> {
     id: NodeId,
     node_count: u16,
@@ -45,18 +45,20 @@ struct Shared<N: AsyncNode> {
 }
 
 impl<N: AsyncNode> Io<N> {
-    /// The id of this node.
+    /// Returns this node's ID.
     pub const fn id(&self) -> NodeId {
         self.id
     }
 
-    /// All nodes of the cluster, including this one, in ascending order.
+    /// Returns all nodes in the cluster, including this one, in ascending order.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + use<N> {
         NodeId::all(self.node_count)
     }
 
-    /// Sends a call at once, and returns its reply. If a message is lost, none comes, so use
-    /// `tokio::time::timeout`. Only if the links are connections, the call fails.
+    /// Sends an RPC immediately, and returns a future for its reply.
+    ///
+    /// The future never completes if a message is lost, so wrap it in `tokio::time::timeout`. It
+    /// can fail with [`Disconnected`] only if the test models links as connections.
     #[track_caller]
     pub fn call(
         &self,
@@ -81,19 +83,22 @@ impl<N: AsyncNode> Io<N> {
         async { receiver.await.map_err(|_| Disconnected) }
     }
 
-    /// Sends a call that gets no reply.
+    /// Sends a one-way message, without expecting a reply.
     #[track_caller]
     pub fn send(&self, to: NodeId, call: N::Call) {
         self.ask(Effect::Send { to, message: Envelope::Call(None, call), at: Location::caller() });
     }
 
-    /// The data that survives a crash, once it is synced.
+    /// Returns the node's persistent storage. A crash may lose writes that have not been synced.
     pub const fn disk(&self) -> &Stored<N::Disk> {
         &self.disk
     }
 
-    /// Begins at once to make all earlier writes durable. The future ends when they are. All tasks
-    /// go on in the meantime, and a crash may lose these writes. A failed sync crashes the node.
+    /// Immediately starts syncing all earlier writes, and returns a future that completes once they
+    /// are durable.
+    ///
+    /// Until then, tasks keep running and a crash may still lose the writes. If the sync fails, the
+    /// node crashes.
     pub fn sync(&self) -> impl Future<Output = ()> + use<N> {
         let ((sender, receiver), (written, durable)) = (oneshot::channel(), self.disk.counts());
         if durable < written {

@@ -1,21 +1,21 @@
-//! Numbers with three decimals: a run computes with integers only.
+//! Fixed-point numbers, which let simulations avoid floating-point arithmetic.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// A number with three decimals. In a file, it is a whole number or a text: `"99.9"`.
+/// A number with three decimal places, serialized as an integer or as a string such as `"99.9"`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct Amount(u64);
 
 impl Amount {
-    /// A whole number.
+    /// Creates an amount from an integer.
     pub const fn whole(value: u64) -> Self {
         Self(value.saturating_mul(1_000))
     }
 
-    /// The number in thousandths.
+    /// Returns the amount in thousandths.
     pub const fn thousandths(self) -> u64 {
         self.0
     }
@@ -53,7 +53,7 @@ impl Amount {
 }
 
 impl fmt::Display for Amount {
-    /// Writes about four digits.
+    /// Formats the amount with about four digits.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(&self.cut(match self.0 {
             0..10_000 => 3,

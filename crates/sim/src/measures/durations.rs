@@ -1,9 +1,9 @@
-//! Many durations: their exact mean, and their percentiles to half a per cent.
+//! A duration histogram with an exact mean, and percentiles accurate to 0.5%.
 
 /// Each power of two has 2 to the power of this many buckets.
 const BITS: u32 = 7;
 
-/// Counts of durations, in nanoseconds.
+/// A histogram of durations, in nanoseconds.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Durations {
     /// The buckets that are not empty, in their order.
@@ -14,7 +14,7 @@ pub struct Durations {
 }
 
 impl Durations {
-    /// Counts one duration.
+    /// Records a duration.
     pub fn record(&mut self, nanos: u64) {
         let shift = (u64::BITS - nanos.leading_zeros()).saturating_sub(BITS + 1);
         self.put((shift << BITS) + u32::try_from(nanos >> shift).unwrap_or(0), 1);
@@ -23,17 +23,17 @@ impl Durations {
         self.max = self.max.max(nanos);
     }
 
-    /// The number of durations.
+    /// Returns the number of recorded durations.
     pub const fn count(&self) -> u64 {
         self.count
     }
 
-    /// Their mean; `None` if there are none.
+    /// Returns the mean, or `None` if the histogram is empty.
     pub fn mean(&self) -> Option<u64> {
         u64::try_from(self.sum.checked_div(self.count.into())?).ok()
     }
 
-    /// The duration that `part` of `whole` durations do not exceed; `None` if there are none.
+    /// Returns the `part / whole` quantile, or `None` if the histogram is empty. For example,
     /// `quantile(99, 100)` is the 99th percentile.
     pub fn quantile(&self, part: u64, whole: u64) -> Option<u64> {
         let rank = (self.count * part).div_ceil(whole.max(1)).max(1);
@@ -48,7 +48,7 @@ impl Durations {
         Some(middle(*bucket).min(self.max))
     }
 
-    /// How many durations are longer than this one.
+    /// Returns the approximate number of durations longer than `nanos`.
     pub fn longer_than(&self, nanos: u64) -> u64 {
         self.buckets.iter().filter(|(bucket, _)| middle(*bucket) > nanos).map(|it| it.1).sum()
     }

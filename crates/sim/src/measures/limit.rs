@@ -1,4 +1,4 @@
-//! Limits: a measure, the phase and the part in which it is taken, and its allowed values.
+//! Limits, which bound a metric for a given phase and cluster part.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,25 @@ use splitbrain_core::NodeId;
 
 use super::{Amount, Measure, Meter, Tally};
 
-/// The allowed values of a measure.
+/// The allowed range for a metric.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Limit {
-    /// Its name, for screens and hints: `recovery`.
+    /// The name shown in reports and hints, such as `recovery`.
     pub name: String,
-    /// What is limited.
+    /// The metric to check.
     pub measure: Measure,
-    /// The phase in which it is measured; by default, the whole run.
+    /// The phase to measure. Defaults to the whole run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,
-    /// The part whose counters and gauges count; by default, all nodes.
+    /// The part whose counters and gauges are used. Defaults to all nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub part: Option<String>,
     /// What a counter is divided by: `user`, `try`, `second`, or another counter of that part.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per: Option<String>,
-    /// Whether a counter is that of the node with the highest count, and not the sum.
+    /// Whether to use the busiest node's counter instead of the sum across nodes.
     #[serde(default)]
     pub busiest: bool,
     /// The lowest allowed value.
@@ -34,22 +34,22 @@ pub struct Limit {
     /// The highest allowed value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_most: Option<Amount>,
-    /// Whether each cluster must keep it, and not only all clusters together.
+    /// Whether every run must meet the limit individually, as well as in aggregate.
     #[serde(default)]
     pub each: bool,
-    /// Whether a cluster that misses it has failed, with the finding `LOAD-LIMIT`.
+    /// Whether a run that misses the limit fails with `LOAD-LIMIT`.
     #[serde(default)]
     pub required: bool,
-    /// The reason for its value.
+    /// The rationale for the threshold.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub why: String,
-    /// The measured value in a sentence, with `{}` in its place: `a crash is noticed after {} ms`.
+    /// A template for reporting the measured value, such as `a crash is noticed after {} ms`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub says: String,
 }
 
 impl Limit {
-    /// A limit that allows everything, so far.
+    /// Creates a limit with no bounds yet.
     pub fn new(name: &str, measure: Measure) -> Self {
         Self {
             name: name.into(),
@@ -67,25 +67,25 @@ impl Limit {
         }
     }
 
-    /// The same limit with this lowest value.
+    /// Sets the lower bound.
     #[must_use]
     pub fn at_least(self, value: u64) -> Self {
         Self { at_least: Some(Amount::whole(value)), ..self }
     }
 
-    /// The same limit with this highest value.
+    /// Sets the upper bound.
     #[must_use]
     pub fn at_most(self, value: u64) -> Self {
         Self { at_most: Some(Amount::whole(value)), ..self }
     }
 
-    /// The same limit for one phase.
+    /// Restricts the limit to one phase.
     #[must_use]
     pub fn during(self, phase: &str) -> Self {
         Self { phase: Some(phase.into()), ..self }
     }
 
-    /// The same limit, which a cluster fails by missing.
+    /// Makes any run that misses the limit fail.
     #[must_use]
     pub fn required(self) -> Self {
         Self { required: true, ..self }
@@ -104,13 +104,13 @@ impl Limit {
         self.measure.cost().is_some()
     }
 
-    /// Whether the limit allows this value.
+    /// Returns whether `value` is within the bounds.
     pub fn allows(&self, value: Amount) -> bool {
         self.at_least.is_none_or(|low| low <= value)
             && self.at_most.is_none_or(|high| value <= high)
     }
 
-    /// The value of its measure in this tally; `None` if there was nothing to measure.
+    /// Computes the metric from `tally`, or returns `None` if there was nothing to measure.
     pub fn value(&self, tally: &Tally, parts: &[(String, Vec<NodeId>)]) -> Option<Amount> {
         let part = parts.iter().find(|(name, _)| Some(name) == self.part.as_ref());
         let of = |meters: &BTreeMap<Meter, u64>, name: &str| -> Vec<u64> {
@@ -151,7 +151,7 @@ impl Limit {
         }
     }
 
-    /// What it measures, in words that follow a number: `% of users served in the phase "after"`.
+    /// Returns the unit to print after a value, such as `% of users served`.
     pub fn unit(&self) -> String {
         let mut words = self.measure.to_string();
         words.extend(self.per.iter().map(|per| format!(" per {per}")));
@@ -165,7 +165,7 @@ impl Limit {
         words
     }
 
-    /// Its allowed values in words: `at least 95`.
+    /// Describes the allowed range, such as `at least 95`.
     pub fn bounds(&self) -> String {
         match (self.at_least, self.at_most) {
             (Some(low), Some(high)) => format!("{low} to {high}"),
@@ -175,7 +175,7 @@ impl Limit {
         }
     }
 
-    /// The limit with a measured value, in words.
+    /// Describes a measured value together with the limit.
     pub fn sentence(&self, value: Option<Amount>) -> String {
         let (name, unit, bounds) = (&self.name, self.unit(), self.bounds());
         if let Some(most) = self.at_most.filter(|_| self.is_cost()).map(Amount::brief) {

@@ -1,4 +1,4 @@
-//! The sums of some time: of a row, a phase, or many runs.
+//! Metric totals for a row, a phase or several runs.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -7,30 +7,30 @@ use splitbrain_core::NodeId;
 
 use super::Durations;
 
-/// The name of a counter or a gauge, and its node. The counters of a judge have no node.
+/// Identifies a counter or gauge by name and node. A checker's counters have no node.
 pub type Meter = (Cow<'static, str>, Option<NodeId>);
 
-/// The sums of some time. A planned operation counts as a user who tries once.
+/// Metric totals for a period. A planned operation counts as a user who makes one attempt.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub struct Tally {
-    /// The length of the time.
+    /// The length of the period, in nanoseconds.
     pub ns: u64,
-    /// The users who have arrived.
+    /// The number of users who arrived during the period.
     pub users: u64,
-    /// Their tries.
+    /// The number of attempts that those users made.
     pub tries: u64,
-    /// Their tries that got an error.
+    /// How many of those attempts returned an error.
     pub refused: u64,
-    /// Their tries that got no answer in time.
+    /// How many of those attempts timed out.
     pub timed_out: u64,
-    /// For each of them who was served, the time from the arrival to the answer.
+    /// The time from arrival to response for each user who was served, including retries.
     pub latency: Durations,
-    /// The same for the successful try alone.
+    /// The latency of each successful attempt on its own.
     pub try_latency: Durations,
-    /// The tries that were sent in this time, whenever their users have arrived.
+    /// The number of attempts sent during the period, regardless of when the user arrived.
     pub offered: u64,
-    /// The users who were served in this time, whenever they have arrived.
+    /// The number of users served during the period, regardless of when they arrived.
     pub goodput: u64,
     /// The sums of `cx.count`. The engine counts `requests`, `messages`, `bytes`, `dropped`,
     /// `disk-writes`, `busy-us`, `disk-us`, `sending-us` and `receiving-us` for each node.
@@ -41,7 +41,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Adds another time.
+    /// Adds the totals from another period.
     pub fn add(&mut self, other: &Self) {
         self.ns += other.ns;
         self.users += other.users;

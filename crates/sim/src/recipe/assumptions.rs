@@ -1,43 +1,43 @@
-//! What a node assumes of its network and of its clients. Like its code, this belongs to the node,
-//! so it holds in every recipe that the node runs.
+//! A node's assumptions about its network and clients. They are part of the node, like its code, so
+//! they apply to every recipe that it runs.
 
-/// What the links between two nodes guarantee.
+/// The network's delivery guarantees.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub enum Delivery {
-    /// A message may be lost, duplicated or overtaken, as with UDP, or with a pool of connections
-    /// and retries.
+    /// Messages may be lost, duplicated or reordered, as with UDP or a connection pool with
+    /// retries.
     #[default]
     Unordered,
     /// Messages from one node to another arrive in order, and at most once. Any of them may be
     /// lost.
     Ordered,
-    /// As with a library that keeps all nodes connected: ordered, and a message is lost only when
-    /// the connection breaks. Both nodes hear of that at once, and of the next connection.
+    /// Messages arrive in order, and are lost only when a connection breaks, as with a library that
+    /// reconnects automatically. Both nodes are notified immediately of disconnects and reconnects.
     Connections,
-    /// TCP as it is: a node dials and closes, a partition holds messages back, and a peer that has
-    /// lost its power says nothing, so the connection stays half open.
+    /// Realistic TCP. Nodes open and close their own connections, a partition delays messages, and
+    /// a peer that loses power leaves the connection half-open.
     Tcp,
 }
 
-/// Which node a client asks.
+/// How a client chooses which node to send a request to.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub enum Asking {
-    /// Each client has its node, which must answer each request in the end, if only with an error.
+    /// Each client always uses the same node, which must eventually reply, if only with an error.
     #[default]
     OwnNode,
-    /// After `TEMPORARILY_UNAVAILABLE`, a client repeats its request at the next node. After a
-    /// timeout, it moves on, too. It stays with a node that answers. A node may drop a request.
+    /// A client stays with a node that responds. It retries at the next node after
+    /// `TEMPORARILY_UNAVAILABLE`, and also moves on after a timeout. Nodes may drop requests.
     FindLeader,
 }
 
-/// The assumptions of a node.
+/// A node's assumptions about its environment.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub struct Assumptions {
-    /// Its links.
+    /// The delivery guarantees that the node relies on.
     pub links: Delivery,
-    /// Its clients.
+    /// How clients choose a node.
     pub clients: Asking,
 }

@@ -1,4 +1,4 @@
-//! The settings of a cluster, and the ways in which clusters differ from one another.
+//! The settings for a simulated run, and how they vary between runs.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,11 +9,11 @@ use splitbrain_core::{FaultKind, NodeId, Ratio, ms};
 
 use crate::{FaultPlan, Latency, Links, RecipeError, Sent};
 
-/// The settings of a cluster: its size, its duration, its network and its faults.
+/// The settings for a simulated run: its cluster size, duration, network and faults.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
-    /// The number of servers. In the settings of a search, it may be [`Config::ANY_SIZE`].
+    /// The number of servers. A search can use [`Config::ANY_SIZE`] to vary it between runs.
     pub nodes: u16,
     /// The number of clients. Client `i` sends its requests to node `i mod nodes`.
     pub clients: u16,
@@ -22,26 +22,26 @@ pub struct Config {
     /// The number of operations in a burst. There is a pause after each burst. With 1, the
     /// operations are spread evenly.
     pub burst: u32,
-    /// The time in which clients send operations and faults occur.
+    /// The length of the main phase, during which clients send requests and faults occur.
     #[serde(rename = "duration_ns", with = "nanos")]
     pub duration: Duration,
-    /// How long the cluster may settle between the end of all faults and the last phase.
+    /// How long the cluster has to recover between the last fault and the final phase.
     #[serde(rename = "settle_ns", with = "nanos")]
     pub settle: Duration,
-    /// How long the last phase may take, retries included.
+    /// The time limit for the final phase, including retries.
     #[serde(rename = "grace_ns", with = "nanos")]
     pub grace: Duration,
-    /// How long a client waits for an answer.
+    /// How long a client waits for a response.
     #[serde(rename = "timeout_ns", with = "nanos")]
     pub timeout: Duration,
-    /// The network.
+    /// The network's latency, loss and duplication settings.
     pub links: Links,
     /// How long a sync takes.
     pub sync: Latency,
     /// The maximum offset of a wall clock at the start, in either direction.
     #[serde(rename = "clock_offset_ns", with = "nanos")]
     pub clock_offset: Duration,
-    /// The maximum error of a clock's rate, in parts per million.
+    /// The maximum clock drift, in parts per million.
     pub clock_drift: u32,
     /// The neighbours of each node, for workloads with a topology.
     pub topology: Topology,
@@ -50,29 +50,30 @@ pub struct Config {
     /// The average time from one fault to the next.
     #[serde(rename = "fault_interval_ns", with = "nanos")]
     pub fault_interval: Duration,
-    /// The node that about half of the faults affect, if there is one. Such faults show how the
-    /// cluster works without a node that it depends on.
+    /// A node to target with about half of all faults, to test how the cluster copes without it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub aim: Option<NodeId>,
-    /// Whether the power fails once or twice in the run: all nodes crash, and lose all writes that
-    /// they have not synced. A node that syncs before it answers survives this.
+    /// Whether the run includes one or two power failures, in which all nodes crash and lose their
+    /// unsynced writes. Nodes that sync before replying lose no acknowledged data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub power_failures: bool,
-    /// A plan for all faults, in place of faults that are drawn one by one.
+    /// A coordinated fault schedule to use instead of independent random faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fault_plan: Option<FaultPlan>,
-    /// The maximum number of events. A run with more events counts as one that never ends.
+    /// The event limit. A run that exceeds it is treated as non-terminating.
     pub events_max: u64,
-    /// The names of the consistency models that the judge checks. If the list is empty, the judge
-    /// checks the models that the program promises, or else the guarantees of the workload.
+    /// The names of the consistency models to check. If empty, the checker uses the models that the
+    /// program declares, or else the workload's default.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub consistency_models: Vec<String>,
 }
 
 impl Config {
-    /// Five nodes with three clients each, on a local network that loses and duplicates a few
-    /// messages. There are 150 operations in five seconds, and all kinds of faults except disk
-    /// faults.
+    /// Returns the default settings: five nodes with three clients each, and 150 operations in five
+    /// seconds.
+    ///
+    /// The network is local, and loses and duplicates a few messages. The faults are those in
+    /// [`FaultKind::ALL`], except for disk faults.
     pub fn standard() -> Self {
         Self {
             nodes: 5,
@@ -110,7 +111,7 @@ impl Config {
         }
     }
 
-    /// The same settings, but without faults, lost messages, duplicates and clock errors.
+    /// Disables faults, message loss, duplication and clock errors.
     #[must_use]
     pub fn calm(self) -> Self {
         Self {
@@ -124,11 +125,11 @@ impl Config {
         }
     }
 
-    /// A placeholder for the number of nodes: [`Variety::settings`] draws the number for each
-    /// cluster.
+    /// A placeholder node count that tells [`Variety::settings`] to pick a random size for each
+    /// run.
     pub const ANY_SIZE: u16 = 0;
 
-    /// The smallest number of nodes that [`Config::swarm`] draws.
+    /// Returns the smallest node count that [`Config::swarm`] can pick.
     pub fn least_nodes(&self) -> u16 {
         // A cluster needs at least four nodes to survive one lying node.
         let least = if self.has_few_liars() { 4 } else { 2 };
@@ -148,10 +149,10 @@ impl Config {
         )
     }
 
-    /// Checks these settings.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// Names the setting that is wrong, and its allowed values.
+    /// Returns an error that names the invalid setting and its allowed values.
     pub fn check(&self) -> Result<(), RecipeError> {
         let bad = |why: String| Err(RecipeError::Config(why));
         if !(1..=1_000).contains(&self.nodes) {
@@ -210,20 +211,20 @@ impl Config {
     }
 }
 
-/// How the clusters of a search differ from one another, apart from their operations and faults.
+/// How the runs in a search differ from each other, apart from their operations and faults.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Variety {
-    /// All clusters have the given settings.
+    /// Every run uses the given settings.
     None,
-    /// The clusters differ in temper: [`Config::tempered`].
+    /// Runs use varied test conditions. See [`Config::tempered`].
     Temper,
-    /// The clusters differ in temper, and every parameter is drawn: [`Config::swarm`].
+    /// Like `Temper`, but every parameter is also randomized. See [`Config::swarm`].
     Swarm,
-    /// The clusters differ in temper, and an adversary adds faults at the moments that matter:
+    /// Like `Temper`, but an adversary also injects faults at critical moments. See
     /// [`provoked`](crate::provoked).
     Adversary,
-    /// Each cluster has its own combination of traits, such as late messages and a long outage:
+    /// Each run combines several test conditions, such as late messages and a long outage. See
     /// [`draw_world`](crate::draw_world).
     Mixed,
 }

@@ -1,13 +1,12 @@
-//! A deployment: the parts of a cluster, its machines, the load on it, and the limits that it must
-//! keep.
+//! Deployments, which describe a cluster's structure, machines, load and performance limits.
 //!
-//! PROBLEM     Overload needs users who do not wait for one another, machines that have only so
-//!             much time, and clusters whose nodes have different jobs.
-//! IDEA        All of this is one value, which is written the same way in an exercise, in a node's
-//!             description and in a recipe. A program names its deployments, and the seeds take
-//!             turns among them.
-//! RULES       A recipe without a deployment runs as if this module did not exist.
-//! READ NEXT   deployment/load.rs → machines.rs → incident.rs; deployed.rs; measures.rs
+//! Simulating overload requires users who arrive independently, machines with limited capacity, and
+//! nodes with different roles. A [`Deployment`] describes all of these, in the same format for
+//! exercises, node descriptions and recipes. If a program has several deployments, consecutive
+//! seeds cycle through them. Recipes without a deployment are unaffected.
+//!
+//! See [`Load`], [`Machines`] and [`Incident`] for the details, and [`measures`](crate::measures)
+//! for the results.
 
 mod incident;
 mod load;
@@ -27,7 +26,7 @@ pub(crate) use load::Keys;
 pub use load::{Load, Phase};
 pub use machines::{Machines, Region};
 
-/// The parts of a cluster, its machines, the load on it, and the limits that it must keep.
+/// A cluster's structure and machines, the load on it, and the limits that it must meet.
 ///
 /// ```
 /// # use splitbrain_core::ms;
@@ -43,94 +42,95 @@ pub use machines::{Machines, Region};
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Deployment {
-    /// What happens in it, for screens: `the load triples`.
+    /// A short description for reports, such as `the load triples`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// The parts, in the order of their nodes. Without any, all nodes are alike.
+    /// The cluster's parts, in node ID order. If empty, all nodes have the same role.
     #[serde(rename = "part", skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<Part>,
-    /// The numbers that `cx.parameter` returns.
+    /// The values that `cx.parameter` returns.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<String, u64>,
-    /// The number of keys that planned operations use at a time, if the workload lets one choose.
+    /// The number of keys that planned operations use at a time, if the workload supports this.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys: Option<NonZeroU8>,
-    /// The greatest number of operations in a transaction, if the workload has transactions.
+    /// The maximum number of operations per transaction, for transactional workloads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transaction_length: Option<NonZeroU8>,
-    /// The consistency models that the judge checks in its clusters, unless the settings name some.
+    /// The consistency models to check, unless the run's configuration specifies its own.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consistency_models: Vec<String>,
-    /// Users who do not wait for one another. They replace the planned operations, and the
-    /// duration of their phases is that of the run.
+    /// An open-loop load to use instead of the planned operations. Its phases determine the run's
+    /// duration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub load: Option<Load>,
-    /// The speed of the machines, and the sizes of their queues.
+    /// The machines' speed and queue sizes.
     pub machines: Machines,
-    /// The regions. The nodes are dealt out to them in turn.
+    /// The regions, to which nodes are assigned round-robin.
     #[serde(rename = "region", skip_serializing_if = "Vec::is_empty")]
     pub regions: Vec<Region>,
-    /// Whether its clusters have no random faults, lost messages and duplicates, whatever the other
-    /// settings say. So one test can look for errors in some clusters, and measure in others.
+    /// Disables random faults, message loss and duplication, regardless of other settings. This
+    /// lets one test look for bugs in some runs and measure performance in others.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub calm: bool,
-    /// Faults that are certain to happen, besides the random ones.
+    /// Scheduled faults, which occur in addition to the random ones.
     #[serde(rename = "incident", skip_serializing_if = "Vec::is_empty")]
     pub incidents: Vec<Incident>,
-    /// The requests of an operator, in their order.
+    /// The operator's requests, in order.
     #[serde(rename = "order", skip_serializing_if = "Vec::is_empty")]
     pub orders: Vec<Order>,
-    /// The limits on what is measured.
+    /// The limits that the metrics must meet.
     #[serde(rename = "limit", skip_serializing_if = "Vec::is_empty")]
     pub limits: Vec<Limit>,
 }
 
-/// Nodes with the same job. `cx.part` lists them.
+/// A group of nodes with the same role. Use `cx.part` to list them.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Part {
-    /// Its name: `gateway`.
+    /// The part's name, such as `gateway`.
     pub name: String,
-    /// The number of its nodes, including spare ones.
+    /// The number of nodes, including spares.
     pub nodes: u16,
-    /// How many of its last nodes run, but get no requests until an [`Order`] adds them.
+    /// How many of the part's last nodes are spares, which run but receive no requests until an
+    /// [`Order`] adds them.
     pub spare: u16,
-    /// Whether clients send their requests to it. If no part is asked, the first one is.
+    /// Whether clients send requests to this part. If no part sets this, they use the first one.
     pub asked: bool,
-    /// Whether random faults leave its machines alone. The network can still cut them off.
+    /// Whether the part's machines are exempt from random faults. They can still be partitioned.
     pub reliable: bool,
 }
 
-/// A request of an operator. It waits for the earlier ones, and is repeated until it succeeds.
+/// An operator request. It is sent after all earlier ones complete, and retried until it succeeds.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Order {
-    /// The earliest time.
+    /// The earliest time to send the request.
     pub at_ms: u64,
-    /// The node that gets it.
+    /// The node to send it to.
     pub to: NodeId,
-    /// The request, in the words of scenarios or as JSON.
+    /// The request, in scenario shorthand or JSON.
     pub request: String,
-    /// The spare node that clients ask, too, once the request has succeeded.
+    /// A spare node that starts receiving client requests once this request succeeds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub adds: Option<NodeId>,
-    /// The node that is then removed for ever, with its disk.
+    /// A node that is permanently removed, along with its disk, once this request succeeds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub removes: Option<NodeId>,
-    /// A node that dies with its disk in the moment in which the other one is removed.
+    /// A node that fails and loses its disk at the moment when the `removes` node is removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dies: Option<NodeId>,
 }
 
 impl Part {
-    /// A part with this number of nodes.
+    /// Creates a part with the given name and node count.
     pub fn new(name: &str, nodes: u16) -> Self {
         Self { name: name.into(), nodes, ..Self::default() }
     }
 
-    /// The same part, to which clients send their requests.
+    /// Directs client requests to this part.
     #[must_use]
     pub fn asked(self) -> Self {
         Self { asked: true, ..self }
@@ -138,46 +138,46 @@ impl Part {
 }
 
 impl Deployment {
-    /// The same deployment with one more part.
+    /// Adds a part.
     #[must_use]
     pub fn part(mut self, part: Part) -> Self {
         self.parts.push(part);
         self
     }
 
-    /// The same deployment under this load.
+    /// Sets the load.
     #[must_use]
     pub fn under(self, load: Load) -> Self {
         Self { load: Some(load), ..self }
     }
 
-    /// The same deployment with this value for `cx.parameter`.
+    /// Sets a value for `cx.parameter` to return.
     #[must_use]
     pub fn parameter(mut self, name: &str, value: u64) -> Self {
         self.parameters.insert(name.into(), value);
         self
     }
 
-    /// The same deployment with one more incident.
+    /// Adds a scheduled fault.
     #[must_use]
     pub fn incident(mut self, incident: Incident) -> Self {
         self.incidents.push(incident);
         self
     }
 
-    /// The same deployment with one more limit.
+    /// Adds a limit.
     #[must_use]
     pub fn limit(mut self, limit: Limit) -> Self {
         self.limits.push(limit);
         self
     }
 
-    /// The number of nodes, if there are parts.
+    /// Returns the total number of nodes, or `None` if there are no parts.
     pub fn nodes(&self) -> Option<u16> {
         self.parts.iter().map(|part| part.nodes).reduce(u16::saturating_add)
     }
 
-    /// The nodes of a part or a region, in a cluster of this size.
+    /// Returns the nodes in the named part or region, for a cluster of `nodes` nodes.
     pub fn nodes_of(&self, name: &str, nodes: u16) -> Vec<NodeId> {
         self.layout(nodes).part(name).into()
     }
@@ -230,10 +230,10 @@ impl Deployment {
         }
     }
 
-    /// Checks the deployment for a cluster of this size, because a file can contain anything.
+    /// Validates the deployment for a cluster of `nodes` nodes.
     ///
     /// # Errors
-    /// Names the setting that is wrong, and its allowed values.
+    /// Returns an error that names the invalid setting and its allowed values.
     pub fn check(&self, nodes: u16) -> Result<(), String> {
         if let Some(sum) = self.nodes().filter(|sum| *sum != nodes) {
             return Err(format!(

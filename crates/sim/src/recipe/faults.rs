@@ -1,32 +1,32 @@
-//! The plans for the faults of a run, and the check of faults from a file.
+//! Fault plans, and validation for faults loaded from a file.
 
 use std::slice::from_ref;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{ClockFault, Cut, Fault, Injection, LinkFault, NodeId, Target};
 
-/// A plan for all faults of a run. Most plans test one kind of error much more often than faults
-/// that are drawn one by one.
+/// A coordinated fault schedule for a whole run. Most plans trigger one class of bug far more often
+/// than independent random faults do.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FaultPlan {
     /// Two halves of the cluster are connected only through one node, which restarts often.
     Bridge,
-    /// Nodes crash right after they have sent something, before a write is on their disk.
+    /// Nodes crash right after sending a message, before a write has been synced.
     BeforeSync,
-    /// The faults are drawn one by one, but the same nodes lie in the whole run, fewer than a third
-    /// of all. A protocol that counts votes needs this: otherwise, each node could lie once.
+    /// Faults are random, but the Byzantine nodes are a fixed set of fewer than a third of the
+    /// cluster. Voting protocols need this, because otherwise every node could lie at some point.
     SameLiars,
-    /// Fewer than a third of the nodes lie, each of them once and for half of the run. So they can
-    /// lie about a whole chain of messages. All other faults are drawn one by one.
+    /// Fewer than a third of the nodes are Byzantine, each for a continuous half of the run, so
+    /// they can lie about a whole sequence of messages. All other faults are random.
     LongLies,
-    /// A node is cut off right after it may have executed a request, and the same nodes lie in the
-    /// whole run. A protocol with view changes needs this: the next primary may be a liar who knows
-    /// the request and leaves it out.
+    /// A node is isolated right after it may have executed a request, and the set of Byzantine
+    /// nodes is fixed. This tests view changes in which the next primary knows about the request
+    /// but omits it.
     HiddenDecision,
-    /// Nodes vote for one value and, in a later view, for another one, and a single node executes
-    /// it. A protocol with view changes needs this: the next primary must choose the later value.
-    /// The faults depend on the program, so only [`draw_world`](crate::draw_world) draws them.
+    /// Nodes vote for one value and then, in a later view, for another that only one node executes.
+    /// This tests that the next primary chooses the later value. The faults depend on the program,
+    /// so only [`draw_world`](crate::draw_world) can generate them.
     TwoValues,
 }
 

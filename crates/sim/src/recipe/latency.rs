@@ -16,7 +16,7 @@ use splitbrain_core::{Key, Ratio};
 pub enum Latency {
     /// Always the same duration.
     Constant(u64),
-    /// All durations between two limits, equally likely.
+    /// Uniformly distributed between two bounds.
     Uniform {
         /// The shortest duration.
         low: u64,
@@ -33,7 +33,7 @@ pub enum Latency {
     LogNormal {
         /// The median: half of all durations are shorter.
         median: u64,
-        /// The standard deviation of the logarithm to base 2.
+        /// The standard deviation of the duration's base-2 logarithm.
         sigma: Ratio,
     },
 }
@@ -48,7 +48,7 @@ impl Latency {
         }
     }
 
-    /// Returns the duration for 64 random bits.
+    /// Samples a duration, using 64 random bits.
     #[inline]
     pub const fn sample(&self, bits: u64) -> u64 {
         match *self {
@@ -69,7 +69,7 @@ impl Latency {
         }
     }
 
-    /// The longest duration to expect. A timeout must allow for it.
+    /// Returns a practical upper bound, which timeouts should allow for.
     pub const fn bound(&self) -> u64 {
         match *self {
             Self::Constant(span) => span,
@@ -79,7 +79,7 @@ impl Latency {
         }
     }
 
-    /// The shortest possible duration.
+    /// Returns the shortest possible duration.
     pub const fn floor(&self) -> u64 {
         match *self {
             Self::Constant(span) => span,
@@ -89,7 +89,7 @@ impl Latency {
         }
     }
 
-    /// Checks these numbers, because a file can contain any.
+    /// Validates the distribution's parameters.
     pub fn check(&self) -> Result<(), String> {
         match *self {
             Self::Uniform { low, high } if low > high => Err(format!(

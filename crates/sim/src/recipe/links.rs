@@ -1,17 +1,17 @@
-//! The settings of the links between the nodes.
+//! Network link settings.
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{NodeId, Ratio};
 
 use crate::Latency;
 
-/// The behaviour of the links without faults.
+/// How network links behave when no fault is active.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Links {
-    /// How long a message takes, without the fixed part in `base`.
+    /// The variable part of a message's latency, which is added to `base`.
     pub latency: Latency,
-    /// The fixed part of the latency of each link in nanoseconds, as `base[from][to]`. It describes
-    /// clusters across regions.
+    /// Each link's fixed latency in nanoseconds, indexed as `base[from][to]`. Use it to model
+    /// multi-region clusters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub base: Option<Vec<Vec<u64>>>,
     /// The probability that a message is lost.
@@ -23,11 +23,11 @@ pub struct Links {
     pub duplicate: Ratio,
     /// Whether messages on a link arrive in the order in which they were sent.
     pub fifo: bool,
-    /// Messages that are lost, whatever the probability of a loss. Shrinking lists the lost
-    /// messages here, and then removes each one that need not be lost.
+    /// Specific messages to drop, regardless of `loss`. Shrinking lists all lost messages here, and
+    /// then removes those that the failure does not depend on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<Sent>,
-    /// Messages that arrive twice, whatever the probability of a duplicate.
+    /// Specific messages to duplicate, regardless of `duplicate`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubled: Vec<Sent>,
     /// The bandwidth of each link in bytes per second. The size of a message is the size of its
@@ -36,7 +36,7 @@ pub struct Links {
     pub bandwidth: Option<u64>,
 }
 
-/// One message of a link, by its number. Messages that a partition stopped are not counted.
+/// Identifies a message by its position on a link, not counting messages blocked by a partition.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Sent {
@@ -48,13 +48,13 @@ pub struct Sent {
     pub after: u32,
 }
 
-/// A message that arrives for certain, and takes this time.
+/// A message that is guaranteed to arrive, with a fixed latency.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Timed {
     /// The message.
     pub message: Sent,
-    /// The time from its sending to its arrival, in nanoseconds.
+    /// The latency, in nanoseconds.
     pub takes_ns: u64,
 }
 
@@ -68,7 +68,7 @@ pub struct Burst {
 }
 
 impl Links {
-    /// Links without losses and duplicates. They may reorder messages.
+    /// Creates links that never lose or duplicate messages, but may reorder them.
     pub const fn perfect(latency: Latency) -> Self {
         Self {
             latency,

@@ -1,7 +1,8 @@
-//! 100 clients that each want to change the same row once, with optimistic concurrency.
+//! Compares backoff strategies for 100 clients that each update the same row once, using optimistic
+//! concurrency control.
 //!
-//! RULES       The settings and the expected numbers are those of `aws-arch-backoff-simulator`: a
-//!             message takes 10 ± 2 ms, and the pause after n failures is 5 · 2ⁿ ms, at most 2 s.
+//! The settings and expected results come from `aws-arch-backoff-simulator`. Message latency is 10
+//! ± 2 ms, and the backoff after n failures is 5 · 2ⁿ ms, capped at 2 s.
 
 use splitbrain::load::{Deployment, Part};
 use splitbrain::settings::Latency;

@@ -1,4 +1,4 @@
-//! A figure with its expected value, and the run from which it comes.
+//! Runs deployments and compares their measurements with expected values.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,23 +9,23 @@ use splitbrain::workload::{Draw, Workload};
 use splitbrain::{Api, Config, Node, Verdict, ms};
 use splitbrain_sim::{Detail, Hosted, Judging, Links, Variety, draw_deployed, run_measured};
 
-/// A measured number. All numbers are in thousandths.
+/// A measurement and its expected value, in thousandths.
 pub(crate) struct Figure {
     pub(crate) case: String,
     pub(crate) ours: u64,
     pub(crate) expected: u64,
-    /// How far ours may be below the expected number, and how far above.
+    /// How far the measurement may fall below and above the expected value.
     pub(crate) tolerance: (u64, u64),
 }
 
 impl Figure {
-    /// A figure that may differ by so many per cent.
+    /// Creates a figure with a relative tolerance of `percent`.
     pub(crate) fn within(case: impl Into<String>, ours: u64, expected: u64, percent: u64) -> Self {
         let off = expected * percent / 100;
         Self { case: case.into(), ours, expected, tolerance: (off, off) }
     }
 
-    /// A share in per cent that may differ by so many thousandths of a point.
+    /// Creates a percentage with a tolerance of `off` thousandths of a percentage point.
     pub(crate) fn share(case: &str, (part, whole): (u64, u64), expected: u64, off: u64) -> Self {
         Self { case: case.into(), ours: part * 100_000 / whole, expected, tolerance: (off, off) }
     }
@@ -50,7 +50,7 @@ impl fmt::Display for Figure {
     }
 }
 
-/// A workload whose requests and answers are empty: only their times matter here.
+/// A workload with empty requests and responses, since only their timing matters here.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Ping;
 
@@ -81,15 +81,16 @@ impl Workload for Ping {
     }
 }
 
-/// The mean time of a job.
+/// The mean service time.
 pub(crate) const SERVICE: Duration = ms(10);
 
-/// A duration in nanoseconds, as thousandths of [`SERVICE`].
+/// Converts nanoseconds to thousandths of [`SERVICE`].
 pub(crate) fn in_services(nanos: Option<u64>) -> u64 {
     nanos.expect("somebody was served") / 10_000
 }
 
-/// So many patient users in the phase "steady", after a tenth as many that fill the queues.
+/// Returns a load with a long timeout and about `users` users in its "steady" phase. A warm-up
+/// phase, a tenth as long, fills the queues first.
 pub(crate) fn steady(rate: u32, users: u64) -> Load {
     let lasts = ms(users * 1_000 / u64::from(rate));
     let mut load = Load::default().phase("warm-up", lasts / 10, rate).phase("steady", lasts, rate);
@@ -97,12 +98,12 @@ pub(crate) fn steady(rate: u32, users: u64) -> Load {
     load
 }
 
-/// Runs a deployment on a network that takes no time. Returns the sums of the phase "steady".
+/// Runs a deployment on a zero-latency network, and returns the totals for the "steady" phase.
 pub(crate) fn measure<N: Node<Api = Ping>>(deployment: &Deployment) -> Tally {
     measure_with::<N>(deployment, Latency::Constant(0), 0, Some("steady"))
 }
 
-/// Runs a deployment without random faults; one without a load for a minute.
+/// Runs a deployment without random faults. If it has no load, the run lasts one minute.
 pub(crate) fn measure_with<N: Node<Api = Ping>>(
     deployment: &Deployment,
     latency: Latency,

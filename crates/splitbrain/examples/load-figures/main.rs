@@ -1,10 +1,8 @@
-//! Known results on queues, balancing, tails and retries, repeated in the simulator:
-//! `cargo example load-figures`, or `cargo example load-figures queues` for one group.
+//! Reproduces known results on queueing, load balancing, tail latency and retries. Run
+//! `cargo example load-figures`, or add a group name such as `queues`.
 //!
-//! PROBLEM     Why should anybody believe the latencies of a simulator?
-//! IDEA        Each file builds a small cluster whose behaviour is known from a formula or from
-//!             other people's work, and compares the two.
-//! READ NEXT   figure.rs → queues.rs → two_choices.rs → tail.rs → metastable.rs → backoff.rs
+//! To validate the simulator's latencies, each module builds a small cluster and compares its
+//! behaviour with a formula or a published result. Start with `figure.rs` and `queues.rs`.
 #![expect(clippy::print_stdout, reason = "this program prints its result")]
 
 mod backoff;

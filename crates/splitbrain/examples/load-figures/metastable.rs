@@ -1,16 +1,16 @@
 //! A failure that outlives its cause, as in the example of Bronson and others, "Metastable Failures
 //! in Distributed Systems" (2021).
 //!
-//! RULES       A server answers 300 requests per second. Users wait one second, and try twice. The
-//!             server stands still for ten seconds. Each user then sends two requests, so the queue
-//!             drains only if fewer than 150 users arrive per second.
+//! A server handles 300 requests per second, and users retry once after a one-second timeout. After
+//! the server pauses for ten seconds, every user sends two requests, so the queue drains only if
+//! fewer than 150 users arrive per second.
 
 use splitbrain::load::{Deployment, Incident, Load, Part, Trouble};
 use splitbrain::{Context, Node, NodeId, RequestId, ms};
 
 use super::figure::{Figure, Ping, measure};
 
-/// Its machine makes it slow: each handler takes 1/300 of a second.
+/// A server whose capacity comes from the deployment, where each handler takes 1/300 of a second.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Server;
 

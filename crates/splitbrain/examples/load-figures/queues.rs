@@ -1,8 +1,8 @@
-//! One queue in front of some cores, compared with the formulas of queueing theory.
+//! Compares a server with one queue and one or more cores against queueing theory.
 //!
-//! RULES       At the load ρ, one core with exponential jobs (M/M/1) answers after 1/(1 − ρ) job
-//!             times on average, and its p99 is ln 100 times that. With constant jobs (M/D/1), the
-//!             mean is 1 + ρ/(2 − 2ρ). Erlang's formula C gives the share of jobs that wait.
+//! At utilization ρ, one core with exponential service times (M/M/1) has a mean latency of 1/(1 −
+//! ρ) service times, and a p99 of ln 100 times that. With constant service times (M/D/1), the mean
+//! is 1 + ρ/(2 − 2ρ). The Erlang C formula gives the share of jobs that have to wait.
 
 use std::collections::VecDeque;
 

@@ -1,8 +1,7 @@
-//! The tail of the latency: fan-out spreads it, and hedging cuts it.
+//! Shows how fan-out amplifies tail latency, and what it costs to reduce it with hedged requests.
 //!
-//! RULES       If each of 100 servers is slow once in 100 times, 1 − 0.99¹⁰⁰ of the requests that
-//!             need all of them are slow. A second request after the 95th percentile is sent for
-//!             5 % of the requests.
+//! If each of 100 servers is slow 1% of the time, a request that needs all of them is slow with
+//! probability 1 − 0.99¹⁰⁰. Hedging after the 95th percentile latency adds 5% more requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +12,7 @@ use super::figure::{Figure, Ping, SERVICE, count, measure, steady};
 
 const GATEWAY: NodeId = NodeId(0);
 
-/// n1 asks all other nodes, and waits for all of them.
+/// n1 forwards each request to all other nodes and waits for every response.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct FanOut {
     missing: BTreeMap<RequestId, usize>,
@@ -51,7 +50,7 @@ impl Node for FanOut {
     }
 }
 
-/// n1 asks n2, and after the parameter `hedge-us` also n3. The first answer counts.
+/// n1 sends each request to n2, and also to n3 after `hedge-us`. The first response wins.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Hedging {
     open: BTreeSet<RequestId>,

@@ -1,7 +1,7 @@
-//! A gateway that draws two of 100 servers, and takes the one with the shorter queue.
+//! The power of two choices: a gateway samples two of 100 servers and picks the shorter queue.
 //!
-//! RULES       This is Mitzenmacher's supermarket model. With infinitely many servers at the load
-//!             ρ, the mean is 1 + ρ² + ρ⁶ + ρ¹⁴ + … job times. With 100, it is a little higher.
+//! This is Mitzenmacher's supermarket model. With infinitely many servers at utilization ρ, the
+//! mean latency is 1 + ρ² + ρ⁶ + ρ¹⁴ + … service times. With 100 servers, it is slightly higher.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,7 @@ use super::figure::{Figure, Ping, SERVICE, in_services, measure, steady};
 
 const SERVERS: u16 = 100;
 
-/// It knows the true lengths of the queues, because it is alone and messages take no time.
+/// The only gateway. Messages arrive instantly, so it always knows the exact queue lengths.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Gateway {
     open: Vec<u32>,
@@ -41,7 +41,7 @@ impl Node for Gateway {
     }
 }
 
-/// One core. It works on the first job of its queue.
+/// A single-core server with a FIFO queue.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Server {
     queue: VecDeque<RequestId>,

@@ -1,11 +1,9 @@
 //! The `main` function of an exercise. `splitbrain check` and `splitbrain watch` start it.
 //!
-//! PROBLEM     The program that grades a node must know the node's types. The program `splitbrain`,
-//!             which takes the learner's commands, cannot know them.
-//! IDEA        The learner's binary grades itself. It reads the exercise from one file and writes
-//!             the report to another. So the learner's own output on standard output cannot damage
-//!             the report.
-//! READ NEXT   test.rs for the same program without these files
+//! Grading a node requires its types, which the `splitbrain` CLI cannot know, so the learner's
+//! binary grades itself. It reads the exercise from one file and writes the report to another, so
+//! that anything the learner prints cannot corrupt the report. See `test.rs` for the equivalent
+//! entry point outside the course.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

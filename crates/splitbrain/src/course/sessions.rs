@@ -114,7 +114,7 @@ impl Node for Sessions {
     type Api = TxnListAppend;
     type Message = Message;
     type Timer = Timer;
-    /// The number of starts, so that no two transactions get the same number.
+    /// A restart counter, which keeps transaction IDs unique across crashes.
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -260,7 +260,7 @@ impl Session {
 }
 
 impl Message {
-    /// The number of its transaction.
+    /// Returns the ID of the transaction that the message belongs to.
     pub const fn txn(&self) -> u64 {
         let (Self::Begin { txn, .. }
         | Self::Read { txn, .. }
@@ -275,7 +275,7 @@ impl Message {
     }
 }
 
-/// A verdict shows how the fields change. Those of this node explain no mistake of the store.
+/// Omits the session state, which would clutter failure reports without explaining the store's bug.
 impl fmt::Debug for Sessions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Sessions").field("level", &self.level).finish()

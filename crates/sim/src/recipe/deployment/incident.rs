@@ -10,26 +10,26 @@ use splitbrain_core::{
 
 use super::{MS_MAX, within};
 
-/// A fault that is certain to happen.
+/// A scheduled fault that occurs in every run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Incident {
-    /// What happens to each node that it hits.
+    /// What happens to each affected node.
     pub fault: Trouble,
-    /// The part or the region that it hits; by default, the whole cluster.
+    /// The part or region to target. Defaults to the whole cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub part: Option<String>,
-    /// How many of these nodes it hits; by default, all.
+    /// How many of the targeted nodes are affected. Defaults to all of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<u16>,
-    /// Its beginning.
+    /// When the fault starts.
     #[serde(default)]
     pub at_ms: u64,
-    /// Its duration.
+    /// How long the fault lasts.
     pub lasts_ms: u64,
-    /// If it is set, the fault hits each node again and again from `at_ms` on, at random times
-    /// with this average distance.
+    /// If set, the fault recurs on each node from `at_ms` onward, at random intervals with this
+    /// mean.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub every_ms: Option<u64>,
 }
@@ -39,18 +39,18 @@ pub struct Incident {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Trouble {
-    /// Its work takes longer: see [`Machines::slowdown`](super::Machines::slowdown).
+    /// The node slows down by a factor of [`Machines::slowdown`](super::Machines::slowdown).
     Slow,
-    /// It stands still, as in a garbage collection.
+    /// The node freezes, as in a garbage collection pause.
     Pause,
-    /// It is down, and loses what it has not synced.
+    /// The node crashes and loses its unsynced writes.
     Crash,
-    /// No message reaches it, or leaves it.
+    /// The node is partitioned from all other nodes.
     Cut,
 }
 
 impl Incident {
-    /// An incident that hits all nodes of a part, once.
+    /// Creates a one-off incident that affects every node in `part`.
     pub fn new(fault: Trouble, part: &str, at: Duration, lasts: Duration) -> Self {
         let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         let (at_ms, lasts_ms) = (millis(at), millis(lasts));

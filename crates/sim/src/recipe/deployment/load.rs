@@ -1,10 +1,9 @@
-//! A load: users who arrive at random times, whether or not earlier users have their answers.
+//! Open-loop load, in which users arrive at random whether or not earlier users have been served.
 //!
-//! PROBLEM     A client that waits for its answer slows down with the cluster. So it never
-//!             overloads it, and it hides the time that it would have waited.
-//! IDEA        The gaps between arrivals are exponential, and the latency counts from the arrival.
-//!             A recipe holds only the phases; each user is drawn when the last one has arrived.
-//! READ NEXT   ../../run/world/users.rs
+//! A client that waits for each response slows down along with the cluster, so it never causes
+//! overload and under-reports latency (*coordinated omission*). Here, the times between arrivals
+//! are exponentially distributed, and latency is measured from each user's arrival. A recipe stores
+//! only the phases, and `run/world/users.rs` generates the users one at a time.
 
 use std::time::Duration;
 
@@ -18,41 +17,41 @@ use crate::recipe::latency::times_power_of_two;
 /// The maximum number of tries in a run. The history keeps each of them in memory.
 const TRIES_MAX: u64 = 50_000_000;
 
-/// Users who do not wait for one another.
+/// An open-loop load: users keep arriving whether or not earlier users have been served.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Load {
-    /// The phases, one after another.
+    /// The phases, in order.
     #[serde(rename = "phase")]
     pub phases: Vec<Phase>,
-    /// How long a user waits for the answer to one try: 1,000.
+    /// The timeout for each attempt. Defaults to 1,000.
     pub timeout_ms: u64,
-    /// How often a user tries, if tries time out or are refused: once. Each try is a new request,
-    /// for the same key.
+    /// The maximum number of attempts per user. After a timeout or rejection, the user retries with
+    /// a new request for the same key. Defaults to 1.
     pub tries: u32,
-    /// The pause before the second try: none. It doubles with each further one.
+    /// The delay before the first retry, which doubles with each further retry. Defaults to 0.
     pub backoff_ms: u64,
-    /// Whether each pause is drawn between zero and its length.
+    /// Whether to pick each delay at random between zero and the current backoff (full jitter).
     pub jitter: bool,
-    /// The number of keys. Without it, the workload chooses the keys.
+    /// The number of keys. If unset, the workload chooses the keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys: Option<u32>,
-    /// The exponent of the keys' Zipf distribution, in hundredths. With 0, all keys are equally
-    /// likely. With 100, the first key is asked for ten times as often as the tenth.
+    /// The Zipf exponent for key popularity, in hundredths. At 0, all keys are equally likely. At
+    /// 100, the first key is requested ten times as often as the tenth.
     pub skew: u32,
 }
 
-/// A time with a constant rate of arrivals.
+/// A period with a constant arrival rate.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Phase {
-    /// Its name, for limits and charts. Several phases may have the same name.
+    /// The name that limits and charts use. Several phases may share a name.
     pub name: String,
-    /// Its duration.
+    /// The duration, in milliseconds.
     pub ms: u64,
-    /// The average number of users who arrive in a second.
+    /// The average number of users arriving per second.
     pub rate: u32,
 }
 
@@ -72,7 +71,7 @@ impl Default for Load {
 }
 
 impl Load {
-    /// The same load with one more phase, in which `rate` users arrive per second.
+    /// Adds a phase in which `rate` users arrive per second.
     #[must_use]
     pub fn phase(mut self, name: &str, lasts: Duration, rate: u32) -> Self {
         let ms = u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX);
@@ -80,7 +79,7 @@ impl Load {
         self
     }
 
-    /// The duration of all phases.
+    /// Returns the total duration of all phases.
     pub fn duration(&self) -> Duration {
         ms(self.phases.iter().fold(0, |sum: u64, phase| sum.saturating_add(phase.ms)))
     }

@@ -1,6 +1,6 @@
-//! The machines of a deployment: their speed, their queues, and the distances between them.
+//! A deployment's machines: their speed, their queues, and the latency between regions.
 //!
-//! READ NEXT   ../../run/world/machines.rs
+//! `run/world/machines.rs` simulates them.
 
 use std::collections::BTreeMap;
 
@@ -8,38 +8,38 @@ use serde::{Deserialize, Serialize};
 
 use super::{known, within};
 
-/// The speed of each machine, and the sizes of its queues. By default, handlers take no time, and
-/// nothing is bounded.
+/// Each machine's speed and queue sizes. By default, handlers take no time, and the backlog and
+/// bandwidth are unlimited.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Machines {
     /// The time that each handler takes, in microseconds. A node runs one handler at a time.
     pub handler_us: u64,
-    /// The further time for each byte of the message that a handler gets, in nanoseconds.
+    /// The additional handler time per byte of the incoming message, in nanoseconds.
     pub byte_ns: u64,
-    /// How many requests and messages can wait for a busy node. Further ones are lost.
+    /// How many requests and messages can queue at a busy node before new ones are dropped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backlog: Option<u32>,
-    /// The bytes per second that a machine can send, and as many that it can receive.
+    /// A machine's bandwidth in each direction, in bytes per second.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bandwidth: Option<u64>,
-    /// How many bytes can wait to be sent, and as many to be received: 65,536. Further messages
-    /// are lost.
+    /// The size of each send and receive buffer. Messages are dropped when it is full. Defaults to
+    /// 65,536.
     pub queue_bytes: u64,
-    /// How many times as long work and handlers take on a slow machine: 10.
+    /// The factor by which a slow machine's work and handlers are slowed down. Defaults to 10.
     pub slowdown: u32,
 }
 
-/// A place with machines, such as a data centre. `cx.part` lists its nodes.
+/// A location, such as a data centre. Use `cx.part` to list its nodes.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Region {
-    /// Its name: `europe`.
+    /// The region's name, such as `europe`.
     pub name: String,
-    /// How much longer a message takes to each other region, or from there. One of the two regions
-    /// must name the other.
+    /// The extra one-way latency to or from each other region. For every pair of regions, one must
+    /// list the other.
     pub latency_ms: BTreeMap<String, u64>,
 }
 

@@ -89,7 +89,7 @@ impl Added {
     }
 }
 
-/// A node, as an assertion over the whole cluster sees it.
+/// A read-only view of one node, passed to cluster-wide assertions.
 pub struct View<'a, N: OpaqueNode> {
     id: NodeId,
     state: Option<&'a N>,
@@ -98,19 +98,19 @@ pub struct View<'a, N: OpaqueNode> {
 }
 
 impl<'a, N: OpaqueNode> View<'a, N> {
-    /// The id of the node.
+    /// Returns the node's ID.
     pub const fn id(&self) -> NodeId {
         self.id
     }
 
-    /// The node. `None` while it is down, and while the effects of its last handler wait for a
-    /// sync: nobody can have seen that state yet.
+    /// Returns the node's state. This is `None` while the node is down, and while its last
+    /// handler's effects are waiting for a sync, because that state is not yet externally visible.
     pub const fn state(&self) -> Option<&'a N> {
         self.state
     }
 
-    /// Its disk with all writes, synced or not. A node that is down has the disk that its crash has
-    /// left.
+    /// Returns the node's disk, including unsynced writes. While the node is down, it holds only
+    /// what survived the crash.
     pub const fn disk(&self) -> &'a N::Disk {
         self.disk
     }
@@ -121,7 +121,7 @@ impl<'a, N: OpaqueNode> View<'a, N> {
         self.has_crashed
     }
 
-    /// A copy of its disk without the unsynced writes.
+    /// Returns a copy of the node's disk without the unsynced writes.
     pub fn synced_disk(&self) -> N::Disk
     where
         N::Disk: Disk,
