@@ -9,20 +9,20 @@ app.post("/payments", async (request, response) => {
   if (!key) throw new Refusal(400, "Idempotency-Key is missing");
   const { amount } = request.body;
   const charge = await transaction(async (tx) => {
-    //| // TODO: a key that comes again must not be charged again.
+    //| // TODO: a retry with the same key must not be charged again.
     //| const { rows } = await tx.query(
     //|   "insert into charges (payment, amount) values ($1, $2) returning receipt",
     //|   [key, amount],
     //| );
     //<
-    // If another transaction has inserted this key, the insert waits until that one has ended.
+    // If another transaction has inserted this key, the insert waits for it to finish.
     const { rows } = await tx.query(
       `insert into charges (payment, amount) values ($1, $2)
        on conflict (payment) do nothing returning receipt, amount`,
       [key, amount],
     );
     if (rows.length === 0) {
-      // A new statement sees the row for which the insert has waited.
+      // A new statement takes a new snapshot, so it sees the other transaction's row.
       const first = await tx.query("select receipt, amount from charges where payment = $1", [key]);
       return first.rows[0];
     }

@@ -20,17 +20,17 @@ async fn pay(db: State<Arc<Db>>, headers: HeaderMap, Json(payment): Json<Payment
         return refuse(400, "Idempotency-Key is missing");
     };
     let tx = db.begin().await?;
-    //| // TODO: a key that comes again must not be charged again.
+    //| // TODO: a retry with the same key must not be charged again.
     //| let insert = "insert into charges (payment, amount) values ($1, $2) returning receipt";
     //| let rows = tx.query(insert, &[&key, &payment.amount]).await?;
     //| tx.query("update accounts set balance = balance - $1", &[&payment.amount]).await?;
     //<
-    // If another transaction has inserted this key, the insert waits until that one has ended.
+    // If another transaction has inserted this key, the insert waits for it to finish.
     let insert = "insert into charges (payment, amount) values ($1, $2) \
                   on conflict (payment) do nothing returning receipt, amount";
     let mut rows = tx.query(insert, &[&key, &payment.amount]).await?;
     if rows.is_empty() {
-        // A new statement sees the row for which the insert has waited.
+        // A new statement takes a new snapshot, so it sees the other transaction's row.
         rows = tx.query("select receipt, amount from charges where payment = $1", &[&key]).await?;
     } else {
         tx.query("update accounts set balance = balance - $1", &[&payment.amount]).await?;

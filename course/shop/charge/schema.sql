@@ -1,7 +1,7 @@
 create table accounts (name text primary key, balance int not null);
 insert into accounts values ('ann', 1000000);
 
--- A row is money that has left the account. The checks read `payment` and `amount`.
+-- Each row is a charge to the account. The checks read `payment` and `amount`.
 create table charges (
     receipt int generated always as identity (start with 7001) primary key,
     --| payment text not null,

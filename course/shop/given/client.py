@@ -1,6 +1,6 @@
-"""What the customers of all exercises share: requests to two copies of the shop, side by side.
+"""Shared code for the customer scripts, which send concurrent requests to two shop instances.
 
-A customer is started with a seed and the URLs of the copies.
+A script's arguments are a seed and the instances' URLs.
 """
 
 import json
@@ -18,26 +18,26 @@ TIMEOUT_SECONDS = 4.0 if IS_SCRIPTED else 1.0
 # After this time, the customer slows down, so that a long fault costs few requests.
 BUSY_SECONDS = 2.5
 
-dice = random.Random(sys.argv[1])
+rng = random.Random(sys.argv[1])
 addresses = [url.removeprefix("http://") for url in sys.argv[2:]]
 idle: list[list[socket.socket]] = [[] for _ in addresses]
 begin = time.monotonic()
 
 
 class Request:
-    """One try. `status` is 0 as long as there is no answer."""
+    """One attempt. `status` is 0 until there is a response."""
 
     def __init__(self, line: str, name: str, body: object = None, key: str = "") -> None:
         self.line, self.name, self.body, self.key = line, name, body, key
         self.status = 0
-        self.answer: dict[str, object] = {}
+        self.response: dict[str, object] = {}
 
-    def send(self, copy: int) -> socket.socket:
+    def send(self, instance: int) -> socket.socket:
         content = "" if self.body is None else json.dumps(self.body)
-        head = [f"{self.line} HTTP/1.1", f"Host: {addresses[copy]}"]
+        head = [f"{self.line} HTTP/1.1", f"Host: {addresses[instance]}"]
         head += ["Content-Type: application/json", f"Content-Length: {len(content)}"]
         head += [f"Idempotency-Key: {self.key}"] if self.key else []
-        connection = connect(copy)
+        connection = connect(instance)
         connection.sendall("\r\n".join([*head, "", content]).encode())
         return connection
 
@@ -52,14 +52,14 @@ class Request:
             length = head.lower().partition(b"content-length:")[2].split()[:1] or [b"0"]
             if complete and len(body) >= int(length[0]):
                 self.status = int(head.split()[1])
-                self.answer = json.loads(body) if body.startswith(b"{") else {}
+                self.response = json.loads(body) if body.startswith(b"{") else {}
                 return
 
 
-def connect(copy: int) -> socket.socket:
-    if idle[copy]:
-        return idle[copy].pop()
-    host, port = addresses[copy].rsplit(":", 1)
+def connect(instance: int) -> socket.socket:
+    if idle[instance]:
+        return idle[instance].pop()
+    host, port = addresses[instance].rsplit(":", 1)
     connection = socket.socket()
     connection.settimeout(TIMEOUT_SECONDS)
     connection.connect((host, int(port)))
@@ -69,32 +69,32 @@ def connect(copy: int) -> socket.socket:
 def together(
     function: str,
     requests: list[Request],
-    refusal: int = 0,
+    rejection: int = 0,
     first: int = -1,
     between: Callable[[], object] = lambda: None,
 ) -> None:
-    """Sends the requests at once, to the copies in turn. The status `refusal` means: no effect."""
-    first = dice.randrange(len(addresses)) if first < 0 else first
+    """Sends concurrent requests to alternating instances. Status `rejection` means no effect."""
+    first = rng.randrange(len(addresses)) if first < 0 else first
     sent = []
     for process, request in enumerate(requests):
         if process > 0:
             between()
-        copy, request.status = (first + process) % len(addresses), 0
+        instance, request.status = (first + process) % len(addresses), 0
         report("invoke", function, request, process)
         try:
-            sent.append((request, copy, request.send(copy)))
+            sent.append((request, instance, request.send(instance)))
         except OSError:
             pass
     deadline = time.monotonic() + TIMEOUT_SECONDS
-    for request, copy, connection in sent:
+    for request, instance, connection in sent:
         try:
             request.receive(connection, deadline)
-            idle[copy].append(connection)
+            idle[instance].append(connection)
         except OSError:
             connection.close()
     for process, request in enumerate(requests):
-        is_refused = request.status == refusal != 0
-        end = "ok" if request.status == 200 else "fail" if is_refused else "info"
+        is_rejected = request.status == rejection != 0
+        end = "ok" if request.status == 200 else "fail" if is_rejected else "info"
         report(end, function, request, process)
 
 
@@ -103,21 +103,21 @@ def report(kind: str, function: str, request: Request, process: int) -> None:
         print(json.dumps({"type": kind, "f": function, "value": request.name, "process": process}))
 
 
-def accuse(check: str, sentence: str) -> None:
-    """Fails the check with this name, and ends, so that the story ends here, too."""
-    print(f"{check}: {sentence}")
+def fail(check: str, message: str) -> None:
+    """Fails the named check and exits, so that the failure timeline ends here too."""
+    print(f"{check}: {message}")
     sys.exit()
 
 
-def abort(check: str, sentence: str) -> None:
+def abort(check: str, message: str) -> None:
     """Fails the scripted run immediately, before any other check can report a side effect."""
-    sys.exit(f"{check}: {sentence}")
+    sys.exit(f"{check}: {message}")
 
 
 def expect_no_errors(requests: list[Request]) -> None:
     for it in requests:
         if it.status >= 500:
-            error = it.answer.get("error", "no error message")
+            error = it.response.get("error", "no error message")
             abort("no-failure", f"the request for {it.name} failed with {it.status}: {error}")
 
 
@@ -138,7 +138,7 @@ def leave(seconds: float) -> None:
 
 
 def rest(requests: list[Request]) -> None:
-    """Waits before the next round. A customer who was not served soon comes back."""
+    """Waits before the next round. A customer whose requests failed comes back sooner."""
     is_served = any(0 < request.status < 500 for request in requests)
     elapsed = time.monotonic() - begin
     time.sleep(elapsed / 6 if elapsed > BUSY_SECONDS and is_served else 0.06)

@@ -1,4 +1,4 @@
-//! What all exercises of the shop share: the databases, the server, and its errors.
+//! Shared code for the shop exercises: database clients, the HTTP server and error handling.
 
 #[rustfmt::skip] // these two come from the demo
 mod db;
@@ -22,23 +22,23 @@ pub use crate::redis::Redis;
 /// What a handler returns.
 pub type Answer = Result<Json<Value>, Failure>;
 
-/// An answer other than 200. `?` turns any error into status 503: the request may or may not have
-/// had its effect.
+/// An error response. `?` turns any error into status 503, which means that the request may or may
+/// not have taken effect.
 pub struct Failure(StatusCode, String);
 
-/// Refuses a request with this status.
+/// Rejects a request with this status.
 pub fn refuse(status: u16, why: &str) -> Answer {
     Err(Failure(StatusCode::from_u16(status)?, why.into()))
 }
 
-/// PostgreSQL's code of an error, such as `40001`.
+/// Returns the SQLSTATE code of a PostgreSQL error, such as `40001`.
 pub fn sql_state(error: &anyhow::Error) -> Option<&str> {
     Some(error.downcast_ref::<tokio_postgres::Error>()?.code()?.code())
 }
 
-/// All texts in a nested answer of Redis.
-pub fn texts(answer: ::redis::Value) -> Vec<String> {
-    match answer {
+/// Flattens a nested Redis reply into its strings.
+pub fn texts(reply: ::redis::Value) -> Vec<String> {
+    match reply {
         ::redis::Value::Array(all) => all.into_iter().flat_map(texts).collect(),
         ::redis::Value::BulkString(bytes) => vec![String::from_utf8_lossy(&bytes).into()],
         _ => Vec::new(),
@@ -50,14 +50,14 @@ pub fn variable(name: &str) -> anyhow::Result<String> {
     std::env::var(name).with_context(|| name.to_owned())
 }
 
-/// Serves these routes at `$PORT`.
+/// Serves these routes on `$PORT`.
 pub async fn serve(routes: Router) -> anyhow::Result<()> {
     let listener = TcpListener::bind(("127.0.0.1", variable("PORT")?.parse()?)).await?;
-    Ok(axum::serve(listener, routes.layer(middleware::from_fn(run_to_the_end))).await?)
+    Ok(axum::serve(listener, routes.layer(middleware::from_fn(run_to_completion))).await?)
 }
 
 /// Without its own task, a handler is dropped when its client hangs up, even while it has a lock.
-async fn run_to_the_end(request: Request, next: Next) -> Response {
+async fn run_to_completion(request: Request, next: Next) -> Response {
     let handler = tokio::spawn(next.run(request));
     handler.await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
 }

@@ -1,4 +1,4 @@
--- Makes some inserts slow, so that a race inside one statement shows, too.
+-- Makes some inserts slow, to expose races within a single statement.
 create function public.slow() returns trigger language plpgsql as
     'begin perform pg_sleep(tg_argv[0]::float); return null; end';
 create trigger slow after insert on :table for each row when (:if)

@@ -1,10 +1,10 @@
-"""Asks both copies for an invoice at once, and asks again if one gets no number."""
+"""Requests an invoice from both instances at once, and retries if a request fails."""
 
 import itertools
 import time
 from collections.abc import Callable
 
-from client import IS_SCRIPTED, Request, accuse, expect_no_errors, redis, rest, together
+from client import IS_SCRIPTED, Request, expect_no_errors, fail, redis, rest, together
 
 names = (f"invoice-{number}" for number in itertools.count(1))
 owners: dict[object, str] = {}
@@ -15,11 +15,11 @@ def ask(asked: list[str], between: Callable[[], None] = lambda: None) -> list[Re
     requests = [Request(f"PUT /invoices/{name}", name) for name in asked]
     together("invoice", requests, between=between)
     for request in (it for it in requests if it.status == 200):
-        name, number = request.name, request.answer.get("number")
+        name, number = request.name, request.response.get("number")
         if (owner := owners.setdefault(number, name)) != name:
-            accuse("true-answers", f"{owner} and {name} both got the number {number}")
+            fail("true-answers", f"{owner} and {name} both got the number {number}")
         if numbers.setdefault(name, number) != number:
-            accuse("true-answers", f"{name} got the number {numbers[name]}, and then {number}")
+            fail("true-answers", f"{name} got the number {numbers[name]}, and then {number}")
     return requests
 
 

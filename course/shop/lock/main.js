@@ -1,4 +1,4 @@
-// Invoices: their numbers are 1, 2, 3, ..., with no gap and no duplicate.
+// Invoices: they are numbered consecutively from 1, without gaps or duplicates.
 
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,12 +15,12 @@ app.put("/invoices/:id", async (request, response) => {
 });
 
 /**
- * Returns the invoice's number, and the same one if it is asked again.
+ * Returns the invoice's number. A retry gets the same number.
  * @param {string} id
  */
 async function issue(id) {
   //| // TODO: the lock may expire between any two lines.
-  // The new token shuts out all earlier holders, before this one reads anything. //<
+  // Take a new fencing token before reading, so that earlier lock holders can't write. //<
   const claim = await db.query("update fence set latest = latest + 1 returning latest"); //<
   const { rows } = await db.query(
     `select max(number) filter (where id = $1) as issued, coalesce(max(number), 0) + 1 as next
@@ -41,7 +41,7 @@ async function issue(id) {
   return next;
 }
 
-/** Takes the lock, and returns the random name of its owner. */
+/** Acquires the lock, and returns a random ID that identifies its owner. */
 async function lock() {
   const owner = randomBytes(6).toString("hex");
   for (let attempt = 0; attempt < 30; attempt++) {
@@ -52,7 +52,7 @@ async function lock() {
 }
 
 /**
- * Frees the lock, unless somebody else has it by now. After an error, it expires.
+ * Releases the lock if we still own it. If this fails, the lock expires by itself.
  * @param {string} owner
  */
 async function unlock(owner) {

@@ -1,4 +1,4 @@
-//! Invoices: their numbers are 1, 2, 3, ..., with no gap and no duplicate.
+//! Invoices: they are numbered consecutively from 1, without gaps or duplicates.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,11 +26,11 @@ async fn invoice(shop: State<Arc<Shop>>, Path(id): Path<String>) -> Answer {
     Ok(Json(json!({ "number": number? })))
 }
 
-/// Returns the invoice's number, and the same one if it is asked again.
+/// Returns the invoice's number. A retry gets the same number.
 async fn issue(db: &Db, id: &str) -> Result<i32> {
     //| // TODO: the lock may expire between any two lines.
     //<
-    // The new token shuts out all earlier holders, before this one reads anything.
+    // Take a new fencing token before reading, so that earlier lock holders can't write.
     let claim = "update fence set latest = latest + 1 returning latest";
     let token: i32 = db.query(claim, &[]).await?[0].get("latest");
     //>
@@ -51,7 +51,7 @@ async fn issue(db: &Db, id: &str) -> Result<i32> {
     Ok(next)
 }
 
-/// Takes the lock, and returns the random name of its owner.
+/// Acquires the lock, and returns a random ID that identifies its owner.
 async fn lock(redis: &Redis) -> Result<String> {
     let owner = uuid::Uuid::new_v4().simple().to_string()[..12].to_owned();
     for _ in 0..30 {
@@ -63,7 +63,7 @@ async fn lock(redis: &Redis) -> Result<String> {
     bail!("the lock is busy")
 }
 
-/// Frees the lock, unless somebody else has it by now. After an error, it expires.
+/// Releases the lock if we still own it. If this fails, the lock expires by itself.
 async fn unlock(redis: &Redis, owner: &str) {
     let script = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end";
     let _ = redis.run::<()>(cmd("EVAL").arg(script).arg(1).arg("lock").arg(owner)).await;

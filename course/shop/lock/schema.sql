@@ -1,5 +1,5 @@
--- This table stands for a storage that cannot keep numbers unique by itself, such as a file or
--- another company's service. So it gets no unique index. The checks read both columns.
+-- This table represents storage that can't enforce unique numbers, such as a file or another
+-- company's service, so don't add a unique index. The checks read both columns.
 create table invoices (id text not null, number int not null);
 --<
 

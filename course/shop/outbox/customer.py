@@ -3,7 +3,7 @@
 import itertools
 import time
 
-from client import IS_SCRIPTED, Request, dice, expect_no_errors, redis, rest, together
+from client import IS_SCRIPTED, Request, expect_no_errors, redis, rest, rng, together
 
 
 def orders(*numbers: int) -> list[Request]:
@@ -14,7 +14,7 @@ def shop() -> None:
     for number in itertools.count(1, 2):
         together("order", requests := orders(number, number + 1))
         # A customer who gets an error may also just leave.
-        if again := [it for it in requests if it.status != 200 and dice.randrange(3) == 0]:
+        if again := [it for it in requests if it.status != 200 and rng.randrange(3) == 0]:
             together("order", again)
         rest(requests)
         rest(requests)

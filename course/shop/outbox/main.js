@@ -16,14 +16,14 @@ app.put("/orders/:id", async (request, response) => {
     //| return inserted.rowCount === 1;
     if (inserted.rowCount === 1) await tx.query("insert into outbox values ($1)", [id]); //<
   });
-  //| // TODO: the process may die here.
+  //| // TODO: the process may crash here.
   //| if (isNew) await publish(id);
   response.json({});
 });
 
-/** Runs four times a second, in each copy. */
+/** Runs four times a second on each instance. */
 async function relay() {
-  //| // TODO: publish what has not been published yet. "../db.js" exports the shop's pool as `db`.
+  //| // TODO: publish any pending events. "../db.js" exports the shop's pool as `db`.
   //<
   const { rows } = await db.query("select order_id from outbox limit 100");
   for (const { order_id } of rows) {
@@ -39,14 +39,14 @@ async function publish(order) {
   await redis.xadd("orders", "*", "order", order);
 }
 
-// The warehouse's side. It learns of orders only from the stream.
+// The warehouse's side. It only learns about orders from the stream.
 
 const warehouse = pool(process.env.WAREHOUSE_URL);
 
-/** Runs four times a second, in each copy. */
+/** Runs four times a second on each instance. */
 async function consume() {
   for (const { event, order } of await receive()) {
-    //| // TODO: the process may die anywhere, and an order may come twice.
+    //| // TODO: the process may crash at any point, and an order may be delivered twice.
     //| await acknowledge(event);
     //| await warehouse.query("insert into parcels values ($1)", [order]);
     await warehouse.query("insert into parcels values ($1) on conflict do nothing", [order]); //<
@@ -54,7 +54,7 @@ async function consume() {
   }
 }
 
-/** The events that this copy has got but not acknowledged, or else new ones. */
+/** Returns this instance's unacknowledged events, or new events if there are none. */
 async function receive() {
   for (const from of ["0", ">"]) {
     const name = String(process.env.NAME);

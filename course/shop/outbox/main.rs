@@ -17,11 +17,11 @@ struct Shop {
     redis: Redis,
 }
 
-/// The warehouse's side. It learns of orders only from the stream.
+/// The warehouse's side. It only learns about orders from the stream.
 struct Warehouse {
     db: Db,
     redis: Redis,
-    /// This copy's name in the consumer group.
+    /// This instance's name in the consumer group.
     name: String,
 }
 
@@ -35,7 +35,7 @@ async fn order(shop: State<Arc<Shop>>, Path(id): Path<String>) -> Answer {
     }
     //>
     tx.commit().await?;
-    //| // TODO: the process may die here.
+    //| // TODO: the process may crash here.
     //| if is_new {
     //|     shop.publish(&id).await?;
     //| }
@@ -43,9 +43,9 @@ async fn order(shop: State<Arc<Shop>>, Path(id): Path<String>) -> Answer {
 }
 
 impl Shop {
-    /// Runs four times a second, in each copy.
+    /// Runs four times a second on each instance.
     async fn relay(&self) -> Result<()> {
-        //| // TODO: publish what has not been published yet.
+        //| // TODO: publish any pending events.
         //<
         for row in self.db.query("select order_id from outbox limit 100", &[]).await? {
             let id: &str = row.get("order_id");
@@ -63,10 +63,10 @@ impl Shop {
 }
 
 impl Warehouse {
-    /// Runs four times a second, in each copy.
+    /// Runs four times a second on each instance.
     async fn consume(&self) -> Result<()> {
         for (event, order) in self.receive().await? {
-            //| // TODO: the process may die anywhere, and an order may come twice.
+            //| // TODO: the process may crash at any point, and an order may be delivered twice.
             //| self.acknowledge(&event).await?;
             //| self.db.query("insert into parcels values ($1)", &[&order]).await?;
             //<
@@ -78,13 +78,13 @@ impl Warehouse {
         Ok(())
     }
 
-    /// Pairs of an event's id and its order: those that this copy has got but not acknowledged,
-    /// or else new ones.
+    /// Returns this instance's unacknowledged events, or new events if there are none.
+    /// Each one is an event ID and an order ID.
     async fn receive(&self) -> Result<Vec<(String, String)>> {
         for from in ["0", ">"] {
             let mut read = cmd("XREADGROUP");
             read.arg(&["GROUP", "warehouse", &self.name, "STREAMS", "orders", from]);
-            // The stream's name; then for each event its id, the field's name, and the order.
+            // The reply has the stream name, followed by each event's ID, field name and order.
             let texts = shop::texts(self.redis.run(&read).await?);
             let events = texts.get(1..).unwrap_or_default().chunks_exact(3);
             let events = Vec::from_iter(events.map(|it| (it[0].clone(), it[2].clone())));

@@ -1,4 +1,4 @@
--- The shop and the warehouse stand for two databases: neither can use the other's tables.
+-- These two schemas act as separate databases: neither role can use the other's tables.
 create role shop login;
 create role warehouse login;
 create schema authorization shop;
@@ -9,6 +9,6 @@ create table orders (id text primary key);
 create table outbox (order_id text primary key); --<
 
 set role warehouse;
--- A row is a parcel that has left the house. The checks read `order_id`.
+-- Each row is a parcel that has been shipped. The checks read `order_id`.
 --| create table parcels (order_id text not null);
 create table parcels (order_id text not null unique); --<

@@ -4,9 +4,9 @@ import itertools
 import os
 import time
 
-from client import IS_SCRIPTED, Request, accuse, dice, expect_no_errors, leave, rest, sql, together
+from client import IS_SCRIPTED, Request, expect_no_errors, fail, leave, rest, rng, sql, together
 
-# For each user whose last write is certain: the address, and the text to send back.
+# For each user whose last write is certain: the address, and the token to send back.
 saved: dict[str, tuple[str, object]] = {}
 
 
@@ -16,7 +16,7 @@ def save(names: list[str], address: str) -> list[Request]:
     for request in requests:
         saved.pop(request.name, None)
         if request.status == 200:
-            saved[request.name] = (address, request.answer.get("after", ""))
+            saved[request.name] = (address, request.response.get("after", ""))
     return requests
 
 
@@ -25,22 +25,22 @@ def load(names: list[str]) -> list[Request]:
     requests = [Request(f"GET /addresses/{it}?after={at}", it) for it, at in zip(names, afters)]
     together("load", requests)
     for request in requests:
-        address, seen = saved[request.name][0], request.answer.get("address", request.status)
+        address, seen = saved[request.name][0], request.response.get("address", request.status)
         if 0 < request.status < 500 and seen != address:
-            accuse("own-writes", f"{request.name} has saved {address}, and then got {seen}")
+            fail("own-writes", f"{request.name} has saved {address}, and then got {seen}")
     return requests
 
 
 def browse() -> None:
     for number in itertools.count(1):
         # Every third write is by a user who has written before.
-        user = dice.choice(list(saved)) if saved and number % 3 == 0 else f"user-{number}"
+        user = rng.choice(list(saved)) if saved and number % 3 == 0 else f"user-{number}"
         written = save(["user-999", user] if number == 4 else [user], f"New-Street-{number}")
         if user in saved:
             load([user])
-        # The others have written long enough ago for a replica that keeps up.
+        # The other users' writes are old enough for a healthy replica to have them.
         if earlier := list(saved)[:-1]:
-            load([*earlier[-2:], dice.choice(earlier)])
+            load([*earlier[-2:], rng.choice(earlier)])
         rest(written)
 
 

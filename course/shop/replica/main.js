@@ -1,4 +1,4 @@
-// Addresses: the replica serves most reads, and yet each user sees what they have saved.
+// Addresses: the replica serves most reads, but users always see their own writes.
 
 import { db as primary, pool } from "../db.js";
 import { app, serve } from "../serve.js";
@@ -8,7 +8,7 @@ const replica = pool(process.env.REPLICA_URL);
 app.put("/addresses/:name", async (request, response) => {
   const values = [request.params.name, request.body.address];
   //| await primary.query("update addresses set address = $2 where name = $1", values);
-  //| // TODO: the browser sends this text back with each later read.
+  //| // TODO: the browser sends this token back with every later read.
   //| const after = "";
   //<
   const { rows } = await primary.query(
@@ -25,7 +25,7 @@ app.get("/addresses/:name", async (request, response) => {
   //| // TODO: the replica may not have this user's last write yet. See request.query.after.
   //| const { rows } = await replica.query("select address from addresses where name = $1", [name]);
   //<
-  // The version is in the row that is returned, so nothing can change between check and read.
+  // One query checks the version and reads the address, so nothing can change in between.
   const select = "select address from addresses where name = $1 and version >= $2";
   const values = [name, Number(request.query.after ?? 0)];
   let { rows } = await replica.query(select, values).catch(() => ({ rows: [] }));

@@ -1,4 +1,4 @@
-//! Addresses: the replica serves most reads, and yet each user sees what they have saved.
+//! Addresses: the replica serves most reads, but users always see their own writes.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ struct Change {
 async fn save(shop: Shop, Path(name): Path<String>, Json(change): Json<Change>) -> Answer {
     //| let update = "update addresses set address = $2 where name = $1";
     //| shop.primary.query(update, &[&name, &change.address]).await?;
-    //| // TODO: the browser sends this text back with each later read.
+    //| // TODO: the browser sends this token back with every later read.
     //| let after = String::new();
     //<
     let update = "update addresses set address = $2, version = version + 1 \
@@ -43,7 +43,7 @@ async fn load(shop: Shop, Path(name): Path<String>, uri: Uri) -> Answer {
     //| let select = "select address from addresses where name = $1";
     //| let rows = shop.replica.query(select, &[&name]).await?;
     //<
-    // The version is in the row that is returned, so nothing can change between check and read.
+    // One query checks the version and reads the address, so nothing can change in between.
     let select = "select address from addresses where name = $1 and version >= $2";
     let version: i32 = after.parse().unwrap_or(0);
     let mut rows = shop.replica.query(select, &[&name, &version]).await.unwrap_or_default();

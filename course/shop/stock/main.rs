@@ -1,4 +1,4 @@
-//! Orders in a sale: no unit is sold twice, and no buyer gets more than the limit.
+//! Flash sale orders: no unit is sold twice, and no buyer gets more than the limit.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::json;
 use shop::{Answer, Db, refuse};
 
-/// The most units for one buyer, of all products together.
+/// The maximum number of units per buyer, across all products.
 const LIMIT: i64 = 4;
 
 #[derive(Deserialize)]
@@ -22,8 +22,8 @@ struct Order {
 async fn order(db: State<Arc<Db>>, Path(id): Path<String>, Json(order): Json<Order>) -> Answer {
     let Order { buyer, product, quantity } = order;
     let tx = db.begin().await?;
-    //| // TODO: other orders run between these statements.
-    // An order that does not exist yet cannot be locked, so the buyer's row stands for it. //<
+    //| // TODO: concurrent orders can run between these statements.
+    // Orders that don't exist yet can't be locked, so lock the buyer's row instead. //<
     tx.query("select from buyers where name = $1 for update", &[&buyer]).await?; //<
     let sum = "select coalesce(sum(quantity), 0) as bought from orders where buyer = $1";
     let bought: i64 = tx.query(sum, &[&buyer]).await?[0].get("bought");
@@ -35,7 +35,7 @@ async fn order(db: State<Arc<Db>>, Path(id): Path<String>, Json(order): Json<Ord
     //| let available: i32 = tx.query(select, &[&product]).await?[0].get("available");
     //| if available < quantity {
     //<
-    // PostgreSQL compares and subtracts while it holds the row's lock.
+    // The check and the subtraction are atomic, because both happen under the row lock.
     let take = "update stock set available = available - $2 \
                 where product = $1 and available >= $2 returning available";
     if tx.query(take, &[&product, &quantity]).await?.is_empty() {
