@@ -19,10 +19,11 @@ use std::time::Duration;
 use splitbrain_core::{FaultKind, Validity};
 use splitbrain_explore::{Counterexample, ExploreError, Stopped};
 use splitbrain_judges::show::visible::plural;
-use splitbrain_sim::measures::Reading;
-use splitbrain_sim::{Deployed, FaultPlan, Subject, Variety};
+use splitbrain_sim::measures::{Measure, Reading};
+use splitbrain_sim::{Deployed, Detail, FaultPlan, Subject, Variety, run_measured};
 
 use super::{Attempts, Clusters, Graded, Grader, Proof, Runs, Standing};
+use crate::report::chart::Chart;
 use crate::search::campaign::{Control, Plan, Progress, Report, campaign_measured};
 use crate::terminal::session_error::SessionError;
 use costs::Costs;
@@ -89,7 +90,7 @@ impl Grader<'_> {
         }
         let mut grading = Grading { grader: self, node, control, tried: Vec::new(), lost: None };
         let mut graded = self.award(&mut grading)?;
-        let (first, mut costs) = (&grading.tried[0], None);
+        let (first, mut costs, mut chart) = (&grading.tried[0], None, None);
         match &grading.lost {
             Some(Lost::Explored(runs, found)) => grading.tell_explored(runs, found, &mut graded),
             Some(Lost::InLastClusters) => {
@@ -100,10 +101,11 @@ impl Grader<'_> {
                     costs = Costs::of(&subject, &plan, &missed.limit.measure);
                 }
             }
-            None => {}
+            None => chart = grading.chart_of_success(first),
         }
         if graded.screen.is_empty() {
-            graded.screen = screen::passed(self, &first.report, &graded, costs.as_ref());
+            let (costs, chart) = (costs.as_ref(), chart.as_ref());
+            graded.screen = screen::passed(self, &first.report, &graded, costs, chart);
         }
         Ok(graded)
     }
@@ -195,6 +197,17 @@ impl<'a> Grading<'a> {
         let (report, pools) = campaign_measured(&subject, &plan, self.control)?;
         let readings = readings::of(clusters, self.node.subject, &report.metrics, &pools);
         Ok(Tried { clusters, report, readings })
+    }
+
+    /// If the node had to serve a share of its users and did, the chart of its worst run.
+    fn chart_of_success(&self, tried: &Tried<'a>) -> Option<Chart> {
+        let is_goal = |it: &&Reading| it.limit.measure == Measure::ServedPercent;
+        let reading = Reading::worst_of_each(&tried.readings).into_iter().find(is_goal)?;
+        let seed = reading.cluster().filter(|_| tried.standing() == Standing::Won)?;
+        let (subject, plan) = self.campaign(tried.clusters);
+        let recipe = plan.recipe(&subject, seed);
+        let measures = run_measured(&subject, &recipe, Detail::Verdict).ok()?.1?;
+        Some(Chart::limited(&measures, None, &recipe.deployment.as_ref()?.limits))
     }
 
     /// What the learner must change, if the first proof with liars has no false message. Later ones

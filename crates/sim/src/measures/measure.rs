@@ -97,13 +97,13 @@ pub static COSTS: [Cost; 11] = [
         "percentage of operations without a successful response"),
     cost(Measure::ReversedPercent, "reversed-percent", "percent of payments reversed", "% reversed",
         "percentage of confirmed payments that were later reversed"),
-    cost(Measure::SpreadP50Ms, "spread-p50-ms", "median ms until all know", "ms spread p50",
+    cost(Measure::SpreadP50Ms, "spread-p50-ms", "median time to reach all nodes (ms)", "ms spread p50",
         "median time for a message to reach all nodes, in milliseconds"),
-    cost(Measure::SpreadP99Ms, "spread-p99-ms", "p99 ms until all know", "ms spread p99",
+    cost(Measure::SpreadP99Ms, "spread-p99-ms", "p99 time to reach all nodes (ms)", "ms spread p99",
         "p99 time for a message to reach all nodes, in milliseconds"),
-    cost(Measure::LatencyP50Ms, "latency-p50-ms", "median ms of latency", "ms latency p50",
+    cost(Measure::LatencyP50Ms, "latency-p50-ms", "median latency (ms)", "ms latency p50",
         "median latency of operations, in milliseconds"),
-    cost(Measure::LatencyP99Ms, "latency-p99-ms", "p99 ms of latency", "ms latency p99",
+    cost(Measure::LatencyP99Ms, "latency-p99-ms", "p99 latency (ms)", "ms latency p99",
         "p99 operation latency, in milliseconds"),
 ];
 

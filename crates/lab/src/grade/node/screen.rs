@@ -14,6 +14,7 @@ use super::costs::Costs;
 use super::missed::Missed;
 use crate::grade::rows::{KEPT, mark, medals, row};
 use crate::grade::{Exercise, Graded, Grader, Learner, Medal, Standing};
+use crate::report::chart::Chart;
 use crate::report::evidence::Evidence;
 use crate::report::screen::{Counts, Screen};
 use crate::report::style::{Ink, Line, page_width, write_within};
@@ -53,12 +54,13 @@ pub(super) fn failed(grader: &Grader<'_>, failed: &Failed<'_>, graded: &Graded) 
         + &write_within([in_brief(exercise, graded, columns)], style, columns)
 }
 
-/// The screen for a node that did not fail: its medals and its costs.
+/// The screen for a node that did not fail: its medals, and its costs or a chart of its load.
 pub(super) fn passed(
     grader: &Grader<'_>,
     report: &Report,
     graded: &Graded,
     costs: Option<&Costs>,
+    chart: Option<&Chart>,
 ) -> String {
     let Grader { exercise, learner, style, .. } = *grader;
     let columns = page_width(learner.columns);
@@ -82,6 +84,7 @@ pub(super) fn passed(
     // The advice for the next step needs three rows below this screen.
     let room = (ROWS - 3).saturating_sub(lines.len());
     lines.extend(costs.into_iter().flat_map(|costs| costs.lines(columns, room)));
+    lines.extend(chart.map(|it| it.lines(room)).filter(|it| it.len() <= room).unwrap_or_default());
     write_within(lines, style, columns)
 }
 
@@ -149,7 +152,9 @@ fn proofs(exercise: &Exercise, graded: &Graded, learner: &Learner, columns: usiz
     let mut texts: Vec<&str> = graded.proofs.iter().map(String::as_str).collect();
     let is_proof = graded.name_of(Medal::Proven, exercise) == "proven";
     texts.extend(match graded.standing(Medal::Proven) {
-        Standing::Won if !is_proof => Some("not proven: the exhaustive search did not finish"),
+        Standing::Won if !is_proof && exercise.name_of(Medal::Proven) == "proven" => {
+            Some("not proven: the exhaustive search did not finish")
+        }
         _ if !texts.is_empty() => None,
         _ if learner.medals.contains(&Medal::Proven) => Some(KEPT),
         _ if graded.standing(Medal::Efficient) == Standing::Missed => Some("requires efficient"),
