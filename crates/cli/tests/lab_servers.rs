@@ -87,7 +87,7 @@ fn the_first_two_stages_survive_kill_9_on_real_servers() {
     let lab = Lab::new("lab-of-provided-servers");
     lab.says("serve store", 3, "pass store-log first");
     lab.says("adopt storage", 0, "");
-    lab.says("serve store --nodes 3", 3, "can't replicate until stage 2");
+    lab.says("serve store --nodes 3", 3, "needs your Raft from stage 2");
     let single = Launcher::start(&lab, &mut lab.command("serve store"), 23_000);
     single.expect(1, "SET a 7", "+OK");
     single.kill(1);

@@ -66,8 +66,14 @@ fn stages(lab: &Lab) -> String {
         let (number, name, all) = (stage.number, &stage.name, stage.steps.len());
         let done = stage.steps.iter().filter(|step| lab.is_done(step)).count();
         let minutes: u32 = stage.steps.iter().map(|step| step.settings.minutes).sum();
-        let whose = if lab.is_ours(stage) { ", our version" } else { "" };
-        _ = writeln!(text, "  {number} {name:<23} {minutes:>3} min  {done} of {all} steps{whose}");
+        // An optional step is done once the step that it prepares for has passed.
+        let passed = stage.steps.iter().filter(|step| lab.has(step, step.goal())).count();
+        let note = match done - passed {
+            _ if lab.is_ours(stage) => ", our version".into(),
+            0 => String::new(),
+            skipped => format!(" ({skipped} optional, skipped)"),
+        };
+        _ = writeln!(text, "  {number} {name:<23} {minutes:>3} min  {done} of {all} steps{note}");
         if stage.steps.iter().any(|step| step.name == lab.state.current) {
             text.extend(stage.steps.iter().map(|step| row(lab, step, "  ")));
         }

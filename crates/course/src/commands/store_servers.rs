@@ -84,7 +84,8 @@ pub fn serve_store(servers: u16, port: u16, data: &Path, stop: &AtomicBool) -> R
     let provided = provided(&lab)?;
     ensure!(
         servers == 1 || !provided.node,
-        "your store can't replicate until stage 2; omit --nodes to run a single server"
+        "a cluster needs your Raft from stage 2, which hasn't passed a check yet; if you have \
+         written it, run 'splitbrain check {REPLICATION_STEP}', or else omit --nodes"
     );
     let Some(store) = built_store(stop)? else { return Ok(0) };
     let addresses = (0..servers).map(|at| Ok([free(port, at)?, free(port, at + PEER_PORTS)?]));
