@@ -1,4 +1,4 @@
-"""Keeps one note for each user: PUT /notes/user-1 stores it, and GET returns it."""
+"""Keeps one note for each user: PUT /notes/alice stores it, and GET returns it."""
 
 import asyncio
 import os

@@ -41,9 +41,13 @@ def write(user: str, note: str) -> None:
     raise NotImplementedError("TODO: send a PUT request, and report it as a write")
 
 
+# Every note is unique and starts with its owner's name, so that a mix-up is easy to see.
+users = ["alice", "bob", "carol"]
+for user in users:
+    write(user, f"{user}-{name[-1]}.0")
 for number in itertools.count(1):
-    user = random.choice(["user-1", "user-2", "user-3"])
+    user = random.choice(users)
     if random.random() < 0.7:
         read(user)
     else:
-        write(user, f"{name}-note-{number}")
+        write(user, f"{user}-{name[-1]}.{number}")

@@ -96,7 +96,9 @@ fn each_step_of_the_guided_analysis_has_the_result_that_its_text_describes() {
     write(here, "app.py", &honest.replace("db.get(path)", "asyncio.wait_for(db.get(path), 1)"));
     check(here, "check .", 1, &["You found the bug", "needs at least 5 words"]);
     assert!(read(here.join("bug-report.md")).contains("\nredis 4.5.1\n"));
-    check(here, "replay bug-report.md", 1, &["LIN-"]);
+    let replay = check(here, "replay bug-report.md", 1, &["LIN-PHANTOM-READ"]);
+    let summary = replay.rsplit("\n✗ ").next().unwrap();
+    assert!(summary.contains("500 TimeoutError"), "the cancelled request is missing: {summary}");
     publish(lab, here);
     check(lab, "verify --real clone", 0, &["4.5.1 fails with LIN-", "4.5.5 passes"]);
 }

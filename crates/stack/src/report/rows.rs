@@ -407,6 +407,8 @@ pub(super) fn outcome(operation: &Operation, transaction: Option<&str>) -> Strin
             "null".into()
         }
         End::Ok => returned_value(operation).unwrap_or("acknowledged".into()),
+        // A read has no effect, so clients also report a timeout as a definite failure.
+        End::Failed if is_read => "failed".into(),
         End::Failed => "rejected".into(),
         End::Unknown => "unknown".into(),
     }

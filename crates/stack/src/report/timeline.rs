@@ -70,6 +70,7 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
         scores.other_side();
     }
     scores.consequences(failure);
+    scores.abandoned_calls(&named);
     scores.job(&trail);
     scores.deploy();
     scores.transactions(failure);
@@ -227,6 +228,26 @@ impl Scores<'_> {
             }
         }
         hit
+    }
+
+    /// Scores a failed request that left a call unanswered on a connection, if a named request used
+    /// that connection next. The service may have mixed up the two responses.
+    fn abandoned_calls(&mut self, named: &[CallId]) {
+        let calls = self.calls;
+        let is_named = |call: &Call| call.parent.is_some_and(|it| named.contains(&it));
+        for (id, call) in calls.iter_enumerated().filter(|it| is_named(it.1)) {
+            let mut earlier = calls.iter_enumerated().take(id.0).rev();
+            if let Some((previous_id, previous)) =
+                earlier.find(|it| it.1.connection == call.connection)
+                && let Some(request) = previous.parent
+                && !calls[request].has_succeeded()
+                && calls[request].ended.is_some_and(|end| end <= call.sent)
+                && previous.ended > calls[request].ended
+            {
+                self.give(Item::Call(request), NEAR);
+                self.give(Item::Call(previous_id), NEAR - 1);
+            }
+        }
     }
 
     /// Scores how a worker picked up the job, and its last writes, which show how far it got.

@@ -113,7 +113,7 @@ mod tests {
             ("\"4.5.1\"", "\"latest\"", "exact version"),
             ("4.5.5", "4.5.1", "must differ"),
             ("==4.0.3", "", "must have the form"),
-            ("runs = 8", "runs = 1", "between 3"),
+            ("runs = 12", "runs = 1", "between 3"),
         ] {
             let error = Settings::parse(&guided().replace(old, new)).err().expect(new);
             assert!(error.to_string().contains(expected), "{error}");
