@@ -78,6 +78,8 @@ pub(crate) enum Start {
     Initial,
     /// The request has already been sent this often, and will be accepted only once more.
     Repeated(u64),
+    /// The same, starting from the rows from the setup, for a limit that all users share.
+    RepeatedFromSetup(u64),
     /// The rows from the setup, with a counter that has room for one more change.
     LastOne(Counter),
 }
@@ -119,6 +121,21 @@ impl RaceRun {
 
     pub(crate) const fn has_trials(&self) -> bool {
         matches!(self, Self::AllPairs | Self::OnePair(_))
+    }
+}
+
+impl Start {
+    /// Whether every trial first puts back the rows from the setup.
+    pub(crate) const fn restores(&self) -> bool {
+        !matches!(self, Self::Current | Self::Repeated(_))
+    }
+
+    /// How often the request is sent before the pair.
+    pub(crate) const fn repetitions(&self) -> u64 {
+        match self {
+            Self::Repeated(times) | Self::RepeatedFromSetup(times) => *times,
+            _ => 0,
+        }
     }
 }
 

@@ -111,6 +111,16 @@ fn limits_that_the_request_list_never_reaches_are_tested() {
 }
 
 #[test]
+fn limits_that_all_users_share_are_tested() {
+    check_broken_and_fixed(
+        "shared-limit",
+        TRIALS,
+        0,
+        &[["POST /enrol", "RACE-DATA", "write skew"]],
+    );
+}
+
+#[test]
 fn an_early_job_and_a_stale_cache_are_reported() {
     let races = [
         ["POST /export", "RACE-DATA", "job before commit"],

@@ -56,7 +56,9 @@ pub(crate) fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
     };
     match &pair.start {
         Start::Current | Start::Initial => format!("when {what}"),
-        Start::Repeated(_) => format!("when {what} and only one more is allowed"),
+        Start::Repeated(_) | Start::RepeatedFromSetup(_) => {
+            format!("when {what} and only one more is allowed")
+        }
         Start::LastOne(it) => {
             format!("when {what} and {}.{} allows only one more", it.table, it.column)
         }
@@ -118,8 +120,8 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
     let has_surplus = |kind| difference.surplus.iter().any(|it| it.0 == kind);
     let inserts_what_it_checked =
         difference.surplus.iter().any(|it| it.0 == FactKind::Inserted && read.contains(&it.1));
-    let is_same_row = pair.kind == PairKind::Twice && !matches!(pair.start, Start::Repeated(_))
-        || pair.kind == PairKind::Users;
+    let is_same_row =
+        matches!(pair.kind, PairKind::Twice | PairKind::Users) && pair.start.repetitions() == 0;
     let has_failed_reader = trial.requests.iter().any(|&(id, side)| {
         difference.error.as_ref().is_some_and(|it| it.call == Some(id))
             && trial

@@ -83,6 +83,13 @@ def post_borrow(sql, name):
         return 409, "too many loans"
     sql("insert into loans (reader) values (%s)", name)
 
+def post_enrol(sql, name):
+    if FIXED:
+        sql("select pg_advisory_xact_lock(1)")
+    if sql("select count(*) from students")[0] >= 5:
+        return 409, "the class is full"
+    sql("insert into students values (%s) on conflict do nothing", name)
+
 def post_export(sql, name):
     sql("insert into exports values (%s) on conflict do nothing", name)
     if FIXED:

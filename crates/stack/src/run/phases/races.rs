@@ -222,7 +222,7 @@ impl Explorer {
 
     /// Earlier trials may have used up the stock, or a race may have damaged a shared row.
     fn retry_from_setup(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair) {
-        if pair.start == Start::Current {
+        if matches!(pair.start, Start::Current | Start::Repeated(_)) {
             self.queue.push_front(Pair { start: Start::Initial, ..pair.clone() });
         } else if pair.start == Start::Initial && !pair.kind.is_guess() {
             let name = &driver.steps[pair.steps[A]].name;

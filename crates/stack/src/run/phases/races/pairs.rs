@@ -14,7 +14,7 @@ use crate::races::compare::{Difference, References};
 use crate::races::explain::conflict;
 use crate::races::facts::{FactKind, shape};
 use crate::races::plan;
-use crate::races::points::is_write;
+use crate::races::points::{Footprint, is_write};
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::run::result::Halt;
 
@@ -137,8 +137,8 @@ impl PairTest {
             let Some((position, schedule)) = self.schedules.pop_front() else { break };
             let trial = self.try_schedule(driver, &schedule)?;
             // The next restore would remove the evidence.
-            round.has_broken_check |= matches!(self.pair.start, Start::Initial | Start::LastOne(_))
-                && self.broken_check(driver, &before)?.is_some();
+            round.has_broken_check |=
+                self.pair.start.restores() && self.broken_check(driver, &before)?.is_some();
             if let Some(found) = self.confirm(driver, position, &schedule, &trial)? {
                 round.found = Some(found);
             }
@@ -201,11 +201,22 @@ impl PairTest {
         }
         let counters = plan::counters(&driver.database.tables, step, &serial.facts);
         let mut starts = Vec::from_iter(counters.into_iter().map(Start::LastOne));
-        let checks_first =
-            serial.calls.iter().any(|it| !is_write(&driver.run.world.record.calls[it.0]));
-        if starts.is_empty() && checks_first && !kind.has_two_users() && !step.request.is_once {
+        let calls = serial.calls.iter().map(|it| &driver.run.world.record.calls[it.0]);
+        let reads = Vec::from_iter(calls.filter(|it| !is_write(it)));
+        let may_have_limit = if kind.has_two_users() {
+            // If all users share a small limit, earlier trials have already reached it.
+            let tables = Footprint::of(reads).touched;
+            let mut inserts = serial.facts.iter().filter(|it| it.subject.0 == FactKind::Inserted);
+            (kind, start) == (&PairKind::Users, &Start::Initial)
+                && inserts.any(|it| tables.contains(&it.subject.1))
+        } else {
+            !reads.is_empty()
+        };
+        if starts.is_empty() && may_have_limit && !step.request.is_once {
             let accepted = TrialRun::new(driver, &self.pair)?.repeat(REPEATS_MAX)?;
-            starts.extend(accepted.filter(|it| *it > 1).map(|it| Start::Repeated(it - 1)));
+            let repeated =
+                if start.restores() { Start::RepeatedFromSetup } else { Start::Repeated };
+            starts.extend(accepted.filter(|it| *it > 1).map(|it| repeated(it - 1)));
         }
         Ok(starts)
     }
@@ -231,6 +242,11 @@ impl PairTest {
             (TrialRun::new(driver, &self.pair)?.run(schedule)?.trial, &mut self.references.trials);
         self.is_spoiled |=
             trials.iter().any(|it| it.0 == *schedule && it.1.statuses() != trial.statuses());
+        // Both requests are rejected once the earlier trials have used up a shared limit.
+        self.is_spoiled |= self.pair.start == Start::Current
+            && self.pair.steps[A] == self.pair.steps[B]
+            && matches!(schedule, Schedule::Serial(_))
+            && ![A, B].iter().any(|side| trial.has_succeeded(*side));
         trials.push((schedule.clone(), trial));
         Ok(&trials[trials.len() - 1].1)
     }

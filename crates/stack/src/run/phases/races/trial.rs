@@ -38,9 +38,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             .until(driver.run.system.recovery, |run| run.world.unready_machine().is_none())?;
         (driver.ids, driver.run.webhooks.kept) = (Ids::default(), Some(Vec::new()));
         let is_scarce = matches!(pair.start, Start::LastOne(_));
-        if std::mem::replace(&mut driver.database.is_exhausted, is_scarce)
-            || is_scarce
-            || pair.start == Start::Initial
+        if std::mem::replace(&mut driver.database.is_exhausted, is_scarce) || pair.start.restores()
         {
             driver.database.restore(driver.run)?;
             driver.settle(&[])?;
@@ -67,11 +65,19 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         Ok(run)
     }
 
-    /// Sends A up to this many times. Returns how many were accepted, if one was then rejected.
+    /// Sends A up to this many times, each time as a new user if the pair has two users. Returns
+    /// how many were accepted, if one was then rejected.
     pub(super) fn repeat(&mut self, times: u64) -> Result<Option<u64>, Halt> {
+        let step = self.pair.steps[A];
         for done in 0..times.min(REPEATS_MAX) {
             let request = self.variant(A, done + 2);
-            let result = self.driver.send(&mut self.users[A], self.pair.steps[A], &request)?;
+            let result = if self.pair.kind.has_two_users() {
+                let mut other = self.driver.new_user(self.driver.steps[step].client, A);
+                self.driver.send_steps(&mut other, |at, _| at < step)?;
+                self.driver.send(&mut other, step, &request)?
+            } else {
+                self.driver.send(&mut self.users[A], step, &request)?
+            };
             if result.is_none_or(|it| !it.0.is_success()) {
                 return Ok(Some(done));
             }
@@ -80,14 +86,11 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
     }
 
     pub(super) fn run(mut self, schedule: &Schedule) -> Result<Self, Halt> {
-        match &self.pair.start {
-            Start::Repeated(times) => _ = self.repeat(*times)?,
-            Start::LastOne(counter)
-                if !self.driver.database.exhaust(self.driver.run, counter)? =>
-            {
-                return Ok(self);
-            }
-            _ => {}
+        self.repeat(self.pair.start.repetitions())?;
+        if let Start::LastOne(counter) = &self.pair.start
+            && !self.driver.database.exhaust(self.driver.run, counter)?
+        {
+            return Ok(self);
         }
         self.before = self.driver.database.snapshot(self.driver.run, false)?;
         let record = &self.driver.run.world.record;
