@@ -1,4 +1,4 @@
-//! Everything that a limit can be set on.
+//! The metrics that a limit can apply to.
 
 use std::fmt;
 
@@ -7,38 +7,37 @@ use serde::{Deserialize, Serialize};
 use super::Amount;
 use super::metrics::{Histogram, Metrics};
 
-/// Something that is measured: over time in a deployment, or as a cost of all clusters of an
-/// exercise.
+/// A metric: either a time series from a deployment, or a cost measured across an exercise's runs.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Measure {
-    /// The users who got their answer in time, in one of their tries.
+    /// The percentage of users for whom an attempt succeeded in time.
     ServedPercent,
-    /// The tries that got an error.
+    /// The percentage of attempts that returned an error.
     RefusedPercent,
-    /// The tries that got no answer in time.
+    /// The percentage of attempts that timed out.
     TimedOutPercent,
-    /// The tries that are sent per second.
+    /// The offered load, in attempts per second.
     Offered,
-    /// The users who are served per second.
+    /// The number of users served per second.
     Goodput,
-    /// The mean time from a user's arrival to the answer. Users who are not served are left out,
-    /// here and in the percentiles.
+    /// The mean latency from a user's arrival to the response, including retries. Like the
+    /// percentiles, it excludes users who were never served.
     MeanMs,
-    /// The median of that time.
+    /// The median latency.
     P50Ms,
-    /// Its 99th percentile.
+    /// The 99th percentile latency.
     P99Ms,
-    /// Its 99.9th percentile.
+    /// The 99.9th percentile latency.
     P999Ms,
-    /// The 99th percentile of the time of the successful tries alone.
+    /// The 99th percentile latency of successful attempts, excluding any earlier failed ones.
     TryP99Ms,
     /// The sum of a counter over the nodes.
     Count(String),
     /// The highest value of a gauge at any node.
     Gauge(String),
-    /// The goodput of the best phase. If the phases have rising rates, it is the capacity.
+    /// The highest goodput of any phase. With increasing arrival rates, this measures capacity.
     PeakGoodput,
     /// Cost: messages between nodes per successful operation.
     MessagesPerOperation,
