@@ -212,6 +212,8 @@ impl Deploying {
         deployment.orders.iter_mut().for_each(|order| order.at_ms = scaled(order.at_ms, before));
         for incident in &mut deployment.incidents {
             incident.at_ms = scaled(incident.at_ms, before);
+            let earliest = incident.at_ms.saturating_add(1);
+            incident.until_ms = incident.until_ms.map(|until| scaled(until, before).max(earliest));
             if incident.every_ms.is_none() {
                 incident.lasts_ms = scaled(incident.lasts_ms, before).max(1);
             }

@@ -186,6 +186,18 @@ fn skewed_keys_reach_the_nodes() {
 }
 
 #[test]
+fn a_recurring_incident_stops_at_its_end_time() {
+    let cuts = |until: Option<u64>| {
+        let cut = json!({"fault": "cut", "lasts_ms": 90, "every_ms": 100, "until_ms": until});
+        json!({"incident": [cut]})
+    };
+    let last_end = |until| recipe(&cuts(until)).faults.iter().map(Injection::ends).max().unwrap();
+    assert!((1_800..=2_000).contains(&last_end(Some(2_000)).as_millis()));
+    assert!(last_end(None).as_millis() > 9_000);
+    assert!(deployment(&cuts(Some(0))).check(2).unwrap_err().contains("incident end time"));
+}
+
+#[test]
 fn work_takes_longer_on_a_slow_machine() {
     let slow = json!([{"fault": "slow", "part": "store", "at_ms": 4_000, "lasts_ms": 2_000}]);
     let changes =

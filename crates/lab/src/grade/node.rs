@@ -19,6 +19,7 @@ use std::time::Duration;
 use splitbrain_core::{FaultKind, Validity};
 use splitbrain_explore::{Counterexample, ExploreError, Stopped};
 use splitbrain_judges::show::visible::plural;
+use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::{Measure, Reading};
 use splitbrain_sim::{Deployed, Detail, FaultPlan, Subject, Variety, run_measured};
 
@@ -184,7 +185,7 @@ impl<'a> Grading<'a> {
             config: clusters.config.clone(),
             variety: clusters.variety,
             threads: self.grader.threads,
-            shrink_budget: self.grader.shrink,
+            shrink_budget: shrink_budget(self.grader.shrink, asked),
             alone: false,
         };
         let deployed =
@@ -323,5 +324,29 @@ fn in_words(asked: &Clusters, count: u64) -> String {
         (_, Variety::None | Variety::Temper | Variety::Swarm) => {
             format!("{clusters} with {}", asked.sizes())
         }
+    }
+}
+
+/// Reduces the shrinking budget for soak tests. Their failures take hundreds of faults to build up,
+/// so the usual budget would keep the learner waiting for minutes and remove very little.
+fn shrink_budget(usual: u32, deployments: &[Deployment]) -> u32 {
+    const SOAK_TEST: Duration = Duration::from_secs(100);
+    let mut loads = deployments.iter().filter_map(|deployment| deployment.load.as_ref());
+    if loads.any(|load| load.duration() > SOAK_TEST) { usual.min(100) } else { usual }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_sim::deployment::Load;
+
+    use super::{Deployment, Duration, shrink_budget};
+
+    #[test]
+    fn only_soak_tests_get_a_smaller_shrinking_budget() {
+        let budget = |usual, seconds| {
+            let load = Load::default().phase("all", Duration::from_secs(seconds), 1);
+            shrink_budget(usual, &[Deployment::default().under(load)])
+        };
+        assert_eq!([budget(5_000, 90), budget(5_000, 130), budget(0, 130)], [5_000, 100, 0]);
     }
 }

@@ -32,6 +32,9 @@ pub struct Incident {
     /// mean.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub every_ms: Option<u64>,
+    /// If set, the fault ends by this time and does not recur afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until_ms: Option<u64>,
 }
 
 /// What an incident does to a node.
@@ -54,7 +57,8 @@ impl Incident {
     pub fn new(fault: Trouble, part: &str, at: Duration, lasts: Duration) -> Self {
         let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         let (at_ms, lasts_ms) = (millis(at), millis(lasts));
-        Self { fault, part: Some(part.into()), nodes: None, at_ms, lasts_ms, every_ms: None }
+        let part = Some(part.into());
+        Self { fault, part, nodes: None, at_ms, lasts_ms, every_ms: None, until_ms: None }
     }
 
     /// Its faults among these nodes, in a run of this duration.
@@ -68,6 +72,7 @@ impl Incident {
         const TIMES_MAX: usize = 10_000;
         rng.shuffle(&mut nodes);
         nodes.truncate(self.nodes.map_or(usize::MAX, usize::from));
+        let duration = self.until_ms.map_or(duration, |until| duration.min(ms(until)));
         let (mut faults, lasts, end) = (Vec::new(), ms(self.lasts_ms), Time::ZERO + duration);
         for node in nodes {
             let mut at = Time::ZERO + ms(self.at_ms);
@@ -90,6 +95,9 @@ impl Incident {
     pub(super) fn check(&self) -> Result<(), String> {
         within("the incident start time in ms", self.at_ms, 0, MS_MAX)?;
         within("the incident duration in ms", self.lasts_ms, 1, MS_MAX)?;
+        if let Some(until) = self.until_ms {
+            within("the incident end time in ms", until, self.at_ms + 1, MS_MAX)?;
+        }
         let every = self.every_ms.unwrap_or(MS_MAX);
         within("the time between two incidents in ms", every, self.lasts_ms, MS_MAX)
     }
