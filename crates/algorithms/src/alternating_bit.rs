@@ -1,20 +1,25 @@
-//! The alternating bit: a reliable channel over a link that loses and duplicates messages.
+//! The alternating bit protocol: a reliable channel over a link that drops and duplicates messages.
 //!
-//! PROBLEM     A link loses some messages and duplicates others, but keeps their order. The
-//!             receiver must get each value once, in the order in which the sender got them.
-//! IDEA        Number the values, and repeat each until it is acknowledged. Only one value at a
-//!             time is on its way, so one bit is enough as a number (Bartlett et al. 1969).
-//! RULES       1. The sender repeats a value until an acknowledgement with its bit arrives. Then it
-//!                flips its bit.
-//!             2. The receiver delivers a value only if its bit is the expected one. Then it
-//!                expects the other bit.
-//!             3. The receiver acknowledges every value that arrives, with the bit of that value.
-//! MESSAGES    Data { bit, value }  from n1 to n2
-//!             Ack  { bit }         back
-//! CAVEATS     The links must keep the order of messages. If an old message arrives after newer
-//!             ones, its bit looks new again. So other protocols use larger sequence numbers.
-//!             Nothing is kept on disk.
-//! READ NEXT   broadcast/flooding.rs for a network that keeps no order
+//! The link is unreliable but preserves order. The receiver (n2) must deliver each value exactly
+//! once, in the order in which the sender (n1) accepted them.
+//!
+//! The sender numbers the values and retransmits each one until it is acknowledged. Only one value
+//! is in flight at a time, so a one-bit sequence number is enough (Bartlett et al. 1969).
+//!
+//! # Rules
+//!
+//! 1. The sender retransmits a value until it gets an acknowledgement with the same bit, and then
+//!    flips its bit.
+//! 2. The receiver delivers a value only if it has the expected bit, and then expects the opposite
+//!    bit.
+//! 3. The receiver acknowledges every message, including duplicates, by echoing its bit.
+//!
+//! # Limitations
+//!
+//! The link must be FIFO. If an old message arrives after newer ones, its bit can make it look new,
+//! which is why other protocols use larger sequence numbers. Nothing is persisted.
+//!
+//! Next, read `broadcast/flooding.rs`, which also tolerates reordering.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -23,23 +28,23 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
-/// The rule that the receiver gets each value once, in the order of the sender.
+/// The invariant that the receiver delivers each value exactly once and in order.
 const IN_ORDER: &str = "each value once and in order: value {subject} is {value}";
 
 /// The time to wait for an acknowledgement before the value is sent again.
-const RETRY: Duration = ms(100);
+const RETRY_INTERVAL: Duration = ms(100);
 
 const SENDER: NodeId = NodeId(0);
 const RECEIVER: NodeId = NodeId(1);
 
-/// The sender, on n1, or the receiver, on n2.
+/// One end of the channel. Node n1 is the sender and n2 is the receiver.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct AlternatingBit {
-    /// On the sender: the bit of the value on its way. On the receiver: the expected bit.
+    /// The bit that the sender is currently using, or that the receiver expects next.
     bit: bool,
-    /// The sender's values, with their clients. The first value is on its way.
+    /// The values to send, with their client requests. The first one is in flight.
     queue: VecDeque<(RequestId, u64)>,
-    /// On the sender: how many values it has sent. On the receiver: how many it has delivered.
+    /// How many values the sender has sent or the receiver has delivered.
     count: u64,
 }
 
@@ -47,24 +52,24 @@ pub struct AlternatingBit {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// A value.
+    /// Carries a value to the receiver.
     Data {
-        /// The bit of the value, in place of a number.
+        /// The one-bit sequence number.
         bit: bool,
         /// The value.
         value: u64,
     },
-    /// A value has arrived.
+    /// Acknowledges a `Data` message.
     Ack {
-        /// Its bit.
+        /// The bit from that message.
         bit: bool,
     },
 }
 
-/// The timers of the sender.
+/// The sender's timers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// No acknowledgement has arrived: send the value again.
+    /// Retransmit the unacknowledged value.
     Repeat,
 }
 
@@ -102,14 +107,14 @@ impl Node for AlternatingBit {
             }
             Message::Ack { bit } => {
                 if bit == self.bit {
-                    self.next(cx);
+                    self.on_ack(cx);
                 }
             }
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Repeat: Timer) {
-        self.repeat(cx);
+        self.transmit(cx);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -125,18 +130,18 @@ impl AlternatingBit {
             cx.agree(IN_ORDER, self.count, *value);
             self.count += 1;
         }
-        self.repeat(cx);
+        self.transmit(cx);
     }
 
-    fn repeat(&self, cx: &mut Context<Self>) {
+    fn transmit(&self, cx: &mut Context<Self>) {
         if let Some((_, value)) = self.queue.front() {
             cx.send(RECEIVER, Message::Data { bit: self.bit, value: *value });
-            cx.set_timer(Timer::Repeat, RETRY); // rule 1
+            cx.set_timer(Timer::Repeat, RETRY_INTERVAL); // rule 1
         }
     }
 
-    /// The first value has arrived: answers its client, and sends the next value.
-    fn next(&mut self, cx: &mut Context<Self>) {
+    /// Completes the in-flight write by responding to its client, and sends the next value.
+    fn on_ack(&mut self, cx: &mut Context<Self>) {
         let Some((id, _)) = self.queue.pop_front() else { return };
         cx.cancel_timer(Timer::Repeat);
         cx.reply(id, Response::WriteOk);

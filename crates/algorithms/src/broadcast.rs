@@ -1,18 +1,23 @@
-//! Broadcast: a value that one node gets reaches all nodes. Four designs for one workload, and
-//! three with stronger guarantees.
+//! Broadcast: delivering a value from one node to every node. There are four designs for the same
+//! workload, and three more with stronger guarantees.
 //!
-//! PROBLEM     "Send it to everyone" does not say what happens if the sender crashes halfway, if
-//!             messages are lost, or in which order they arrive.
-//! IDEA        Choose a guarantee, and pay for no more. *Best effort* sends once, and guarantees
-//!             nothing if something fails (the node of the example `hopeful.rs`). *Reliable*: if
-//!             a node that stays up has a value, all get it, because each node passes it on:
-//!             flooding.rs, plumtree.rs, and more slowly gossip.rs and merkle.rs. *Uniform*: once
-//!             any node, even a lost one, has shown a value, all will show it: uniform.rs. It is
-//!             also *FIFO*: each sender's values keep their order. *Causal*: no effect before its
-//!             cause. *Total order*: the same order on all nodes.
-//! READ NEXT   flooding.rs (fast; sends each value over every link) → gossip.rs (slow; constant
-//!             traffic) → merkle.rs (sends only what differs) → plumtree.rs (fast; sends each node
-//!             one copy) → uniform.rs → causal.rs → total_order.rs
+//! "Send it to everyone" does not say what happens if the sender crashes halfway through, or if
+//! messages are lost or reordered. Stronger guarantees cost more, so choose the weakest one that is
+//! good enough:
+//!
+//! - *Best-effort* broadcast sends each value once and guarantees nothing after a failure. See the
+//!   `hopeful.rs` example.
+//! - *Reliable* broadcast has every node relay what it receives. If a node that stays up has a
+//!   value, every node eventually gets it.
+//! - *Uniform* broadcast guarantees that once any node delivers a value, the others will too, even
+//!   if that node fails for good. Ours is also *FIFO*: it preserves each sender's order.
+//! - *Causal* broadcast never delivers an effect before its cause.
+//! - *Total order* broadcast delivers messages in the same order on every node.
+//!
+//! Start with the four reliable designs. `flooding.rs` is fast but sends each value over every
+//! link. `gossip.rs` is slower but has a constant message rate, and `merkle.rs` improves on it by
+//! sending only the differences. `plumtree.rs` is fast and sends each node one copy. Then read
+//! `uniform.rs`, `causal.rs` and `total_order.rs`.
 
 pub mod causal;
 pub mod flooding;

@@ -1,21 +1,28 @@
-//! CRDTs: values that many nodes change at once, and that still converge.
+//! CRDTs: replicated data types that converge despite concurrent updates.
 //!
-//! PROBLEM     Every node may write at any time, even while it is cut off. Afterwards all must have
-//!             the same value, and no write may be lost without need.
-//! IDEA        Let the states form a *join semilattice*: any two states have a least upper bound,
-//!             their join. If every change moves a state up, and nodes that exchange states take
-//!             the join, then nodes that have received the same changes have the same state, in
-//!             whatever order and however often these arrived [shapiro2011 §2.3]. What remains is
-//!             to find a lattice in which the desired operations, such as a remove or an insert in
-//!             the middle of a text, move the state up.
-//! RULES       1. The join is associative, commutative and idempotent.
-//!             2. Every change moves the state up.
-//!             `paper_tests/crdt.rs` tests both for every type here, on reachable states.
-//! CAVEATS     All nodes agree in the end, but on nothing before that. Operations that must
-//!             sometimes be refused (an account that must not be overdrawn, a seat for one person
-//!             only) cannot be done this way.
-//! READ NEXT   register.rs → set.rs → dotted.rs → or_set.rs → text.rs → delta_counter.rs; simpler
-//!             examples are g_set.rs, g_counter.rs and pn_counter.rs
+//! Any node may write at any time, even during a partition. Afterwards, all replicas must end up
+//! with the same value without needlessly losing writes.
+//!
+//! The states of a CRDT form a *join semilattice*, which means that any two states have a least
+//! upper bound, called their join. Every update moves a state up the lattice, and replicas merge
+//! states by joining them. Replicas that have received the same updates then have the same state,
+//! regardless of ordering or duplication [shapiro2011 §2.3]. The hard part is to find a lattice in
+//! which operations like removing an element or inserting text move the state up.
+//!
+//! # Rules
+//!
+//! 1. The join is associative, commutative and idempotent.
+//! 2. Every update moves the state up the lattice.
+//!
+//! `paper_tests/crdt.rs` checks both properties on reachable states of every type in this module.
+//!
+//! # Limitations
+//!
+//! Replicas are only eventually consistent. A CRDT cannot enforce an invariant that requires
+//! rejecting operations, such as never overdrawing an account or double-booking a seat.
+//!
+//! Read `register.rs`, `set.rs`, `dotted.rs`, `or_set.rs`, `text.rs` and `delta_counter.rs`, in
+//! that order. For simpler examples, see `g_set.rs`, `g_counter.rs` and `pn_counter.rs`.
 
 pub mod delta_counter;
 pub mod dotted;

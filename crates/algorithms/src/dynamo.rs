@@ -1,35 +1,43 @@
-//! Dynamo: a shopping cart that accepts every addition.
+//! Dynamo: a shopping cart that is always writable.
 //!
-//! PROBLEM     A client that adds something to a cart must never hear "not now": not while servers
-//!             are dead, and not while half of them are cut off. If two clients add something at
-//!             the same time, at two servers, both must find both things in the cart afterwards.
-//! IDEA        A cart has three home nodes. Ask them all, and wait for two. If a home does not
-//!             answer, another node stands in for it: it stores the data with a *hint* to the home,
-//!             and hands it over later. This is a *sloppy quorum* [decandia2007 §4.6]. So two
-//!             writes may not know of each other. Then both stay, as *siblings*, and the next
-//!             reader merges them: for a cart, by union [decandia2007 §4.4].
-//! RULES       1. An addition first reads the cart, if possible. Its write says which versions it
-//!                has seen, and replaces these and no others [decandia2007 §4.4].
-//!             2. A write is done when two nodes have it on disk, each for a different home
-//!                [decandia2007 §4.5].
-//!             3. A stand-in keeps the hint until the home has everything that the stand-in has
-//!                [decandia2007 §4.6].
-//!             4. A read waits for two homes. Stand-ins do not count, because they have only recent
-//!                writes. Any two pairs of the three homes share a node [decandia2007 §4.5].
-//!             5. A read sends its result to homes that were out of date [decandia2007 §5].
-//!             6. Homes regularly compare their data, and exchange it [decandia2007 §4.7].
-//! MESSAGES    Get  { id }               to the homes: what is in the cart?
-//!             Got  { id, cart }         back
-//!             Put  { id, home, cart }   to a home or its stand-in: store this
-//!             Held { id, home, seen }   back: I have it on disk, and have seen these writes
-//! COST        Two round trips for an addition, one for a read; no messages once all homes agree.
-//! CAVEATS     There is only one cart. In a real store each cart has its own three homes, on a ring
-//!             of hashes, and Merkle trees find the differences between homes: broadcast/merkle.rs.
-//!             A removal is a write like an addition. The union with a concurrent version undoes
-//!             it, as the paper admits for its own carts; crdt/dotted.rs solves that. The
-//!             paper's vectors lose a write if two clients ask one server at once; here
-//!             time/dotted.rs tells the two writes apart. A stand-in keeps its copy forever.
-//! READ NEXT   abd.rs, where quorums are strict, and a key has a single value
+//! Adding an item to a cart must succeed even when servers are down or the network is partitioned.
+//! If two clients add items concurrently through different servers, both items must end up in the
+//! cart.
+//!
+//! A cart is stored on three *home* replicas. The coordinator contacts all three and waits for two.
+//! If a home does not respond, a fallback node stores the write with a *hint* that names the home,
+//! and hands it off later. This is a *sloppy quorum* [decandia2007 §4.6]. A write may therefore be
+//! unaware of another one. Both versions are then kept as *siblings* until the next reader merges
+//! them, which for a cart means taking their union [decandia2007 §4.4].
+//!
+//! # Rules
+//!
+//! 1. A write first reads the cart if it can, and supersedes only the versions that it has seen
+//!    [decandia2007 §4.4].
+//! 2. A write succeeds once two nodes have persisted it, each for a different home
+//!    [decandia2007 §4.5].
+//! 3. Hinted handoff: a fallback node keeps its hint until the home has caught up with it
+//!    [decandia2007 §4.6].
+//! 4. A read waits for two of the three homes, so any two such quorums overlap [decandia2007 §4.5].
+//!    Fallback nodes do not count, because they have only recent writes.
+//! 5. Read repair: a read sends its result to any home that returned stale data [decandia2007 §5].
+//! 6. Anti-entropy: the homes periodically bring each other up to date [decandia2007 §4.7].
+//!
+//! # Cost and limitations
+//!
+//! A write takes two round trips and a read takes one. Background traffic stops once the homes
+//! agree.
+//!
+//! There is only one cart. A real store assigns homes to each key by consistent hashing, and
+//! compares replicas with Merkle trees (see `broadcast/merkle.rs`). Our fallback nodes never delete
+//! their copies.
+//!
+//! Removing an item is an ordinary write, so merging it with a concurrent version brings the item
+//! back. The paper acknowledges this problem, and `crdt/dotted.rs` solves it. The paper's version
+//! vectors can also lose a write when two clients use the same server concurrently, which we avoid
+//! with the dotted version vectors in `time/dotted.rs`.
+//!
+//! Next, read `abd.rs`, where quorums are strict and each key has a single value.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,25 +48,26 @@ use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
 use splitbrain_core::{Api, Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The number of homes of a cart: the paper's N. R and W are a majority of them.
-const HOMES: usize = 3;
-/// The time to wait for a home before another node stands in for it.
-const PATIENCE: Duration = ms(100);
-/// The time between two rounds that hand over and compare data.
-const ROUND: Duration = ms(250);
+/// The number of home replicas, which is N in the paper. R and W are both a majority of N.
+const REPLICAS: usize = 3;
+/// How long to wait for a home replica before retrying or using a fallback node.
+const REQUEST_TIMEOUT: Duration = ms(100);
+/// How often to run hinted handoff and anti-entropy.
+const ANTI_ENTROPY_INTERVAL: Duration = ms(250);
 
-/// The content of the cart: one version, or several siblings.
+/// The cart's contents, as either a single version or several siblings.
 pub type Cart = Siblings<BTreeSet<u64>>;
 
-/// The application in front of the store: the meaning of its requests, and its answers.
+/// The application layer, which interprets client requests and builds their responses.
 pub trait Shop: Api {
     /// Whether the request writes a version.
     fn is_write(request: &Self::Request) -> bool;
 
-    /// Changes the items as a write asks.
+    /// Applies a write request to the items.
     fn apply(request: &Self::Request, items: &mut BTreeSet<u64>);
 
-    /// The answer to a request that has found these items and versions, and may have written one.
+    /// Builds a response from the items and versions that were read, and the version written, if
+    /// any.
     fn answer(items: &BTreeSet<u64>, context: &VectorClock, written: Option<Dot>)
     -> Self::Response;
 }
@@ -89,9 +98,9 @@ pub type Dynamo = Replica<GSet>;
 /// A replica of the cart, and the coordinator of its clients' requests.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<S: Shop> {
-    /// The cart. It is on disk, with the hints.
+    /// The local copy of the cart, which is persisted together with the hints.
     cart: Cart,
-    /// The homes for which this node stands in.
+    /// The home replicas that this node is holding writes for.
     hints: BTreeSet<NodeId>,
     /// The writes that each other node is known to have seen.
     known: BTreeMap<NodeId, VectorClock>,
@@ -108,10 +117,10 @@ struct Operation<S: Shop> {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Step<Answer> {
-    /// Look for versions: the homes that have answered, and everything they have sent.
+    /// Reading the cart. Holds the homes that have responded and their merged versions.
     Get(BTreeSet<NodeId>, Cart),
-    /// Store the cart on enough nodes: for each home, the node that has confirmed it. The client
-    /// then gets this answer.
+    /// Writing the cart. Holds the node that acknowledged the write for each home, and the response
+    /// to send once there is a quorum.
     Put(BTreeMap<NodeId, NodeId>, Answer),
 }
 
@@ -119,44 +128,44 @@ enum Step<Answer> {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// What is in the cart?
+    /// Requests a home replica's copy of the cart.
     Get {
         /// The client's request.
         id: RequestId,
     },
-    /// This is in the cart.
+    /// The response to `Get`.
     Got {
         /// The client's request.
         id: RequestId,
         /// The home's cart.
         cart: Cart,
     },
-    /// Store this.
+    /// Asks a home replica or its fallback to store the cart.
     Put {
-        /// The client's request, if one waits for the answer.
+        /// The client request, or `None` for a background repair.
         id: Option<RequestId>,
-        /// The home: the receiver, or a node that does not answer.
+        /// The intended replica. If this is not the receiver, it becomes a hint.
         home: NodeId,
         /// The sender's cart.
         cart: Cart,
     },
-    /// I have it on disk.
+    /// Acknowledges a `Put` once it has been persisted.
     Held {
-        /// The client's request, if one waits for the answer.
+        /// The client request, or `None` for a background repair.
         id: Option<RequestId>,
         /// The home from the `Put`.
         home: NodeId,
-        /// The number of writes of each node that the sender has seen, as pairs.
+        /// The sender's version vector, as `(node, writes seen)` pairs.
         seen: Vec<(NodeId, u64)>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Some homes have not answered.
+    /// A request timed out waiting for a quorum.
     Patience(RequestId),
-    /// Hand over the data of other homes, and compare.
+    /// Run hinted handoff and anti-entropy.
     Round,
 }
 
@@ -164,19 +173,19 @@ impl<S: Shop> Node for Replica<S> {
     type Api = S;
     type Message = Message;
     type Timer = Timer;
-    /// The cart, and the hints.
+    /// The cart and the hints.
     type Disk = Wal<(Cart, BTreeSet<NodeId>), ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let (cart, hints) = cx.disk.get().clone();
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Round, ANTI_ENTROPY_INTERVAL);
         Self { cart, hints, known: BTreeMap::new(), open: BTreeMap::new() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: S::Request) {
         let step = Step::Get(BTreeSet::new(), Cart::default());
         self.open.insert(id, Operation { request, step });
-        self.ask(cx, id);
+        self.send_requests(cx, id);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -184,7 +193,7 @@ impl<S: Shop> Node for Replica<S> {
             Message::Get { id } => cx.send(from, Message::Got { id, cart: self.cart.clone() }),
             Message::Got { id, cart } => self.on_got(cx, from, id, &cart),
             Message::Put { id, home, cart } => {
-                self.keep(cx, home, &cart);
+                self.store(cx, home, &cart);
                 cx.send(from, Message::Held { id, home, seen: self.cart.seen().iter().collect() });
             }
             Message::Held { id, home, seen } => {
@@ -196,8 +205,8 @@ impl<S: Shop> Node for Replica<S> {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Patience(id) => self.on_patience(cx, id),
-            Timer::Round => self.round(cx),
+            Timer::Patience(id) => self.on_timeout(cx, id),
+            Timer::Round => self.anti_entropy(cx),
         }
     }
 
@@ -213,8 +222,8 @@ impl<S: Shop> Node for Replica<S> {
 
 /// The replica.
 impl<S: Shop> Replica<S> {
-    /// Merges another node's cart, for this node or for `home`.
-    fn keep(&mut self, cx: &mut Context<Self>, home: NodeId, cart: &Cart) {
+    /// Merges and persists a cart, and records a hint if it was intended for another node.
+    fn store(&mut self, cx: &mut Context<Self>, home: NodeId, cart: &Cart) {
         self.cart.merge(cart);
         if home != cx.id() {
             self.hints.insert(home); // rule 3
@@ -230,60 +239,62 @@ impl<S: Shop> Replica<S> {
         }
     }
 
-    /// Sends the cart to each home that is out of date, as its stand-in or as another home.
-    fn round(&mut self, cx: &mut Context<Self>) {
+    /// Sends the cart to each stale home, if this node is also a home or holds a hint for it.
+    fn anti_entropy(&mut self, cx: &mut Context<Self>) {
         let (me, homes) = (cx.id(), homes(cx));
         let cart = &self.cart;
-        let behind = |home: &NodeId| !self.known.get(home).is_some_and(|it| it.knows(cart.seen()));
-        self.hints.retain(|home| behind(home)); // rule 3
-        for home in homes.iter().copied().filter(|home| *home != me && behind(home)) {
+        let is_stale =
+            |home: &NodeId| !self.known.get(home).is_some_and(|seen| seen.knows(cart.seen()));
+        self.hints.retain(|home| is_stale(home)); // rule 3
+        for home in homes.iter().copied().filter(|home| *home != me && is_stale(home)) {
             if homes.contains(&me) || self.hints.contains(&home) {
                 cx.send(home, Message::Put { id: None, home, cart: cart.clone() }); // rule 6
             }
         }
         self.save(cx);
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Round, ANTI_ENTROPY_INTERVAL);
     }
 }
 
-/// The coordinator. If it is a home, it sends messages to itself, too.
+/// The coordinator. If it is a home replica, it also sends messages to itself.
 impl<S: Shop> Replica<S> {
-    /// Asks the homes that have not answered.
-    fn ask(&self, cx: &mut Context<Self>, id: RequestId) {
+    /// Sends the current request to the homes that have not responded.
+    fn send_requests(&self, cx: &mut Context<Self>, id: RequestId) {
         let Some(operation) = self.open.get(&id) else { return };
         for home in homes(cx) {
             match &operation.step {
-                Step::Get(answered, _) if !answered.contains(&home) => {
+                Step::Get(responded, _) if !responded.contains(&home) => {
                     cx.send(home, Message::Get { id });
                 }
-                // Also if the home has a stand-in: a node that stands in for two counts only once.
-                Step::Put(held, _) if held.get(&home) != Some(&home) => {
+                // Retry even if a fallback responded, since one that covers two homes counts only
+                // once.
+                Step::Put(acks, _) if acks.get(&home) != Some(&home) => {
                     cx.send(home, Message::Put { id: Some(id), home, cart: self.cart.clone() });
                 }
                 _ => {}
             }
         }
-        cx.set_timer(Timer::Patience(id), PATIENCE);
+        cx.set_timer(Timer::Patience(id), REQUEST_TIMEOUT);
     }
 
     fn on_got(&mut self, cx: &mut Context<Self>, from: NodeId, id: RequestId, cart: &Cart) {
         self.known.entry(from).or_default().join(cart.seen());
-        let Some(Operation { request, step: Step::Get(answered, found) }) = self.open.get_mut(&id)
+        let Some(Operation { request, step: Step::Get(responded, found) }) = self.open.get_mut(&id)
         else {
-            return; // enough homes had already answered
+            return; // a quorum has already responded
         };
-        answered.insert(from);
+        responded.insert(from);
         found.merge(cart);
-        if answered.len() < quorum(cx) {
+        if responded.len() < quorum(cx) {
             return; // rule 4
         }
-        let (answered, found) = (answered.clone(), found.clone());
+        let (responded, found) = (responded.clone(), found.clone());
         if S::is_write(request) {
             let request = request.clone();
             self.put(cx, id, request, &found);
             return;
         }
-        for home in answered.into_iter().filter(|home| !self.known[home].knows(found.seen())) {
+        for home in responded.into_iter().filter(|home| !self.known[home].knows(found.seen())) {
             cx.send(home, Message::Put { id: None, home, cart: found.clone() }); // rule 5
         }
         self.open.remove(&id);
@@ -292,7 +303,7 @@ impl<S: Shop> Replica<S> {
         cx.reply(id, S::answer(&all, found.seen(), None));
     }
 
-    /// Replaces the versions in `found` by one with all their items, changed as the request asks.
+    /// Merges the siblings in `found`, applies the request, and writes the result as a new version.
     fn put(&mut self, cx: &mut Context<Self>, id: RequestId, request: S::Request, found: &Cart) {
         let (siblings, context) = found.read();
         let mut all: BTreeSet<u64> = siblings.into_iter().flatten().copied().collect();
@@ -303,7 +314,7 @@ impl<S: Shop> Replica<S> {
         cx.sync();
         let step = Step::Put(BTreeMap::new(), S::answer(&before, &context, Some(dot)));
         self.open.insert(id, Operation { request, step });
-        self.ask(cx, id);
+        self.send_requests(cx, id);
     }
 
     fn on_held(
@@ -314,11 +325,11 @@ impl<S: Shop> Replica<S> {
         home: NodeId,
     ) {
         let Some(id) = id else { return };
-        let Some(Operation { step: Step::Put(held, answer), .. }) = self.open.get_mut(&id) else {
+        let Some(Operation { step: Step::Put(acks, answer), .. }) = self.open.get_mut(&id) else {
             return;
         };
-        held.insert(home, from);
-        if held.values().collect::<BTreeSet<_>>().len() >= quorum(cx) {
+        acks.insert(home, from);
+        if acks.values().collect::<BTreeSet<_>>().len() >= quorum(cx) {
             let answer = answer.clone();
             self.open.remove(&id); // rule 2
             cx.cancel_timer(Timer::Patience(id));
@@ -326,8 +337,8 @@ impl<S: Shop> Replica<S> {
         }
     }
 
-    /// Continues although some homes have not answered: a write does not wait for them.
-    fn on_patience(&mut self, cx: &mut Context<Self>, id: RequestId) {
+    /// Handles a timeout. A read retries, while a write proceeds without the unresponsive homes.
+    fn on_timeout(&mut self, cx: &mut Context<Self>, id: RequestId) {
         let Some(operation) = self.open.get(&id) else { return };
         match (&operation.request, &operation.step) {
             (request, Step::Get(_, found)) if S::is_write(request) => {
@@ -335,9 +346,9 @@ impl<S: Shop> Replica<S> {
                 self.put(cx, id, request, &found); // rule 1: some versions may be missing
                 return;
             }
-            (_, Step::Put(held, _)) => {
-                for home in homes(cx).into_iter().filter(|home| !held.contains_key(home)) {
-                    if let Some(other) = stand_in(cx, home) {
+            (_, Step::Put(acks, _)) => {
+                for home in homes(cx).into_iter().filter(|home| !acks.contains_key(home)) {
+                    if let Some(other) = fallback(cx, home) {
                         cx.sometimes("another node stands in for a home");
                         let cart = self.cart.clone();
                         cx.send(other, Message::Put { id: Some(id), home, cart });
@@ -346,22 +357,22 @@ impl<S: Shop> Replica<S> {
             }
             _ => {}
         }
-        self.ask(cx, id);
+        self.send_requests(cx, id);
     }
 }
 
-/// The home nodes of the cart: the first nodes of the cluster.
+/// Returns the cart's home replicas, which are the first nodes in the cluster.
 fn homes(cx: &Context<impl Node>) -> Vec<NodeId> {
-    NodeId::all(u16::try_from(cx.node_count()).unwrap_or(u16::MAX)).take(HOMES).collect()
+    NodeId::all(u16::try_from(cx.node_count()).unwrap_or(u16::MAX)).take(REPLICAS).collect()
 }
 
-/// The number of homes that must answer: a majority of them.
+/// Returns the quorum size, which is a majority of the home replicas.
 fn quorum(cx: &Context<impl Node>) -> usize {
-    cx.node_count().min(HOMES) / 2 + 1
+    cx.node_count().min(REPLICAS) / 2 + 1
 }
 
-/// The stand-in for `home`: a different node for each home, if there are enough nodes.
-fn stand_in(cx: &Context<impl Node>, home: NodeId) -> Option<NodeId> {
-    let others = cx.node_count().checked_sub(HOMES).filter(|count| *count > 0)?;
-    u16::try_from(HOMES + usize::from(home.0) % others).ok().map(NodeId)
+/// Returns the fallback node for `home`. Each home has its own if the cluster is large enough.
+fn fallback(cx: &Context<impl Node>, home: NodeId) -> Option<NodeId> {
+    let others = cx.node_count().checked_sub(REPLICAS).filter(|count| *count > 0)?;
+    u16::try_from(REPLICAS + usize::from(home.0) % others).ok().map(NodeId)
 }

@@ -1,18 +1,27 @@
-//! G-Counter: a counter that only grows, and needs no agreement.
+//! G-Counter: a grow-only counter that needs no coordination.
 //!
-//! PROBLEM     Any node must accept an increment at any time, and in the end all must show the sum.
-//!             To add two sums would count some increments twice; their maximum would lose some.
-//! IDEA        Each node has its own slot, and no other node writes to it. The larger count of a
-//!             slot is the newer one, so slots merge by maximum. The value is their sum.
-//! RULES       1. A node adds to its own slot only [shapiro2011 §3.1.2].
-//!             2. The slot is on its owner's disk before anyone may see it. If a crash set it back,
-//!                later increments would be lost: other nodes would take them for old ones.
-//!             3. The merge is the maximum, slot by slot. A node that forgot the slots of others is
-//!                sent them again.
-//! MESSAGES    Merge { slots }   to the peer whose turn it is: all slots that I know
-//! COST        One sync per increment; one message of n slots per node and period.
-//! CAVEATS     A counter that has reached 2^64 - 1 stays there.
-//! READ NEXT   pn_counter.rs, which also counts down
+//! Every node must be able to accept an increment at any time, and all nodes must eventually report
+//! the same total. Nodes cannot simply exchange their totals: adding them would count some
+//! increments twice, and taking the maximum would lose some.
+//!
+//! Instead, each node has its own slot, which no other node increments. A higher count in a slot is
+//! always the newer one, so replicas merge by taking the maximum. The counter's value is the sum of
+//! the slots.
+//!
+//! # Rules
+//!
+//! 1. A node increments only its own slot [shapiro2011 §3.1.2].
+//! 2. A node persists its slot before anyone can see the new count. If a crash rolled the slot
+//!    back, other nodes would ignore later increments as stale.
+//! 3. Merging takes the maximum of each slot. A node that loses the other nodes' slots in a crash
+//!    gets them back through gossip.
+//!
+//! # Cost and limitations
+//!
+//! Each increment takes one disk sync. In each round, a node sends all n slots to the next peer in
+//! round-robin order. The counter saturates at 2^64 - 1.
+//!
+//! Next, read `pn_counter.rs`, which also supports decrements.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -22,15 +31,15 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::g_counter::{self, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two merges. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
 /// A replica of the counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct GCounter {
-    /// The count of each node, as far as this node knows.
+    /// The latest known count for each node.
     slots: BTreeMap<NodeId, u64>,
-    /// The peer that was last sent the slots.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
@@ -38,14 +47,14 @@ pub struct GCounter {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Replace each of your slots by the larger of yours and mine.
+    /// Asks the receiver to merge these slots into its own by taking the maximum of each.
     Merge {
         /// All slots that the sender knows.
         slots: BTreeMap<NodeId, u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Send the slots to the next peer.
@@ -60,7 +69,7 @@ impl Node for GCounter {
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { slots: BTreeMap::from([(cx.id(), *cx.disk.get())]), last: cx.id() }
     }
 
@@ -94,7 +103,7 @@ impl Node for GCounter {
             self.last = peer;
             cx.send(peer, Message::Merge { slots: self.slots.clone() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {

@@ -1,21 +1,26 @@
-//! G-Set: a set that only grows, and needs no agreement.
+//! G-Set: a grow-only set that needs no coordination.
 //!
-//! PROBLEM     Any node must accept an add at any time, even while it is cut off, and in the end
-//!             all must have the same set. Messages may be late, duplicated, reordered or lost.
-//! IDEA        Send the whole state as a message, and merge two states by their union. A union does
-//!             not depend on order (commutative), grouping (associative) or repetition
-//!             (idempotent), so the resulting set does not either. A value with such a merge is a
-//!             state-based CRDT [shapiro2011 §2].
-//! RULES       1. An add is on the disk of the node that acknowledges it
-//!                [shapiro2011 §3.3.1, plus a disk]. Others may keep it in memory: if they forget
-//!                it, they will be sent it again.
-//!             2. The state only grows: a merge never removes an element.
-//!             3. Every peer gets its turn to receive the state, forever.
-//! MESSAGES    Merge { elements }   to the peer whose turn it is: my whole set
-//! COST        The whole state in every message, busy or idle. To avoid that, send only changes
-//!             (delta states), or compare checksums first (broadcast/gossip.rs).
-//! CAVEATS     Elements cannot be removed. That needs tombstones: the 2P-Set and the OR-Set.
-//! READ NEXT   g_counter.rs: the same idea for adds that must count each time
+//! Every node must be able to accept an add at any time, even during a partition, and all nodes
+//! must eventually have the same set. Messages may be delayed, duplicated, reordered or lost.
+//!
+//! Nodes send each other their full state and merge it by taking the union. The result does not
+//! depend on order, grouping or repetition, because union is commutative, associative and
+//! idempotent. A data type with such a merge is a state-based CRDT [shapiro2011 §2].
+//!
+//! # Rules
+//!
+//! 1. A node persists an add before acknowledging it [shapiro2011 §3.3.1, plus a disk]. Other nodes
+//!    only need to keep it in memory, because they will receive it again after a crash.
+//! 2. The state only grows, so a merge never removes an element.
+//! 3. A node keeps sending its state to each of its peers in turn.
+//!
+//! # Cost and limitations
+//!
+//! Every message carries the full state, even when nothing has changed. Sending deltas or comparing
+//! checksums first (see `broadcast/gossip.rs`) would avoid that. Removing elements requires extra
+//! metadata such as tombstones, as in the 2P-Set and the OR-Set.
+//!
+//! Next, read `g_counter.rs`, which applies the same idea to increments, where repeats must count.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -25,15 +30,15 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::g_set::{self, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two merges. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
 /// A replica of the set.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct GSet {
     /// The set, as far as this node knows.
     elements: BTreeSet<u64>,
-    /// The peer that was last sent the set.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
@@ -41,14 +46,14 @@ pub struct GSet {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Add these elements to yours.
+    /// Asks the receiver to add these elements to its set.
     Merge {
         /// The sender's whole set.
         elements: BTreeSet<u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Send the state to the next peer.
@@ -63,7 +68,7 @@ impl Node for GSet {
     type Disk = Wal<(), u64>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { elements: cx.disk.log().iter().copied().collect(), last: cx.id() }
     }
 
@@ -93,7 +98,7 @@ impl Node for GSet {
             self.last = peer; // rule 3
             cx.send(peer, Message::Merge { elements: self.elements.clone() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {

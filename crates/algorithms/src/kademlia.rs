@@ -1,33 +1,37 @@
-//! Kademlia: a hash table on thousands of nodes, of which each knows only a few dozen others.
+//! Kademlia: a distributed hash table in which each node knows only a few dozen others.
 //!
-//! PROBLEM     Somebody stores a value on some of a million nodes. Somebody else must find it, and
-//!             no node has a list of all nodes. Nodes come and go all the time.
-//! IDEA        Nodes and values have numbers of the same kind, and the nodes whose ids are closest
-//!             to the key of a value keep it. The *distance* of two numbers is their XOR. So the
-//!             numbers form a tree: those with the same first bit are closer than all others, and
-//!             so on. A node knows some nodes in the other half of the tree, in the other quarter
-//!             of its own half, in the next eighth. Whomever it asks for a key knows a closer node,
-//!             and each step halves the distance [kademlia §3].
-//! RULES       1. For each number of leading bits in common, a node keeps a *bucket* with up to
-//!                [`COPIES`] contacts: nodes that have sent it a message [kademlia §2.2].
-//!             2. In a full bucket, a new contact only replaces one that does not answer. Nodes
-//!                that have been there for long will probably stay [kademlia §2.2, §4.1].
-//!             3. A look-up asks the closest nodes that it has heard of, several at once, until the
-//!                closest [`COPIES`] have answered [kademlia §2.3].
-//!             4. A value is stored when several of these nodes have confirmed it.
-//!             5. Whoever has a value stores it again on the closest nodes from time to time,
-//!                unless another node has just done so [kademlia §2.5].
-//!             6. The id of a node is the hash of its address, and the key of a value is its hash.
-//!                So nobody can choose an id near a key, or invent a value [baumgart2007 §4.1].
-//! MESSAGES    Find   { key }                  who is closest to this key? do you have its value?
-//!             Found  { key, value, closest }  the answer
-//!             Store  { value }                keep this value, please
-//!             Stored { key }                  I keep it
-//! COST        A look-up asks about log n nodes on its way, and then the closest ones.
-//! CAVEATS     Nothing is on disk: a node that returns is a new one. Values never expire. The paper
-//!             has longer ids, larger buckets and longer intervals, for nodes that stay for hours.
-//!             A look-up asks the closest nodes that answer, so a partition can hide a value.
-//! READ NEXT   workload/dht.rs in `splitbrain-core`
+//! A value is stored on a few nodes out of a million, and any client must be able to find it. No
+//! node has a full member list, and nodes are constantly joining and leaving.
+//!
+//! Node IDs and keys share one number space, and a value is stored on the nodes whose IDs are
+//! closest to its key. The *distance* between two IDs is their XOR, so the IDs form a binary tree
+//! in which a longer common prefix means a smaller distance. Each node knows a few contacts in the
+//! other half of the tree, a few in the other quarter of its own half, and so on. Every hop in a
+//! lookup finds a closer node and halves the remaining distance [kademlia §3].
+//!
+//! # Rules
+//!
+//! 1. For each common prefix length, a node keeps a *k-bucket* of up to [`COPIES`] contacts that
+//!    have sent it a message [kademlia §2.2].
+//! 2. When a bucket is full, a new contact can only replace an unresponsive one, because long-lived
+//!    nodes are likely to stay [kademlia §2.2, §4.1].
+//! 3. A lookup queries the closest known nodes, several at a time, until the closest [`COPIES`]
+//!    have responded [kademlia §2.3].
+//! 4. A write succeeds once several of those nodes have acknowledged it.
+//! 5. A node periodically republishes each of its values to the closest nodes, unless another node
+//!    has just done so [kademlia §2.5].
+//! 6. A node's ID is the hash of its address, and a key is the hash of its value. An attacker
+//!    therefore cannot choose an ID near a key or forge a value [baumgart2007 §4.1].
+//!
+//! # Cost and limitations
+//!
+//! A lookup queries about log n nodes on its way to the closest ones. It only considers nodes that
+//! respond, so a partition can hide a value.
+//!
+//! Nothing is persisted, so a restarted node rejoins from scratch. Values never expire. The paper
+//! uses longer IDs, larger buckets and longer intervals, which suit nodes that stay up for hours.
+//!
+//! Next, read `workload/dht.rs` in `splitbrain-core`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -37,91 +41,93 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::dht::{self, Dht, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, ms};
 
-/// The number of nodes that keep a value, and of contacts in a bucket: `k` in the paper.
+/// The replication factor and bucket size: `k` in the paper.
 pub const COPIES: usize = 4;
-/// The number of copies that must be confirmed before a value counts as stored.
-const CONFIRMED: usize = 3;
-/// The number of nodes that a look-up asks at the same time: `α` in the paper.
-const PARALLEL: usize = 3;
-/// How long a look-up waits for an answer, and how often it asks before a node counts as silent.
-const PATIENCE: Duration = ms(100);
+/// How many nodes must acknowledge a value before it counts as stored.
+const WRITE_QUORUM: usize = 3;
+/// How many nodes a lookup queries concurrently: `α` in the paper.
+const CONCURRENCY: usize = 3;
+/// How long a lookup waits for a response. After `ATTEMPTS` timeouts, it considers the node
+/// unresponsive.
+const RPC_TIMEOUT: Duration = ms(100);
 const ATTEMPTS: u8 = 3;
-/// The time between two rounds of maintenance.
-const ROUND: Duration = ms(1_000);
-/// The number of nodes whose addresses everybody knows.
-const FIRST: usize = 5;
-/// A new node looks for contacts in every round up to this one, and then in every tenth.
-const NEW: u32 = 4;
-const REFRESH: u32 = 10;
+/// The interval between maintenance rounds.
+const ROUND_INTERVAL: Duration = ms(1_000);
+/// The number of bootstrap nodes, whose addresses are well known.
+const BOOTSTRAP_NODES: usize = 5;
+/// A new node refreshes its buckets in each of its first few rounds, and then once every
+/// `REFRESH_ROUNDS`.
+const JOIN_ROUNDS: u32 = 4;
+const REFRESH_ROUNDS: u32 = 10;
 
-/// The id of a node, or the key of a value.
+/// A node ID or a value's key.
 type Key = u32;
 
-/// A node with its id.
+/// A routing table entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Contact {
-    /// Its id.
+    /// The node's ID.
     pub id: Key,
-    /// Its address.
+    /// The node's address.
     pub node: NodeId,
 }
 
 impl Contact {
-    /// The node with this address.
+    /// Creates the contact for an address by deriving its ID.
     pub const fn of(node: NodeId) -> Self {
-        // Values are small numbers. Nodes hash large ones, so no id equals the key of a value.
+        // Values are small numbers, so hashing a large one keeps node IDs distinct from keys.
         Self { id: dht::hash(u32::MAX - node.0 as u32), node }
     }
 
-    /// Whether the id is that of the address: rule 6.
+    /// Whether the ID matches the address (rule 6).
     fn is_genuine(self) -> bool {
         self == Self::of(self.node)
     }
 }
 
-/// `n3 as #18c9`: short, because a message names several contacts.
+/// Prints a short form such as `n3 as #18c9`, because a message may list several contacts.
 impl fmt::Debug for Contact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} as {}", self.node, dht::name(self.id))
     }
 }
 
-/// A node of the hash table.
+/// A node in the distributed hash table.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Kademlia {
     me: Contact,
-    /// The contacts, by the number of leading bits that their ids have in common with ours. The one
-    /// that was heard of last comes last. With each contact: whether it is silent.
+    /// The k-buckets, keyed by the length of the prefix shared with our ID. Each is sorted from
+    /// least to most recently seen, and flags the contacts that are unresponsive.
     buckets: BTreeMap<u32, Vec<(Contact, bool)>>,
-    /// The values. With each value: whether somebody has stored it again since the last round.
+    /// The stored values, each with a flag that says whether it was published since the last round.
     values: BTreeMap<Key, (u32, bool)>,
     searches: BTreeMap<Key, Search>,
     rounds: u32,
-    /// For pictures: the last key that a client looked for, and the nodes that were asked for it.
+    /// The last key that a client looked up and the nodes that were queried, for diagrams.
     trail: Option<(Key, Vec<NodeId>)>,
 }
 
-/// A search for the nodes that are closest to a key.
+/// A lookup of the nodes closest to a key.
 #[derive(Clone, Default, Debug, PartialEq, Eq, Hash)]
 struct Search {
-    /// The nodes that were heard of, by their distance from the key.
+    /// The nodes discovered so far, ordered by their distance from the key.
     nodes: BTreeMap<Key, (NodeId, State)>,
-    /// The clients that look for the value.
+    /// Client requests that are waiting to read the value.
     finding: Vec<RequestId>,
-    /// The clients that store the value.
+    /// Client requests that are waiting to store the value.
     storing: Vec<RequestId>,
-    /// The value that is stored, and the nodes that have confirmed it.
+    /// The value to store, if any. `confirmed` holds the nodes that have acknowledged it.
     value: Option<u32>,
     confirmed: BTreeSet<NodeId>,
-    /// Whether the closest nodes are known, and have got the value.
+    /// Whether the closest nodes have been found and sent the value.
     is_stored: bool,
 }
 
-/// What a search knows about a node.
+/// The status of a node within a lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum State {
     New,
-    /// It was asked this many times.
+    /// The node has been queried this many times without responding.
     Asked(u8),
     Answered,
     Silent,
@@ -131,39 +137,39 @@ enum State {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Which nodes are closest to this key? And do you have its value? In the paper, these are two
-    /// messages: `FIND_NODE` and `FIND_VALUE`.
+    /// Requests the closest nodes to a key, and its value if the receiver has it. This combines the
+    /// paper's `FIND_NODE` and `FIND_VALUE`.
     Find {
         /// The key.
         key: Key,
     },
-    /// The answer.
+    /// The response to `Find`.
     Found {
         /// The key.
         key: Key,
         /// The value, if the node has it.
         value: Option<u32>,
-        /// The closest nodes that the sender knows, without itself.
+        /// The closest nodes that the sender knows, excluding itself.
         closest: Vec<Contact>,
     },
-    /// Keep this value.
+    /// Asks the receiver to store a value.
     Store {
         /// The value.
         value: u32,
     },
-    /// The sender keeps the value.
+    /// Acknowledges a `Store`.
     Stored {
         /// The key of the value.
         key: Key,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// It is time for maintenance.
+    /// Republish values and refresh buckets.
     Round,
-    /// The search for this key has waited long enough.
+    /// The lookup for this key timed out waiting for responses.
     Search(Key),
 }
 
@@ -182,8 +188,8 @@ impl Node for Kademlia {
             rounds: 0,
             trail: None,
         };
-        cx.set_timer(Timer::Round, ROUND / 2..=ROUND);
-        // [kademlia §2.3] A node joins by a look-up of its own id.
+        cx.set_timer(Timer::Round, ROUND_INTERVAL / 2..=ROUND_INTERVAL);
+        // [kademlia §2.3] A node joins the network by looking up its own ID.
         node.refresh(cx, node.me.id);
         node
     }
@@ -194,7 +200,7 @@ impl Node for Kademlia {
                 let search = self.search(cx, dht::hash(value));
                 search.storing.push(id);
                 search.value = Some(value);
-                self.go_on(cx, dht::hash(value));
+                self.advance_search(cx, dht::hash(value));
             }
             Request::Find { key } => {
                 self.trail = Some((key, Vec::new()));
@@ -202,13 +208,13 @@ impl Node for Kademlia {
                     return cx.reply(id, Response::FindOk { value: Some(*value) });
                 }
                 self.search(cx, key).finding.push(id);
-                self.go_on(cx, key);
+                self.advance_search(cx, key);
             }
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        self.keep_contact(from);
+        self.update_bucket(from);
         match message {
             Message::Find { key } => {
                 let value = self.values.get(&key).map(|(value, _)| *value);
@@ -229,19 +235,19 @@ impl Node for Kademlia {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Round => self.on_round(cx),
-            Timer::Search(key) => self.on_patience_over(cx, key),
+            Timer::Search(key) => self.on_timeout(cx, key),
         }
     }
 
-    /// The liar invents a value. Or it says that it has none, and names itself under several ids
-    /// next to the key, so that the look-up goes no further: an eclipse attack.
+    /// A Byzantine node either forges a value or attempts an eclipse attack, in which it lists
+    /// itself under several IDs next to the key so that the lookup goes no further.
     fn lies(&self, message: &Message) -> Vec<Message> {
         let Message::Found { key, value, closest } = message else { return Vec::new() };
-        let invented = value.unwrap_or_default().wrapping_add(1_000_000);
+        let forged = value.unwrap_or_default().wrapping_add(1_000_000);
         let near = (1..).map(|distance| Contact { id: key ^ distance, ..self.me });
         let eclipse = near.take(COPIES).collect();
         vec![
-            Message::Found { key: *key, value: Some(invented), closest: closest.clone() },
+            Message::Found { key: *key, value: Some(forged), closest: closest.clone() },
             Message::Found { key: *key, value: None, closest: eclipse },
         ]
     }
@@ -250,59 +256,62 @@ impl Node for Kademlia {
         let me = self.me.id.into();
         if let Some((key, trail)) = &self.trail {
             let asked = || trail.iter().map(|node| Contact::of(*node));
-            shapes.ring("ids", Key::BITS, me, asked().map(|it| it.id.into()), Some((*key).into()));
-            // Of a distance, the first four bits.
-            let distance = |it: Contact| format!("{:04b}", (it.id ^ key) >> (Key::BITS - 4));
-            shapes.table("distance", asked().map(|it| (it.node, distance(it))));
+            let ids = asked().map(|peer| peer.id.into());
+            shapes.ring("ids", Key::BITS, me, ids, Some((*key).into()));
+            // Show only the top four bits of each distance.
+            let distance = |peer: Contact| format!("{:04b}", (peer.id ^ key) >> (Key::BITS - 4));
+            shapes.table("distance", asked().map(|peer| (peer.node, distance(peer))));
         } else {
-            shapes.ring("ids", Key::BITS, me, self.contacts().map(|it| it.id.into()), None);
+            shapes.ring("ids", Key::BITS, me, self.contacts().map(|peer| peer.id.into()), None);
         }
         if !self.values.is_empty() {
-            shapes.table("values", self.values.iter().map(|(key, it)| (dht::name(*key), it.0)));
+            let rows = self.values.iter().map(|(key, (value, _))| (dht::name(*key), *value));
+            shapes.table("values", rows);
         }
     }
 }
 
 impl Kademlia {
-    /// Looks for the closest nodes to a key, only to get to know them.
+    /// Looks up a key just to discover the contacts near it.
     fn refresh(&mut self, cx: &mut Context<Self>, key: Key) {
         self.search(cx, key);
-        self.go_on(cx, key);
+        self.advance_search(cx, key);
     }
 
-    /// The search for a key: the current one, or a new one.
+    /// Returns the lookup in progress for a key, creating one if necessary.
     fn search(&mut self, cx: &Context<Self>, key: Key) -> &mut Search {
         if !self.searches.contains_key(&key) {
-            let nodes = self.first(cx, key);
+            let nodes = self.initial_nodes(cx, key);
             self.searches.insert(key, Search { nodes, ..Search::default() });
         }
         self.searches.entry(key).or_default()
     }
 
-    /// The nodes with which a search begins: the closest contacts, and this node itself.
-    fn first(&self, cx: &Context<Self>, key: Key) -> BTreeMap<Key, (NodeId, State)> {
+    /// Returns the nodes that a lookup starts with: the closest contacts and this node.
+    fn initial_nodes(&self, cx: &Context<Self>, key: Key) -> BTreeMap<Key, (NodeId, State)> {
         let mut first = self.closest(key);
         if first.is_empty() {
-            // A new node must know an address. Here, all know that of the first node and, if that
-            // one does not answer, of those after it.
-            let others: Vec<NodeId> = cx.peers().take(FIRST).collect();
+            // With no contacts, fall back to a bootstrap node. Try a different one in each round,
+            // in case it is down.
+            let others: Vec<NodeId> = cx.peers().take(BOOTSTRAP_NODES).collect();
             let next = others.get(self.rounds as usize % others.len().max(1));
             first.extend(next.map(|node| Contact::of(*node)));
         }
-        let nodes = first.into_iter().map(|it| (it.id ^ key, (it.node, State::New)));
+        let nodes = first.into_iter().map(|peer| (peer.id ^ key, (peer.node, State::New)));
         nodes.chain([(self.me.id ^ key, (self.me.node, State::Answered))]).collect()
     }
 
-    /// Asks the next nodes of a search. If the closest ones have answered, ends it: rule 3.
-    fn go_on(&mut self, cx: &mut Context<Self>, key: Key) {
+    /// Queries the next nodes in a lookup, or finishes it if the closest have responded (rule 3).
+    fn advance_search(&mut self, cx: &mut Context<Self>, key: Key) {
         let Some(search) = self.searches.get_mut(&key) else { return };
-        let asked = search.nodes.values().filter(|(_, it)| matches!(it, State::Asked(_))).count();
+        let asked =
+            search.nodes.values().filter(|(_, state)| matches!(state, State::Asked(_))).count();
         let near = search.nodes.values_mut().filter(|(_, state)| *state != State::Silent);
         let new = near.take(COPIES).filter(|(_, state)| *state == State::New);
-        let mut has_asked = false;
-        for (node, state) in new.take(PARALLEL.saturating_sub(asked)) {
+        let mut sent_query = false;
+        for (node, state) in new.take(CONCURRENCY.saturating_sub(asked)) {
             *state = State::Asked(1);
-            has_asked = true;
+            sent_query = true;
             cx.send(*node, Message::Find { key });
             if let Some((wanted, trail)) = &mut self.trail
                 && (*wanted == key && !search.finding.is_empty() && !trail.contains(node))
@@ -310,17 +319,17 @@ impl Kademlia {
                 trail.push(*node);
             }
         }
-        if has_asked {
-            cx.set_timer(Timer::Search(key), PATIENCE);
+        if sent_query {
+            cx.set_timer(Timer::Search(key), RPC_TIMEOUT);
         }
         let near = search.nodes.values().filter(|(_, state)| *state != State::Silent);
         if near.take(COPIES).all(|(_, state)| *state == State::Answered) {
-            self.end(cx, key);
+            self.finish_search(cx, key);
         }
     }
 
-    /// Ends a search: the closest nodes are known.
-    fn end(&mut self, cx: &mut Context<Self>, key: Key) {
+    /// Finishes a lookup that has found the closest nodes.
+    fn finish_search(&mut self, cx: &mut Context<Self>, key: Key) {
         let Some(search) = self.searches.get_mut(&key) else { return };
         let answered = search.nodes.iter().filter(|(_, (_, state))| *state == State::Answered);
         let closest: Vec<Contact> = answered
@@ -330,16 +339,16 @@ impl Kademlia {
         let is_genuine = closest.iter().all(|contact| contact.is_genuine());
         cx.always(is_genuine, "a node's id is the hash of its address");
         let is_needed = search.value.is_some() || !search.finding.is_empty();
-        if is_needed && closest.len() < enough(cx) {
-            // Too few nodes answer: this one may be cut off. It tries again later.
-            return cx.set_timer(Timer::Search(key), PATIENCE);
+        if is_needed && closest.len() < quorum(cx) {
+            // Too few nodes responded, so we may be partitioned. Try again later.
+            return cx.set_timer(Timer::Search(key), RPC_TIMEOUT);
         }
         for id in search.finding.drain(..) {
             cx.reply(id, Response::FindOk { value: None });
         }
-        let Some(value) = search.value else { return self.forget_search(cx, key) };
+        let Some(value) = search.value else { return self.remove_search(cx, key) };
         search.is_stored = true;
-        cx.set_timer(Timer::Search(key), PATIENCE);
+        cx.set_timer(Timer::Search(key), RPC_TIMEOUT);
         for contact in &closest {
             if contact.node == self.me.node {
                 self.values.insert(key, (value, true));
@@ -350,7 +359,7 @@ impl Kademlia {
         }
     }
 
-    fn forget_search(&mut self, cx: &mut Context<Self>, key: Key) {
+    fn remove_search(&mut self, cx: &mut Context<Self>, key: Key) {
         self.searches.remove(&key);
         cx.cancel_timer(Timer::Search(key));
     }
@@ -374,7 +383,7 @@ impl Kademlia {
                 cx.reply(id, Response::FindOk { value: Some(value) });
             }
             if search.storing.is_empty() {
-                return self.forget_search(cx, key);
+                return self.remove_search(cx, key);
             }
         }
         let genuine = closest.into_iter().filter(|contact| contact.is_genuine()); // rule 6
@@ -382,14 +391,14 @@ impl Kademlia {
             search.nodes.entry(contact.id ^ key).or_insert((contact.node, State::New));
         }
         if !search.is_stored {
-            self.go_on(cx, key);
+            self.advance_search(cx, key);
         }
     }
 
     fn on_stored(&mut self, cx: &mut Context<Self>, from: NodeId, key: Key) {
         let Some(search) = self.searches.get_mut(&key) else { return };
         search.confirmed.insert(from);
-        if search.value.is_some() && search.confirmed.len() >= enough(cx) {
+        if search.value.is_some() && search.confirmed.len() >= quorum(cx) {
             for id in search.storing.drain(..) {
                 cx.reply(id, Response::StoreOk); // rule 4
             }
@@ -397,15 +406,15 @@ impl Kademlia {
             for id in search.finding.drain(..) {
                 cx.reply(id, Response::FindOk { value: search.value });
             }
-            self.forget_search(cx, key);
-            if !self.is_close(key) {
+            self.remove_search(cx, key);
+            if !self.is_responsible(key) {
                 self.values.remove(&key); // closer nodes have it now
             }
         }
     }
 
-    /// The nodes that were asked have not answered in time, or have not confirmed the value.
-    fn on_patience_over(&mut self, cx: &mut Context<Self>, key: Key) {
+    /// Handles a timeout while waiting for query responses or store acknowledgements.
+    fn on_timeout(&mut self, cx: &mut Context<Self>, key: Key) {
         let Some(search) = self.searches.get_mut(&key) else { return };
         let (mut is_waiting, mut silent) = (false, Vec::new());
         for (node, state) in search.nodes.values_mut() {
@@ -423,43 +432,43 @@ impl Kademlia {
             *is_silent |= silent.contains(&contact.node);
         }
         if !is_waiting {
-            let nodes = self.first(cx, key);
+            let nodes = self.initial_nodes(cx, key);
             let search = self.searches.entry(key).or_default();
             (search.nodes, search.is_stored) = (nodes, false);
         }
-        cx.set_timer(Timer::Search(key), PATIENCE);
-        self.go_on(cx, key);
+        cx.set_timer(Timer::Search(key), RPC_TIMEOUT);
+        self.advance_search(cx, key);
     }
 
     fn on_round(&mut self, cx: &mut Context<Self>) {
-        cx.set_timer(Timer::Round, ROUND * 9 / 10..=ROUND * 11 / 10);
+        cx.set_timer(Timer::Round, ROUND_INTERVAL * 9 / 10..=ROUND_INTERVAL * 11 / 10);
         self.rounds += 1;
-        // [kademlia §4.1] A silent contact may only have been cut off. So it is kept, and asked
+        // [kademlia §4.1] An unresponsive contact may only be partitioned, so keep it and try
         // again.
         for (contact, _) in self.buckets.values().flatten().filter(|(_, is_silent)| *is_silent) {
             cx.send(contact.node, Message::Find { key: self.me.id });
         }
-        self.store_again(cx);
-        if self.rounds <= NEW || self.rounds.is_multiple_of(REFRESH) {
+        self.republish(cx);
+        if self.rounds <= JOIN_ROUNDS || self.rounds.is_multiple_of(REFRESH_ROUNDS) {
             self.refresh_buckets(cx);
         }
     }
 
-    /// Looks for the closest neighbours, and for nodes in other parts of the tree: in all of them
-    /// if this node is new, and otherwise in one [kademlia §2.3].
+    /// Looks up this node's closest neighbours and refreshes its buckets. A new node refreshes
+    /// every bucket, and an established node only one [kademlia §2.3].
     fn refresh_buckets(&mut self, cx: &mut Context<Self>) {
         self.refresh(cx, self.me.id);
         let last = self.buckets.keys().last().copied().unwrap_or(0);
         for bits in 0..=last {
-            if self.rounds <= NEW || self.rounds / REFRESH % (last + 1) == bits {
-                // An id that has exactly the first `bits` bits in common with this node's id.
+            if self.rounds <= JOIN_ROUNDS || self.rounds / REFRESH_ROUNDS % (last + 1) == bits {
+                // Look up an ID that shares exactly `bits` leading bits with ours.
                 self.refresh(cx, self.me.id ^ ((1 << 31) >> bits.min(31)));
             }
         }
     }
 
-    /// Stores the values again that nobody else has stored since the last round: rule 5.
-    fn store_again(&mut self, cx: &mut Context<Self>) {
+    /// Republishes the values that have not been published since the last round (rule 5).
+    fn republish(&mut self, cx: &mut Context<Self>) {
         let mut old = Vec::new();
         for (key, (value, is_fresh)) in &mut self.values {
             *is_fresh = !*is_fresh;
@@ -468,19 +477,19 @@ impl Kademlia {
             }
         }
         for (key, value) in old {
-            if self.is_close(key) {
+            if self.is_responsible(key) {
                 for contact in self.closest(key).into_iter().take(COPIES - 1) {
                     cx.send(contact.node, Message::Store { value });
                 }
             } else {
                 self.search(cx, key).value = Some(value);
-                self.go_on(cx, key);
+                self.advance_search(cx, key);
             }
         }
     }
 
-    /// Keeps the sender of a message as a contact, if there is room: rules 1 and 2.
-    fn keep_contact(&mut self, node: NodeId) {
+    /// Adds a message's sender to its bucket if there is room (rules 1 and 2).
+    fn update_bucket(&mut self, node: NodeId) {
         let contact = Contact::of(node);
         let bucket = self.buckets.entry((contact.id ^ self.me.id).leading_zeros()).or_default();
         if let Some(at) = bucket.iter().position(|(known, _)| *known == contact) {
@@ -492,18 +501,18 @@ impl Kademlia {
         bucket.push((contact, false));
     }
 
-    /// The contacts that answer.
+    /// Returns the contacts that are not marked as unresponsive.
     pub fn contacts(&self) -> impl Iterator<Item = Contact> {
         let answering = self.buckets.values().flatten().filter(|(_, is_silent)| !is_silent);
         answering.map(|(contact, _)| *contact)
     }
 
-    /// The values that the node keeps, for pictures of a node.
+    /// Returns the values that this node stores, for diagrams.
     pub fn values(&self) -> impl Iterator<Item = u32> {
         self.values.values().map(|(value, _)| *value)
     }
 
-    /// The contacts that are closest to a key, the closest one first.
+    /// Returns the contacts closest to a key, nearest first.
     fn closest(&self, key: Key) -> Vec<Contact> {
         let mut closest: Vec<Contact> = Vec::with_capacity(COPIES + 1);
         for contact in self.contacts() {
@@ -516,15 +525,15 @@ impl Kademlia {
         closest
     }
 
-    /// Whether this node is one of those that should have the value of this key.
-    fn is_close(&self, key: Key) -> bool {
+    /// Whether this node is among the closest to a key, and should therefore store its value.
+    fn is_responsible(&self, key: Key) -> bool {
         let distance = self.me.id ^ key;
         self.contacts().filter(|contact| contact.id ^ key < distance).count() < COPIES
     }
 }
 
-/// The number of nodes that must confirm a value before it counts as stored, or answer before a
-/// value counts as missing. In a cluster with fewer nodes, all of them must.
-fn enough(cx: &Context<Kademlia>) -> usize {
-    CONFIRMED.min(cx.node_count())
+/// Returns how many nodes must acknowledge a write, or respond before a value is reported as
+/// missing. This is capped at the cluster size.
+fn quorum(cx: &Context<Kademlia>) -> usize {
+    WRITE_QUORUM.min(cx.node_count())
 }

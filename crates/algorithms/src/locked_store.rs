@@ -1,35 +1,35 @@
-//! A store behind a lock: read, change and write back, without interference.
+//! A store that protects read-modify-write cycles with a distributed lock and fencing tokens.
 //!
-//! PROBLEM     A store can only be read as a whole and written as a whole. To change a value, a
-//!             node reads everything, changes its copy, and writes that back. If two nodes do it at
-//!             the same time, one of them undoes the other's change.
-//! IDEA        Take a lock first. It is a lease, because its holder may die. But then it is not
-//!             safe: if the holder is paused, its clock is slow, or its message is late, it may
-//!             write after the next holder has read. So the lease has a number, the *fencing
-//!             token*. The store remembers the largest token that it has seen, in reads too, and
-//!             refuses every request with a smaller one (Kleppmann 2016).
-//! RULES       1. One node at a time has the lock. It is granted again after a release or a timeout
-//!                [gray1989 §2], each time with a larger token, which is on disk first.
-//!             2. The holder counts the lease from its request. After the lease it begins no new
-//!                write. That only avoids useless work; rule 3 makes the lock safe.
-//!             3. The store refuses a token smaller than the largest it has seen. The largest is
-//!                on its disk before the holder gets the data.
-//!             4. The sender of a refused write does not know whether it has taken effect: an
-//!                earlier copy may have arrived. So it must not report a definite failure.
-//! MESSAGES    Acquire { asked }         to n1: may I have the lock?
-//!             Granted { token, asked }  back, if the lock is free
-//!             Release { token }         to n1: I am done
-//!             Load    { token }         to the store, n2
-//!             Loaded  { token, values } back
-//!             Save    { token, values } to the store
-//!             Saved   { token }         back
-//!             Refused { token }         back, if the store has seen a larger token
-//!             Read    { id, key }       to the store: a read needs no lock
-//!             Value   { id, value }     back
-//! COST        Seven messages for all changes that wait at one node, and the wait for the lock.
-//! CAVEATS     The lock service and the store are one node each, as safe and as available as these
-//!             two nodes and their disks. A store with compare-and-set needs no lock at all.
-//! READ NEXT   lease.rs, a minimal version that the explorer checks completely
+//! This store can only be updated as a whole, so a writer has to load everything, modify its copy
+//! and write it back. If two nodes do this concurrently, one of the updates is lost.
+//!
+//! A writer therefore takes a lock first. The lock has to be a lease, because its holder may crash,
+//! but a lease alone is not safe. If the holder is paused, its clock runs slow or its message is
+//! delayed, its write may arrive after the next holder's read. To prevent this, each lease has an
+//! increasing *fencing token*. The store remembers the highest token that it has seen in any load
+//! or save, and rejects requests with a lower one (Kleppmann 2016).
+//!
+//! # Rules
+//!
+//! 1. Only one node holds the lock at a time. It is granted again once it is released or expires
+//!    [gray1989 §2], each time with a higher token, which is persisted first.
+//! 2. The holder measures its lease from the time of its request, and starts no writes after it
+//!    expires. This only avoids wasted work, since safety comes from rule 3.
+//! 3. The store rejects any token lower than the highest that it has seen. It persists a new
+//!    highest token before returning the data.
+//! 4. A rejected write may be a retry of one that succeeded, so the writer must not report a
+//!    definite failure.
+//!
+//! # Cost and limitations
+//!
+//! Each batch of updates from a node takes seven messages, plus the wait for the lock. Client reads
+//! do not take the lock.
+//!
+//! The lock service (n1) and the store (n2) are not replicated, so the system is only as durable
+//! and available as those two nodes. A store that supports compare-and-set would not need a lock at
+//! all.
+//!
+//! Next, read `lease.rs`, a minimal version that the explorer can check exhaustively.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -42,52 +42,53 @@ use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, Wal, ms};
 
 /// The length of a lease.
-const LEASE: Duration = ms(150);
-/// The time to wait for an answer before a request is repeated.
-const RETRY: Duration = ms(50);
-/// The lock service.
-const LOCK: NodeId = NodeId(0);
+const LEASE_DURATION: Duration = ms(150);
+/// How long to wait for a response before retrying a request.
+const RETRY_INTERVAL: Duration = ms(50);
+/// The node that runs the lock service.
+const LOCK_SERVICE: NodeId = NodeId(0);
 
-/// The content of the store.
+/// The contents of the store.
 type Values = BTreeMap<u64, u64>;
 
-/// The lock service on n1, the store on n2, and on every node a writer for its clients.
+/// A node that writes on behalf of its clients. Node n1 also runs the lock service, and n2 the
+/// store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LockedStore {
-    /// On the lock service: the current lease.
+    /// The current lease, if this node is the lock service.
     lent: Option<Lent>,
-    /// The clients' changes that wait for the lock.
+    /// Client updates that are waiting for the lock.
     queue: Vec<(RequestId, Request)>,
-    /// The progress of this node's changes.
+    /// The state of this node's read-modify-write cycle.
     work: Work,
-    /// The clients' reads that wait for the store.
+    /// Client reads that are waiting for the store's response.
     reads: BTreeMap<RequestId, u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Lent {
     to: NodeId,
-    /// The time of the holder's request, by its own clock. It identifies the request.
+    /// When the holder made its request, according to its own clock. This doubles as a request ID.
     asked: Time,
     token: u64,
-    /// The end of the lease, by the lock service's clock.
+    /// When the lease expires, according to the lock service's clock.
     until: Time,
 }
 
-/// The progress of a writer.
+/// The steps of a read-modify-write cycle.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Work {
     Idle,
-    /// It has asked for the lock.
+    /// Waiting for the lock.
     Locking {
         asked: Time,
     },
-    /// It has the lock, and reads the store.
+    /// Holding the lock and reading the store.
     Loading {
         token: u64,
         until: Time,
     },
-    /// It writes back. Then it sends these answers.
+    /// Writing the new values back. The responses are sent once that succeeds.
     Saving {
         token: u64,
         values: Values,
@@ -99,62 +100,62 @@ enum Work {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// May I have the lock?
+    /// Requests the lock from the lock service.
     Acquire {
         /// The time of the first attempt, by the sender's clock.
         asked: Time,
     },
-    /// Yes, for a fixed time from your request on.
+    /// Grants a lease, which the holder measures from the time of its request.
     Granted {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
         /// The time of the request.
         asked: Time,
     },
-    /// I do not need the lock any more.
+    /// Releases the lock.
     Release {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
     },
-    /// What is in the store?
+    /// Requests the full contents of the store.
     Load {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
     },
-    /// This is in the store.
+    /// The response to `Load`.
     Loaded {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
         /// All values.
         #[serde(with = "pairs")]
         values: Values,
     },
-    /// Replace the content of the store.
+    /// Replaces the contents of the store.
     Save {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
         /// All new values.
         #[serde(with = "pairs")]
         values: Values,
     },
-    /// It is written.
+    /// Acknowledges a `Save` once it has been persisted.
     Saved {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
     },
-    /// Another node has had the lock in the meantime.
+    /// Rejects a request because the store has seen a higher token.
     Refused {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
     },
-    /// What is the value of this key? For a client that only reads.
+    /// Reads a single key without taking the lock.
     Read {
         /// The client's request.
         id: RequestId,
         /// The key.
         key: u64,
     },
-    /// The value of the key.
+    /// The response to `Read`.
     Value {
         /// The client's request.
         id: RequestId,
@@ -163,15 +164,15 @@ pub enum Message {
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Repeat all requests that are not answered.
+    /// Retry every outstanding request.
     Retry,
 }
 
-/// The data that must not be forgotten: the last token of the lock service, or the largest token
-/// that the store has seen, with the store's content.
+/// The persistent state. The lock service keeps the last token that it issued, and the store keeps
+/// its contents and the highest token that it has seen.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Kept {
     token: u64,
@@ -185,7 +186,7 @@ impl Node for LockedStore {
     type Disk = Wal<Kept, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         Self { lent: None, queue: Vec::new(), work: Work::Idle, reads: BTreeMap::new() }
     }
 
@@ -201,7 +202,7 @@ impl Node for LockedStore {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Acquire { asked } => self.lend(cx, from, asked),
+            Message::Acquire { asked } => self.on_acquire(cx, from, asked),
             Message::Release { token } => {
                 self.lent = self.lent.filter(|lent| lent.token != token);
             }
@@ -229,13 +230,13 @@ impl Node for LockedStore {
             cx.send(store(cx), Message::Read { id: *id, key: *key });
         }
         let now = cx.now();
-        if matches!(self.work, Work::Locking { asked } if now.since(asked) > LEASE / 2) {
-            self.work = Work::Idle; // a grant that is still on its way would be too late
+        if matches!(self.work, Work::Locking { asked } if now.since(asked) > LEASE_DURATION / 2) {
+            self.work = Work::Idle; // a grant that is still in flight would arrive too late
             self.lock(cx);
         } else {
-            self.go_on(cx);
+            self.send_request(cx);
         }
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
     }
 
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
@@ -253,23 +254,23 @@ impl Node for LockedStore {
     }
 }
 
-/// The lock service.
+/// The node that runs the lock service.
 impl LockedStore {
-    fn lend(&mut self, cx: &mut Context<Self>, to: NodeId, asked: Time) {
+    fn on_acquire(&mut self, cx: &mut Context<Self>, to: NodeId, asked: Time) {
         let now = cx.now();
         if let Some(lent) = self.lent
             && now < lent.until
             && (lent.to != to || lent.asked >= asked)
         {
             if (lent.to, lent.asked) == (to, asked) {
-                cx.send(to, Message::Granted { token: lent.token, asked }); // a repeated request
+                cx.send(to, Message::Granted { token: lent.token, asked }); // a retry
             }
             return; // rule 1
         }
         let token = cx.disk.get().token + 1;
         cx.disk.set(Kept { token, ..cx.disk.get().clone() });
         cx.sync(); // rule 1
-        self.lent = Some(Lent { to, asked, token, until: now + LEASE });
+        self.lent = Some(Lent { to, asked, token, until: now + LEASE_DURATION });
         cx.send(to, Message::Granted { token, asked });
     }
 }
@@ -301,22 +302,22 @@ impl LockedStore {
     }
 }
 
-/// A writer.
+/// The writer.
 impl LockedStore {
-    /// Asks for the lock, if any changes wait.
+    /// Requests the lock if the writer is idle and has updates queued.
     fn lock(&mut self, cx: &mut Context<Self>) {
         if self.work == Work::Idle && !self.queue.is_empty() {
             self.work = Work::Locking { asked: cx.now() };
-            self.go_on(cx);
+            self.send_request(cx);
         }
     }
 
-    /// Sends the request of the current step, for the first time or again.
+    /// Sends or resends the request for the current step.
     #[track_caller]
-    fn go_on(&self, cx: &mut Context<Self>) {
+    fn send_request(&self, cx: &mut Context<Self>) {
         match &self.work {
             Work::Idle => {}
-            Work::Locking { asked } => cx.send(LOCK, Message::Acquire { asked: *asked }),
+            Work::Locking { asked } => cx.send(LOCK_SERVICE, Message::Acquire { asked: *asked }),
             Work::Loading { token, .. } => cx.send(store(cx), Message::Load { token: *token }),
             Work::Saving { token, values, .. } => {
                 cx.send(store(cx), Message::Save { token: *token, values: values.clone() });
@@ -325,15 +326,15 @@ impl LockedStore {
     }
 
     fn on_granted(&mut self, cx: &mut Context<Self>, token: u64, asked: Time) {
-        let until = asked + LEASE; // rule 2
+        let until = asked + LEASE_DURATION; // rule 2
         match self.work {
             Work::Locking { asked: mine } if mine == asked && cx.now() < until => {
                 self.work = Work::Loading { token, until };
-                self.go_on(cx);
+                self.send_request(cx);
             }
             Work::Loading { token: mine, .. } | Work::Saving { token: mine, .. }
                 if mine == token => {}
-            _ => cx.send(LOCK, Message::Release { token }), // it came too late
+            _ => cx.send(LOCK_SERVICE, Message::Release { token }), // the grant arrived too late
         }
     }
 
@@ -342,7 +343,7 @@ impl LockedStore {
         match self.work {
             Work::Loading { token, until } if token == loaded => {
                 if cx.now() >= until {
-                    self.give_back(cx, token); // rule 2
+                    self.unlock(cx, token); // rule 2
                     return;
                 }
             }
@@ -351,7 +352,7 @@ impl LockedStore {
         let waiting = std::mem::take(&mut self.queue).into_iter();
         let answers = waiting.map(|(id, request)| (id, carry_out(&mut values, &request))).collect();
         self.work = Work::Saving { token: loaded, values, answers };
-        self.go_on(cx);
+        self.send_request(cx);
     }
 
     fn on_saved(&mut self, cx: &mut Context<Self>, saved: u64) {
@@ -360,27 +361,27 @@ impl LockedStore {
             for (id, answer) in std::mem::take(answers) {
                 reply(cx, id, answer);
             }
-            self.give_back(cx, saved);
+            self.unlock(cx, saved);
         }
     }
 
     fn on_refused(&mut self, cx: &mut Context<Self>, refused: u64) {
         match &mut self.work {
-            Work::Loading { token, .. } if *token == refused => self.give_back(cx, refused),
+            Work::Loading { token, .. } if *token == refused => self.unlock(cx, refused),
             Work::Saving { token, answers, .. } if *token == refused => {
                 for (id, _) in std::mem::take(answers) {
                     cx.reply_error(id, ErrorCode::TIMEOUT, "the lock was lost"); // rule 4
                 }
-                self.give_back(cx, refused);
+                self.unlock(cx, refused);
             }
             _ => {}
         }
     }
 
-    /// Releases the lock, and asks for it again if more changes wait.
+    /// Releases the lock, and requests it again if more updates are queued.
     #[track_caller]
-    fn give_back(&mut self, cx: &mut Context<Self>, token: u64) {
-        cx.send(LOCK, Message::Release { token });
+    fn unlock(&mut self, cx: &mut Context<Self>, token: u64) {
+        cx.send(LOCK_SERVICE, Message::Release { token });
         self.work = Work::Idle;
         self.lock(cx);
     }

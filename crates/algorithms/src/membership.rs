@@ -1,12 +1,14 @@
-//! Membership: failure detectors, and a list of members that spreads by gossip.
+//! Membership: failure detectors, and a member list that spreads by gossip.
 //!
-//! PROBLEM     A node that is dead looks the same from outside as one that is slow or cut off. Yet
-//!             somebody must decide for which nodes to wait.
-//! IDEA        Do not decide, suspect: a *failure detector* may be wrong, and must be able to
-//!             change its mind [cachin2011 §2.6]. It has two goals, and each is easy without the
-//!             other: every dead node is suspected in the end (completeness), and no live node is
-//!             suspected (accuracy).
-//! READ NEXT   detector.rs → swim.rs; lease.rs for decisions that need more than a suspicion
+//! From the outside, a crashed node looks the same as one that is slow or partitioned. The cluster
+//! still has to decide which nodes to wait for.
+//!
+//! A *failure detector* therefore only suspects nodes. It may be wrong, and must be able to change
+//! its mind [cachin2011 §2.6]. It has two goals, either of which is easy to meet alone: eventually
+//! suspect every crashed node (*completeness*), and never suspect a live one (*accuracy*).
+//!
+//! Read `detector.rs` and then `swim.rs`. For decisions that need more than a suspicion, see
+//! `lease.rs`.
 
 pub mod detector;
 pub mod swim;

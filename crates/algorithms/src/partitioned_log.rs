@@ -1,31 +1,37 @@
-//! A partitioned log: every log has one owner, and clients may use any node.
+//! A partitioned log, in which each log has a single owner and clients can use any node.
 //!
-//! PROBLEM     Many clients write to many logs through many nodes. In each log, every message must
-//!             have a unique offset, appear once, and stay, although nodes crash, and messages
-//!             between nodes are lost and duplicated.
-//! IDEA        Each log belongs to one node. This owner alone decides the order of the messages
-//!             [kreps2011 §3.1]. A node that gets a client's request is only a gateway: it passes
-//!             the request on to the owners, and retries until they answer. The owner must
-//!             recognise a retry: it stores the origin of each message with the message, and
-//!             repeats the same answer (KIP-98).
-//! RULES       1. A log has one owner, and all nodes agree on it, because it follows from the log's
-//!                name.
-//!             2. An offset is sent only when its message is on disk.
-//!             3. An append is executed once. Its origin and its message are in one record on disk,
-//!                so a crash keeps both or neither.
-//!             4. No two requests have the same name, not even after a restart of the gateway.
-//!             5. A poll is answered when all owners have answered. If one log were missing, the
-//!                client would assume that it has read that log to its end.
-//!             6. A committed offset never goes back, and is on disk before the owner confirms it.
-//! MESSAGES    Ask    { call, log, what }     gateway to owner: execute this on your log
-//!             Answer { call, log, reply }    back
-//! COST        Two messages for each log of a request that the gateway does not own; one sync per
-//!             message and per commit.
-//! CAVEATS     A log is as available as its owner: while the owner is down, nobody can read or
-//!             write the log. Replicas that take over need consensus on the current owner: Kafka
-//!             asks its controller, Redpanda runs Raft for each log. The names of requests are kept
-//!             forever; Kafka keeps one number per producer, which must then send in order.
-//! READ NEXT   sequencer.rs: the same for transactions, which need one owner for all keys
+//! Many clients append to many logs through different nodes. Every message must get a unique offset
+//! in its log, appear exactly once and never be lost, even if nodes crash and the network drops or
+//! duplicates messages.
+//!
+//! Each log is owned by one node, which alone decides the order of its messages [kreps2011 §3.1].
+//! The node that receives a client request acts as a gateway: it forwards the request to the owners
+//! and retries until they respond. To make retries idempotent, the owner stores the request ID with
+//! each message, and returns the same offset for a duplicate (KIP-98).
+//!
+//! # Rules
+//!
+//! 1. A log's owner is derived from its name, so every node agrees on it.
+//! 2. The owner persists a message before revealing its offset.
+//! 3. Each append is executed once. The request ID and the message share one disk record, so either
+//!    both survive a crash or neither does.
+//! 4. Request IDs are unique, even across gateway restarts.
+//! 5. A poll waits for every owner to respond. If a log were left out, the client would assume that
+//!    it had reached the end of that log.
+//! 6. A committed offset never decreases, and is persisted before it is acknowledged.
+//!
+//! # Cost and limitations
+//!
+//! A request takes two messages for each log that the gateway does not own. Each append or offset
+//! commit takes one disk sync.
+//!
+//! A log cannot be read or written while its owner is down. Failing over to a replica would require
+//! consensus on the new owner, for which Kafka uses its controller and Redpanda runs a Raft group
+//! per log. Request IDs are kept forever, whereas Kafka keeps a sequence number per producer and
+//! requires producers to send in order.
+//!
+//! Next, read `sequencer.rs`, which applies this design to transactions by giving all keys the same
+//! owner.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -34,32 +40,32 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::kafka::{Kafka, LogName, Record, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time to wait for answers before the remaining owners are asked again.
-const RETRY: Duration = ms(200);
+/// How long to wait before retrying the owners that have not responded.
+const RETRY_INTERVAL: Duration = ms(200);
 /// The maximum number of messages per log in one poll. The client will poll again for the rest.
-const PAGE: usize = 16;
+const PAGE_SIZE: usize = 16;
 
-/// The owner of some logs, and a gateway to all logs.
+/// A node that owns some of the logs and acts as a gateway to all of them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PartitionedLog {
-    /// The logs that this node owns. All of them are on disk. An offset is an index into the list.
+    /// The logs that this node owns, indexed by offset. All of them have been persisted.
     logs: BTreeMap<LogName, Vec<u64>>,
-    /// The committed offset of each of these logs: how far clients have read.
+    /// Each log's committed offset, which records how far consumers have read.
     committed: BTreeMap<LogName, u64>,
-    /// The executed appends, with the offset of each.
+    /// The offset assigned to each append, for deduplicating retries.
     done: BTreeMap<(NodeId, Call), u64>,
-    /// The clients' requests that wait for owners.
+    /// Client requests that are waiting for responses from owners.
     open: BTreeMap<Call, Open>,
-    /// The name of the last call.
+    /// The most recently assigned request ID.
     call: Call,
 }
 
-/// The name of a request that a gateway passes on.
+/// The ID of a request that a gateway forwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Call {
-    /// The gateway's boot: after a crash it forgets its calls, and must not reuse their names.
+    /// The gateway's boot count, which keeps IDs unique when a restart resets the sequence number.
     pub boot: u64,
-    /// The number of the call in that boot.
+    /// The request's sequence number within that boot.
     pub number: u64,
 }
 
@@ -69,23 +75,23 @@ pub struct Call {
 pub enum What {
     /// Append this message.
     Append(u64),
-    /// Return the messages from this offset on.
+    /// Return the messages starting at this offset.
     Show(u64),
-    /// Clients have read up to this offset: commit it.
+    /// Record that consumers have read up to this offset.
     Commit(u64),
     /// Return the committed offset.
     Committed,
 }
 
-/// The owner's answer.
+/// The owner's response.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reply {
-    /// The message has this offset.
+    /// The offset assigned to the message.
     Appended(u64),
-    /// These are the messages.
+    /// The requested messages.
     Shown(Vec<Record>),
-    /// This is the committed offset, if there is one.
+    /// The committed offset, if there is one.
     Committed(Option<u64>),
 }
 
@@ -93,18 +99,18 @@ pub enum Reply {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Execute this request on your log.
+    /// Forwards a request from a gateway to the log's owner.
     Ask {
-        /// The name of the call, for the answer.
+        /// The request ID, which is echoed in the response.
         call: Call,
         /// The log.
         log: LogName,
         /// The request.
         what: What,
     },
-    /// The request has been executed.
+    /// The owner's response to `Ask`.
     Answer {
-        /// The call that is answered.
+        /// The ID of the original request.
         call: Call,
         /// The log.
         log: LogName,
@@ -113,14 +119,14 @@ pub enum Message {
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Ask the owners again that have not answered.
+    /// Retry the owners that have not responded.
     Retry(Call),
 }
 
-/// A record on disk. Records are in the order of their execution.
+/// A record in the write-ahead log. Records are stored in execution order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Entry {
@@ -130,9 +136,9 @@ pub enum Entry {
         log: LogName,
         /// The message.
         message: u64,
-        /// The gateway that passed it on.
+        /// The gateway that forwarded the request.
         gateway: NodeId,
-        /// The gateway's call.
+        /// The gateway's request ID.
         call: Call,
     },
     /// Clients have read a log up to this offset.
@@ -144,11 +150,11 @@ pub enum Entry {
     },
 }
 
-/// A client's request that waits for owners.
+/// A client request that is waiting for responses from owners.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Open {
     request: RequestId,
-    /// The requests to the owners of these logs that are not answered yet.
+    /// The outstanding request for each log.
     asked: BTreeMap<LogName, What>,
     answered: BTreeMap<LogName, Reply>,
     kind: Kind,
@@ -166,7 +172,7 @@ impl Node for PartitionedLog {
     type Api = Kafka;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and all changes to the logs.
+    /// The boot count and every change to the logs.
     type Disk = Wal<u64, Entry>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -189,8 +195,8 @@ impl Node for PartitionedLog {
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         let (kind, asked) = match request {
             Request::Send { key, msg } => (Kind::Send, BTreeMap::from([(key, What::Append(msg))])),
-            Request::Poll { offsets } => (Kind::Poll, each(offsets, What::Show)),
-            Request::CommitOffsets { offsets } => (Kind::Commit, each(offsets, What::Commit)),
+            Request::Poll { offsets } => (Kind::Poll, per_log(offsets, What::Show)),
+            Request::CommitOffsets { offsets } => (Kind::Commit, per_log(offsets, What::Commit)),
             Request::ListCommittedOffsets { keys } => {
                 (Kind::List, keys.into_iter().map(|log| (log, What::Committed)).collect())
             }
@@ -198,13 +204,13 @@ impl Node for PartitionedLog {
         self.call.number += 1;
         let open = Open { request: id, asked, answered: BTreeMap::new(), kind };
         self.open.insert(self.call, open);
-        self.ask(cx, self.call);
+        self.forward(cx, self.call);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Ask { call, log, what } => {
-                let reply = self.carry_out(cx, from, call, log, what);
+                let reply = self.execute(cx, from, call, log, what);
                 cx.send(from, Message::Answer { call, log, reply });
             }
             Message::Answer { call, log, reply } => self.on_answer(cx, call, log, reply),
@@ -212,7 +218,7 @@ impl Node for PartitionedLog {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(call): Timer) {
-        self.ask(cx, call);
+        self.forward(cx, call);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -223,33 +229,33 @@ impl Node for PartitionedLog {
 
 /// The gateway.
 impl PartitionedLog {
-    /// Asks the owners that have not answered. If this node is an owner, it answers itself at once.
-    fn ask(&mut self, cx: &mut Context<Self>, call: Call) {
+    /// Sends the outstanding requests to their owners. Requests for local logs run immediately.
+    fn forward(&mut self, cx: &mut Context<Self>, call: Call) {
         let Some(open) = self.open.get(&call) else { return };
-        cx.set_timer(Timer::Retry(call), RETRY);
+        cx.set_timer(Timer::Retry(call), RETRY_INTERVAL);
         for (log, what) in open.asked.clone() {
             let owner = owner(cx, log);
             if owner == cx.id() {
-                let reply = self.carry_out(cx, owner, call, log, what);
+                let reply = self.execute(cx, owner, call, log, what);
                 self.on_answer(cx, call, log, reply);
             } else {
                 cx.send(owner, Message::Ask { call, log, what });
             }
         }
-        self.answer_if_done(cx, call);
+        self.respond_if_done(cx, call);
     }
 
     fn on_answer(&mut self, cx: &mut Context<Self>, call: Call, log: LogName, reply: Reply) {
         let Some(open) = self.open.get_mut(&call) else {
-            return; // the request is done: this is a duplicate answer
+            return; // a duplicate response to a completed request
         };
         if open.asked.remove(&log).is_some() {
             open.answered.insert(log, reply);
         }
-        self.answer_if_done(cx, call);
+        self.respond_if_done(cx, call);
     }
 
-    fn answer_if_done(&mut self, cx: &mut Context<Self>, call: Call) {
+    fn respond_if_done(&mut self, cx: &mut Context<Self>, call: Call) {
         if self.open.get(&call).is_some_and(|open| open.asked.is_empty()) // rule 5
             && let Some(open) = self.open.remove(&call)
         {
@@ -261,8 +267,8 @@ impl PartitionedLog {
 
 /// The owner.
 impl PartitionedLog {
-    /// Executes a request to the owner. When this returns, the reply may be sent.
-    fn carry_out(
+    /// Executes a request on a log that this node owns. Once this returns, it is safe to reply.
+    fn execute(
         &mut self,
         cx: &mut Context<Self>,
         gateway: NodeId,
@@ -278,7 +284,7 @@ impl PartitionedLog {
                 self.write(cx, Entry::Append { log, message, gateway, call });
                 Reply::Appended(self.done[&(gateway, call)])
             }
-            What::Show(from) => Reply::Shown(self.show(log, from)),
+            What::Show(from) => Reply::Shown(self.fetch(log, from)),
             What::Commit(offset) => {
                 if self.committed.get(&log).is_none_or(|committed| *committed < offset) {
                     self.write(cx, Entry::Commit { log, offset }); // rule 6
@@ -289,10 +295,10 @@ impl PartitionedLog {
         }
     }
 
-    fn show(&self, log: LogName, from: u64) -> Vec<Record> {
+    fn fetch(&self, log: LogName, from: u64) -> Vec<Record> {
         let messages = self.logs.get(&log).map_or(&[][..], Vec::as_slice);
         let records = (0..).zip(messages).map(|(offset, message)| Record(offset, *message));
-        records.skip_while(|record| record.offset() < from).take(PAGE).collect()
+        records.skip_while(|record| record.offset() < from).take(PAGE_SIZE).collect()
     }
 
     #[track_caller]
@@ -302,7 +308,7 @@ impl PartitionedLog {
         self.apply(entry);
     }
 
-    /// Applies an entry, when it is written and when it is read from disk after a restart.
+    /// Applies an entry to the in-memory state, either after writing it or during recovery.
     fn apply(&mut self, entry: Entry) {
         match entry {
             Entry::Append { log, message, gateway, call } => {
@@ -318,7 +324,7 @@ impl PartitionedLog {
 }
 
 impl Open {
-    /// The answer to the client, once all owners have answered.
+    /// Builds the client's response once every owner has replied.
     fn response(self) -> Response {
         let mut appended = 0;
         let mut msgs = BTreeMap::new();
@@ -347,7 +353,7 @@ fn owner(cx: &Context<PartitionedLog>, log: LogName) -> NodeId {
     NodeId(u16::try_from(node).expect("there are fewer nodes than that"))
 }
 
-/// The same request for each log, with the log's offset.
-fn each(offsets: BTreeMap<LogName, u64>, what: fn(u64) -> What) -> BTreeMap<LogName, What> {
+/// Builds one request per log from that log's offset.
+fn per_log(offsets: BTreeMap<LogName, u64>, what: fn(u64) -> What) -> BTreeMap<LogName, What> {
     offsets.into_iter().map(|(log, offset)| (log, what(offset))).collect()
 }

@@ -1,31 +1,38 @@
-//! Perfect processes and links, for algorithms that handle neither crashes nor lost messages.
+//! Perfect processes and links, for algorithms that handle neither crashes nor message loss.
 //!
-//! PROBLEM     Many papers assume that processes do not fail, and that every message between two
-//!             processes arrives once and in order. Here nodes crash, and the network loses,
-//!             duplicates and reorders messages.
-//! IDEA        Both assumptions can be implemented. A process is a function of its inputs. If each
-//!             input is on disk before it takes effect, a restarted process replays its inputs and
-//!             reaches the state it had. To the others it was only slow (Strom and Yemini 1985). A
-//!             link is perfect if it numbers its messages, keeps each one until it is confirmed,
-//!             and retransmits it [cachin2011 §2.4.4]. The replay also restores every message ever
-//!             sent, so the numbers survive crashes too.
-//! RULES       1. An input is on disk before the process handles it, and so before anyone can see
-//!                its effects. The process's random choices are part of the input.
-//!             2. The process is a function of its inputs: no clock, no other randomness.
-//!             3. Unconfirmed messages are retransmitted, without limit.
-//!             4. The process receives messages in the order of their numbers, each once. A message
-//!                that arrives too early waits.
-//!             5. A message is confirmed only when it is on disk.
-//! MESSAGES    Data    { number, message }   the process's message, with its number on this link
-//!             Confirm { number }            back: I have all messages up to this one
-//! COST        A sync for each input, and a confirmation for each message.
-//! CAVEATS     The journal grows without bound, and a restart replays it from the beginning;
-//!             snapshots of the process would solve that (raft/snapshot.rs). After a restart, every
-//!             message ever sent counts as unconfirmed until the first confirmation arrives. An
-//!             answer that was lost in a crash is not repeated: the client does not learn the
-//!             outcome of its request. A process that needs an answer from a node that stays down
-//!             waits forever: processes here do not *fail*, but they are not always available.
-//! READ NEXT   time/mutual_exclusion.rs, a [`Process`] that follows its paper
+//! Many papers assume that processes never fail and that every message arrives exactly once and in
+//! order. Our nodes crash, and our network drops, duplicates and reorders messages. This module
+//! bridges the gap.
+//!
+//! A process is a deterministic function of its inputs. If every input is logged before it takes
+//! effect, a restarted process can replay the log to recover its state, and appears to its peers to
+//! have merely been slow (Strom and Yemini 1985). A link becomes perfect by numbering its messages
+//! and retransmitting each one until it is acknowledged [cachin2011 §2.4.4]. Replay also
+//! regenerates every outgoing message, so sequence numbers survive crashes too.
+//!
+//! # Rules
+//!
+//! 1. An input is persisted before the process handles it, and therefore before its effects are
+//!    visible. Random choices count as inputs.
+//! 2. The process must be deterministic, so it cannot use a clock or any other source of
+//!    randomness.
+//! 3. Unacknowledged messages are retransmitted indefinitely.
+//! 4. Messages are delivered exactly once and in sequence order. Any that arrive early are
+//!    buffered.
+//! 5. A message is acknowledged only after it has been persisted.
+//!
+//! # Cost and limitations
+//!
+//! Each input takes one disk sync, and each message takes one acknowledgement. The log grows
+//! without bound and is replayed in full on restart, which snapshots would avoid (see
+//! `raft/snapshot.rs`). After a restart, every message ever sent counts as unacknowledged until the
+//! first acknowledgement arrives.
+//!
+//! A client response that is lost in a crash is not resent, so the client never learns the outcome.
+//! Although processes never *fail*, they can be unavailable: one that needs a message from a node
+//! that stays down will wait forever.
+//!
+//! Next, read `time/mutual_exclusion.rs`, a [`Process`] that closely follows its paper.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -36,16 +43,16 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{Api, Context, Data, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two retransmissions of unconfirmed messages.
-const RETRY: Duration = ms(200);
-/// The maximum number of messages per link in one retransmission, the oldest first.
+/// How often unacknowledged messages are retransmitted.
+const RETRY_INTERVAL: Duration = ms(200);
+/// The maximum number of messages to retransmit on a link at once, oldest first.
 const WINDOW: usize = 64;
-/// The time between two ticks of a process that uses ticks.
-const TICK: RangeInclusive<Duration> = ms(400)..=ms(600);
+/// The interval between ticks, for processes that use them.
+const TICK_INTERVAL: RangeInclusive<Duration> = ms(400)..=ms(600);
 
 /// A client's request to the process `P`.
 pub type Asked<P> = <<P as Process>::Api as Api>::Request;
-/// The answer of the process `P`.
+/// The response that process `P` sends to a client.
 pub type Answer<P> = <<P as Process>::Api as Api>::Response;
 
 /// A process as papers describe it: it never fails, and its links are perfect.
@@ -53,14 +60,14 @@ pub type Answer<P> = <<P as Process>::Api as Api>::Response;
 /// It must be a function of its inputs: the same inputs in the same order produce the same state
 /// and the same messages.
 pub trait Process: Clone + Eq + Hash + Debug + Sized + 'static {
-    /// The requests of clients, and the responses.
+    /// The client request and response types.
     type Api: Api;
     /// The messages between processes.
     type Message: Data;
-    /// The number of values that [`on_tick`](Self::on_tick) can get as its choice; 0 for no ticks.
+    /// The number of possible `choice` values in [`on_tick`](Self::on_tick). Zero disables ticks.
     const CHOICES: u32 = 0;
 
-    /// Creates process `me` of `count`, before any input.
+    /// Creates the initial state of process `me` in a cluster of `count` processes.
     fn new(me: NodeId, count: usize) -> Self;
 
     /// Handles a client's request.
@@ -69,34 +76,34 @@ pub trait Process: Clone + Eq + Hash + Debug + Sized + 'static {
     /// Handles a message from another process.
     fn on_message(&mut self, turn: &mut Turn<'_, Self>, from: NodeId, message: Self::Message);
 
-    /// Handles a tick: some time has passed. `choice` is drawn at random.
+    /// Handles a periodic tick. `choice` is a random number below [`CHOICES`](Self::CHOICES).
     fn on_tick(&mut self, turn: &mut Turn<'_, Self>, choice: u32) {
         let _ = (turn, choice);
     }
 
-    /// Names the parts of the state that pictures show, as [`Node::show_shapes`] does.
+    /// Describes the state for diagrams, like [`Node::show_shapes`].
     fn show_shapes(&self, shapes: &mut Shapes) {
         let _ = shapes;
     }
 }
 
-/// A node that runs a process, although nodes crash and the network loses messages.
+/// A node that runs a process and shields it from crashes and message loss.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Perfect<P: Process> {
     process: P,
     links: Links<P::Message>,
-    /// Messages that arrived too early. They are neither on disk nor confirmed.
+    /// Messages that arrived out of order. They have not been persisted or acknowledged yet.
     early: BTreeMap<(NodeId, u64), P::Message>,
 }
 
-/// All links of one node. Their state follows from the node's inputs.
+/// The state of a node's links, which is rebuilt by replaying its inputs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Links<M> {
     me: NodeId,
     count: usize,
     /// The number of messages sent to each peer.
     sent: BTreeMap<NodeId, u64>,
-    /// The messages that the peer has not confirmed.
+    /// Unacknowledged messages, keyed by peer and sequence number.
     unconfirmed: BTreeMap<(NodeId, u64), M>,
     /// The number of messages that the process has received from each peer.
     taken: BTreeMap<NodeId, u64>,
@@ -106,21 +113,21 @@ struct Links<M> {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Packet<M> {
-    /// A message of the process.
+    /// Carries a message from the process.
     Data {
-        /// Its number on this link, from 1.
+        /// The sequence number on this link, starting at 1.
         number: u64,
         /// The message.
         message: M,
     },
-    /// All messages up to this one are on the sender's disk.
+    /// A cumulative acknowledgement of the messages that the sender has persisted.
     Confirm {
-        /// The number of the last of them.
+        /// The highest sequence number being acknowledged.
         number: u64,
     },
 }
 
-/// Shows a data packet under the name of the process's message.
+/// Prints a data packet as the message that it carries, followed by its sequence number.
 impl<M: Debug> Debug for Packet<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -130,7 +137,7 @@ impl<M: Debug> Debug for Packet<M> {
     }
 }
 
-/// An input of a process, as it is kept on disk.
+/// An input to a process, as recorded in the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Input<R, M> {
     /// A client's request.
@@ -141,10 +148,10 @@ pub enum Input<R, M> {
     Ticked(u32),
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Retransmit unconfirmed messages.
+    /// Retransmit unacknowledged messages.
     Retry,
     /// Give the process a tick.
     Tick,
@@ -154,7 +161,7 @@ impl<P: Process> Node for Perfect<P> {
     type Api = P::Api;
     type Message = Packet<P::Message>;
     type Timer = Timer;
-    /// All inputs, in their order.
+    /// Every input, in order.
     type Disk = Wal<(), Input<Asked<P>, P::Message>>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -164,17 +171,17 @@ impl<P: Process> Node for Perfect<P> {
             early: BTreeMap::new(),
         };
         for input in cx.disk.log() {
-            node.take(None, input.clone());
+            node.apply(None, input.clone());
         }
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         if P::CHOICES > 0 {
-            cx.set_timer(Timer::Tick, TICK);
+            cx.set_timer(Timer::Tick, TICK_INTERVAL);
         }
         node
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Asked<P>) {
-        self.input(cx, Input::Asked(id, request));
+        self.log_and_apply(cx, Input::Asked(id, request));
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, packet: Packet<P::Message>) {
@@ -193,12 +200,12 @@ impl<P: Process> Node for Perfect<P> {
                         cx.send(peer, Packet::Data { number, message }); // rule 3
                     }
                 }
-                cx.set_timer(Timer::Retry, RETRY);
+                cx.set_timer(Timer::Retry, RETRY_INTERVAL);
             }
             Timer::Tick => {
                 let choice = cx.choose(P::CHOICES);
-                self.input(cx, Input::Ticked(choice));
-                cx.set_timer(Timer::Tick, TICK);
+                self.log_and_apply(cx, Input::Ticked(choice));
+                cx.set_timer(Timer::Tick, TICK_INTERVAL);
             }
         }
     }
@@ -220,7 +227,7 @@ impl<P: Process> Perfect<P> {
         }
         let mut next = self.links.taken(from) + 1;
         while let Some(message) = self.early.remove(&(from, next)) {
-            self.input(cx, Input::Heard(from, message)); // rule 4
+            self.log_and_apply(cx, Input::Heard(from, message)); // rule 4
             next += 1;
         }
         let number = self.links.taken(from);
@@ -228,14 +235,14 @@ impl<P: Process> Perfect<P> {
     }
 
     #[track_caller]
-    fn input(&mut self, cx: &mut Context<Self>, input: Input<Asked<P>, P::Message>) {
+    fn log_and_apply(&mut self, cx: &mut Context<Self>, input: Input<Asked<P>, P::Message>) {
         cx.disk.append(input.clone());
         cx.sync(); // rule 1
-        self.take(Some(cx), input);
+        self.apply(Some(cx), input);
     }
 
-    /// Passes an input to the process. Without `cx`, this is a replay after a restart.
-    fn take(&mut self, cx: Option<&mut Context<Self>>, input: Input<Asked<P>, P::Message>) {
+    /// Passes an input to the process. `cx` is `None` when replaying the log after a restart.
+    fn apply(&mut self, cx: Option<&mut Context<Self>>, input: Input<Asked<P>, P::Message>) {
         let turn = &mut Turn { cx, links: &mut self.links };
         match input {
             Input::Asked(id, request) => self.process.on_request(turn, id, request),
@@ -267,15 +274,15 @@ impl<M> Links<M> {
     }
 }
 
-/// A handler's access to everything outside the process.
+/// The context through which a process's handlers interact with the outside world.
 pub struct Turn<'a, P: Process> {
-    /// `None` during a replay: the effects of the input are not repeated.
+    /// `None` during replay, so that side effects are not repeated.
     cx: Option<&'a mut Context<Perfect<P>>>,
     links: &'a mut Links<P::Message>,
 }
 
 impl<P: Process> Turn<'_, P> {
-    /// This process.
+    /// This process's ID.
     pub const fn id(&self) -> NodeId {
         self.links.me
     }
@@ -291,7 +298,7 @@ impl<P: Process> Turn<'_, P> {
         NodeId::all(u16::try_from(self.count()).unwrap_or(u16::MAX)).filter(move |id| *id != me)
     }
 
-    /// Sends `message` to a process. It arrives there once, after all earlier messages to it.
+    /// Sends `message` to a process, which receives it exactly once and in FIFO order.
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: P::Message) {
         let number = self.links.sent.entry(to).or_default();
@@ -312,7 +319,7 @@ impl<P: Process> Turn<'_, P> {
         }
     }
 
-    /// Answers the client's request.
+    /// Responds to a client request.
     #[track_caller]
     pub fn reply(&mut self, request: RequestId, answer: Answer<P>) {
         if let Some(cx) = &mut self.cx {
@@ -336,7 +343,7 @@ impl<P: Process> Turn<'_, P> {
         }
     }
 
-    /// Asserts across the cluster; see [`Context::agree`].
+    /// Asserts that all nodes agree on a value; see [`Context::agree`].
     #[track_caller]
     pub fn agree(&mut self, name: &'static str, subject: u64, value: u64) {
         if let Some(cx) = &mut self.cx {
@@ -344,7 +351,7 @@ impl<P: Process> Turn<'_, P> {
         }
     }
 
-    /// Records that a rare but wanted event happened; see [`Context::sometimes`].
+    /// Records that a run reached a rare case that tests should cover; see [`Context::sometimes`].
     pub fn sometimes(&mut self, name: &'static str) {
         if let Some(cx) = &mut self.cx {
             cx.sometimes(name);

@@ -1,17 +1,25 @@
-//! PN-Counter: a counter that goes up and down, made of two that only go up.
+//! PN-Counter: a counter that supports decrements, built from two grow-only counters.
 //!
-//! PROBLEM     The G-Counter works because the larger number is the newer one. With decrements that
-//!             is wrong: after +5 and -3, is 5 or 2 the newer value of the slot?
-//! IDEA        Count increments and decrements separately. Each of the two sums only grows, so it
-//!             merges by maximum. The value is their difference.
-//! RULES       As for the G-Counter, twice [shapiro2011 §3.1.3]:
-//!             1. A node adds to its own tally only.
-//!             2. The tally is on its owner's disk before anyone may see it.
-//!             3. The merge takes the larger increments and the larger decrements, node by node.
-//! MESSAGES    Merge { tallies }   to the peer whose turn it is: all tallies that I know
-//! CAVEATS     The value cannot be kept above zero: two nodes may each spend the last unit.
-//!             A value outside the range of an `i64` is shown as the nearest `i64`.
-//! READ NEXT   abd.rs, a register, where nodes must agree on which write was last
+//! A G-Counter works because a higher count is always newer. Decrements break that assumption:
+//! after +5 and -3, a replica cannot tell whether 5 or 2 is the latest value.
+//!
+//! A PN-Counter tracks increments and decrements separately. Neither sum ever decreases, so each
+//! can be merged by taking the maximum. The counter's value is their difference.
+//!
+//! # Rules
+//!
+//! The G-Counter's rules apply to both sums [shapiro2011 §3.1.3]:
+//!
+//! 1. A node updates only its own tally.
+//! 2. A node persists its tally before anyone can see it.
+//! 3. Merging takes the maximum of each node's increments and, separately, of its decrements.
+//!
+//! # Limitations
+//!
+//! The counter cannot enforce a lower bound, because two nodes may each spend the last unit. Reads
+//! are clamped to the range of an `i64`.
+//!
+//! Next, read `abd.rs`, a register whose nodes must agree on which write came last.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -21,19 +29,19 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::pn_counter::{self, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two merges. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
 /// A replica of the counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PnCounter {
-    /// The tally of each node, as far as this node knows.
+    /// The latest known tally for each node.
     tallies: BTreeMap<NodeId, Tally>,
-    /// The peer that was last sent the tallies.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
-/// The increments and decrements of one node. Both sums only grow.
+/// One node's increments and decrements. Neither sum ever decreases.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -48,14 +56,14 @@ pub struct Tally {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// In each tally, take the larger of your numbers and mine.
+    /// Asks the receiver to merge these tallies into its own by taking the maximum of each sum.
     Merge {
         /// All tallies that the sender knows.
         tallies: BTreeMap<NodeId, Tally>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Send the tallies to the next peer.
@@ -70,7 +78,7 @@ impl Node for PnCounter {
     type Disk = Wal<Tally, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { tallies: BTreeMap::from([(cx.id(), *cx.disk.get())]), last: cx.id() }
     }
 
@@ -100,7 +108,7 @@ impl Node for PnCounter {
             self.last = peer;
             cx.send(peer, Message::Merge { tallies: self.tallies.clone() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {

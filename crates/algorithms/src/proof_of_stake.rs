@@ -1,42 +1,47 @@
-//! Proof of stake: a ledger in which two thirds of the money decide what is final.
+//! Proof of stake: a ledger in which two thirds of the stake can finalize a block.
 //!
-//! PROBLEM     With proof of work, a payment is never final: more work can always replace it. And a
-//!             vote of nodes is useless, because one person can run a thousand of them.
-//! IDEA        Count money instead of nodes. Whoever deposits coins is a *validator*, and votes
-//!             with the weight of this *stake*. Two thirds of the stake make a block final. Two
-//!             such majorities have a third of the stake in common. So two contradicting blocks can
-//!             be final only if a third of the stake has voted for both. The votes are signed: they
-//!             prove who did this, and these validators lose their deposits [casper §2.1].
-//! RULES       1. Time is divided into slots. In each one, a validator may add one block: the more
-//!                stake it has, the more often.
-//!             2. Every few blocks there is a *checkpoint*. Validators vote for a link from the
-//!                last justified checkpoint, the *source*, to a later one, the *target*. With two
-//!                thirds of the stake, the target is justified, too [casper §2].
-//!             3. A justified checkpoint is final if a link with two thirds of the stake leads from
-//!                it to the next checkpoint [casper §2].
-//!             4. A validator votes once for each height, and no vote surrounds another one. Two
-//!                votes that break this rule are evidence against their validator [casper §2].
-//!             5. All follow the longest chain that contains the highest justified checkpoint
-//!                [casper §2.2], and never leave a final checkpoint [casper §4.1].
-//!             6. A payment is confirmed when its block is final. Then it is never reversed.
-//!             7. A validator has its votes on disk before it sends them. So a restart does not
-//!                make it vote twice.
-//! MESSAGES    Pay    { payments }      to all: payments for your next block
-//!             Blocks { blocks }        to all: my new block. Or the answer to Ask, oldest first
-//!             Votes  { votes }         to all: the votes of my validators
-//!             Ask    { block, known }  to the sender of a block whose predecessor is unknown: the
-//!                                      chain up to this block, please. I know these blocks
-//! COST        n - 1 messages for each block, and n² for each checkpoint. One sync for each on
-//!             every node.
-//! CAVEATS     The validators and their stakes never change, so nobody loses a deposit here: the
-//!             paper's rules for validators that join and leave are missing. If a third of the
-//!             stake is gone for ever, nothing becomes final any more. Clocks must be right to
-//!             within a slot. In reality, nobody may know long before whose turn it is: Ethereum
-//!             draws the validator of a slot from random numbers that all of them make together.
-//!             There, signatures of thousands of validators are added up to one (BLS, the crate
-//!             `blst`). Coins need no signatures, because no node here steals.
-//! READ NEXT   signature.rs → proof_of_stake/stake.rs → block.rs → finality.rs → validator.rs →
-//!             lies.rs
+//! With proof of work, a payment is never final, because a chain with more work can always replace
+//! it. Giving each node a vote does not help, since one person can run a thousand nodes.
+//!
+//! Proof of stake counts money instead of nodes. A *validator* deposits coins, and its votes are
+//! weighted by that *stake*. Finalizing a block takes a two-thirds supermajority, and any two
+//! supermajorities share a third of the stake. Conflicting blocks can therefore be finalized only
+//! if a third of the stake votes for both. The signed votes identify those validators, so their
+//! deposits can be *slashed* [casper §2.1].
+//!
+//! # Rules
+//!
+//! 1. Time is divided into slots. In each slot, one validator may propose a block, and it is chosen
+//!    in proportion to its stake.
+//! 2. Every few blocks, there is a *checkpoint*. Validators vote for a link from the last justified
+//!    checkpoint (the *source*) to a later one (the *target*). A supermajority link *justifies* its
+//!    target [casper §2].
+//! 3. A justified checkpoint is *finalized* once a supermajority link leads from it to the very
+//!    next checkpoint [casper §2].
+//! 4. A validator must not vote twice for the same height, or cast a vote that surrounds another of
+//!    its votes. Any such pair of votes is evidence for slashing [casper §2].
+//! 5. Nodes follow the longest chain that contains the highest justified checkpoint [casper §2.2],
+//!    and never revert a finalized checkpoint [casper §4.1].
+//! 6. A payment is confirmed once its block is finalized, and is never reversed after that.
+//! 7. A validator persists its votes before sending them, so that a restart cannot make it vote
+//!    twice.
+//!
+//! # Cost and limitations
+//!
+//! A block takes n - 1 messages and a checkpoint takes n². Each also takes one disk sync on every
+//! node.
+//!
+//! The validator set and the stakes are fixed, so no deposit is actually slashed, and the paper's
+//! rules for joining and leaving are not implemented. If more than a third of the stake goes
+//! offline permanently, finalization stops. Clocks must be accurate to within one slot. Payments
+//! are unsigned, because these nodes never try to steal coins.
+//!
+//! In a real network, proposers must not be predictable far in advance, so Ethereum selects them
+//! with randomness that the validators generate together. It also aggregates thousands of
+//! signatures into one with BLS (see the `blst` crate).
+//!
+//! Read `signature.rs` first, followed by `stake.rs`, `block.rs`, `finality.rs`, `validator.rs` and
+//! `lies.rs` in `proof_of_stake/`.
 
 mod block;
 mod finality;

@@ -1,30 +1,37 @@
-//! Read committed, always available: transactions that wait for no other node.
+//! Highly available read committed transactions, which never wait for another node.
 //!
-//! PROBLEM     Every node must answer every transaction at once, even while it is cut off from all
-//!             others. Then two transactions may write the same key at the same time. What can
-//!             still be guaranteed?
-//! IDEA        Run each transaction on this node's replica, and tell the others afterwards. They
-//!             receive only finished transactions, and only the last value of each key, so no
-//!             transaction is ever seen halfway (no G1a, no G1b). Every writing transaction gets a
-//!             stamp larger than all that its node has seen. The value with the larger stamp wins,
-//!             on every key and every node: so all writes are in one order, and reads are later
-//!             than the writes they see (no G0, no G1c) [bailis2013 §5.1], (Lamport 1978).
-//! RULES       1. A transaction's writes are invisible until it ends. Then its last value of each
-//!                key becomes visible, all of them at once.
-//!             2. A stamp is larger than every stamp that the node has seen, and contains the
-//!                node's name, so no two transactions have the same stamp.
-//!             3. A larger stamp replaces a smaller one, never the reverse.
-//!             4. Writes and their stamp are on disk before anyone else sees them: a node that
-//!                forgot a stamp would use it again.
-//!             5. Every peer gets its turn to receive the whole table, forever.
-//! MESSAGES    Merge { values }    to the peer whose turn it is: my whole table
-//! COST        Only a sync before the answer; afterwards the whole table in every message.
-//!             broadcast/gossip.rs shows how to send less.
-//! CAVEATS     This is far from serializable. If two transactions read a counter and write it back,
-//!             one of the updates is lost (lost update). A client that asks another node may not
-//!             see its own writes. That is the price of never waiting [bailis2013 §3]. sequencer.rs
-//!             makes the opposite choice.
-//! READ NEXT   sequencer.rs
+//! Every node must respond to every transaction immediately, even when it is partitioned from the
+//! others. Two transactions may then write the same key concurrently, but some isolation is still
+//! possible.
+//!
+//! Each transaction runs on the local replica and is replicated asynchronously. Peers receive only
+//! the final values of committed transactions, which rules out aborted and intermediate reads (G1a
+//! and G1b). Each writing transaction gets a timestamp higher than any that its node has seen, and
+//! the highest timestamp wins on every key and node. Writes are therefore totally ordered, and a
+//! read is ordered after the write that it observes. This rules out dirty writes and circular
+//! information flow (G0 and G1c) [bailis2013 §5.1], (Lamport 1978).
+//!
+//! # Rules
+//!
+//! 1. A transaction's writes are buffered until it commits. Its final values then become visible
+//!    atomically.
+//! 2. A new timestamp is higher than any that the node has seen, and includes the node ID to make
+//!    it unique.
+//! 3. A value is only ever replaced by one with a higher timestamp.
+//! 4. Writes and their timestamp are persisted before they become visible. Otherwise, a node could
+//!    reuse a timestamp after a crash.
+//! 5. A node keeps sending its full table to each of its peers in turn.
+//!
+//! # Cost and limitations
+//!
+//! A client waits for only one disk sync, but every replication message carries the full table.
+//! `broadcast/gossip.rs` shows how to send less.
+//!
+//! This is much weaker than serializability. If two transactions read a counter and write it back,
+//! one update can be lost, and a client that switches nodes may not see its own writes. That is the
+//! cost of never waiting [bailis2013 §3].
+//!
+//! Next, read `sequencer.rs`, which makes the opposite trade-off.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -35,29 +42,29 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::txn_rw_register::{Op, Request, Response, TxnRwRegister};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two merges. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
 /// A replica of all registers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ReadCommitted {
     values: BTreeMap<u64, Version>,
-    /// The largest counter of a stamp that this node has seen.
+    /// The Lamport clock, which is the highest timestamp counter that this node has seen.
     clock: u64,
-    /// The peer that was last sent the table.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
-/// A value that a finished transaction has written to a register.
+/// A value that a committed transaction wrote to a register.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Version {
-    /// The stamp of the transaction.
+    /// The transaction's timestamp.
     pub stamp: Stamp,
     /// The value.
     pub value: u64,
 }
 
-/// The time of a transaction. Ordered by the counter, and by the node if the counters are equal.
+/// A transaction's Lamport timestamp. Timestamps are ordered by counter, and then by node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stamp {
     /// One more than the largest counter that the node had seen.
@@ -70,14 +77,14 @@ pub struct Stamp {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Replace your values by these, where these are newer.
+    /// Asks the receiver to adopt any of these values that are newer than its own.
     Merge {
         /// The sender's whole table.
         values: BTreeMap<u64, Version>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Send the table to the next peer.
@@ -88,14 +95,14 @@ impl Node for ReadCommitted {
     type Api = TxnRwRegister;
     type Message = Message;
     type Timer = Timer;
-    /// The writes of each transaction here, and the newer values of each message.
+    /// Each batch of versions that was applied, from either a local transaction or a peer.
     type Disk = Wal<(), BTreeMap<u64, Version>>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         let mut node = Self { values: BTreeMap::new(), clock: 0, last: cx.id() };
         for values in cx.disk.log() {
-            node.take_over(values);
+            node.apply(values);
         }
         node
     }
@@ -114,13 +121,13 @@ impl Node for ReadCommitted {
         }
         let stamp = Stamp { counter: self.clock + 1, node: cx.id() }; // rule 2
         let version = |(key, value)| (key, Version { stamp, value });
-        self.keep(cx, written.into_iter().map(version).collect());
+        self.merge(cx, written.into_iter().map(version).collect());
         cx.reply(id, Response::TxnOk { txn });
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, _: NodeId, message: Message) {
         let Message::Merge { values } = message;
-        self.keep(cx, values); // the node's next stamp will be larger than these
+        self.merge(cx, values); // the node's next timestamp will be higher than these
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
@@ -129,27 +136,27 @@ impl Node for ReadCommitted {
             self.last = peer; // rule 5
             cx.send(peer, Message::Merge { values: self.values.clone() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        shapes.table("copy", self.values.iter().map(|(key, it)| (key_name(*key), it.value)));
+        shapes.table("copy", self.values.iter().map(|(key, entry)| (key_name(*key), entry.value)));
     }
 }
 
 impl ReadCommitted {
-    /// Keeps newer values, on disk and in memory. When this returns, others may see them.
-    fn keep(&mut self, cx: &mut Context<Self>, values: BTreeMap<u64, Version>) {
+    /// Applies and persists the values that are newer than ours. They are then safe to reveal.
+    fn merge(&mut self, cx: &mut Context<Self>, values: BTreeMap<u64, Version>) {
         let mut newer = values;
         newer.retain(|key, version| self.is_newer(*key, *version));
         if !newer.is_empty() {
-            self.take_over(&newer);
+            self.apply(&newer);
             cx.disk.append(newer);
             cx.sync(); // rule 4
         }
     }
 
-    fn take_over(&mut self, newer: &BTreeMap<u64, Version>) {
+    fn apply(&mut self, newer: &BTreeMap<u64, Version>) {
         for (key, version) in newer {
             self.clock = self.clock.max(version.stamp.counter); // rule 2
             self.values.insert(*key, *version);
@@ -157,6 +164,6 @@ impl ReadCommitted {
     }
 
     fn is_newer(&self, key: u64, version: Version) -> bool {
-        self.values.get(&key).is_none_or(|held| held.stamp < version.stamp) // rule 3
+        self.values.get(&key).is_none_or(|ours| ours.stamp < version.stamp) // rule 3
     }
 }

@@ -1,27 +1,33 @@
-//! A sequencer: one node runs all transactions, one after another.
+//! A sequencer: a single node that executes all transactions serially.
 //!
-//! PROBLEM     A transaction reads and writes several keys, but must look as if it ran alone. A
-//!             later transaction must see its effects (strict serializability). Clients may ask any
-//!             node; messages are lost and duplicated, and nodes crash.
-//! IDEA        Run the transactions in sequence: one node runs each of them to its end before it
-//!             begins the next. The log of these transactions is the database. If it is replayed
-//!             from the beginning, it gives the same lists and the same answers, because the effect
-//!             of a transaction depends only on its text and on the current lists
-//!             [stonebraker2007 §2], [schneider1990 §2].
-//! RULES       1. All transactions run on the sequencer, reads too: a replica could be out of date.
-//!             2. A transaction that appends is on disk before anyone sees its effects.
-//!             3. A transaction runs once. Its origin is in the same record on disk, so a retry
-//!                gets the same answer. Transactions that only read may run again.
-//!             4. No two transactions have the same name, not even if the gateway has restarted in
-//!                between.
-//! MESSAGES    Run  { call, txn }    gateway to sequencer
-//!             Done { call, txn }    back, with the results of the reads
-//! COST        Two messages for each transaction from another node's client; one sync for each
-//!             transaction that appends.
-//! CAVEATS     While the sequencer is down, no transaction runs. Another node may take over only if
-//!             the sequencer is certainly gone, which takes consensus. The log and the answers grow
-//!             without bound; snapshots, and clients that confirm their answers, would solve that.
-//! READ NEXT   read_committed.rs for the guarantees that are left if no node may wait for another
+//! A transaction may read and write several keys, but it must appear to run alone, and every later
+//! transaction must see its effects. This is strict serializability. Clients may contact any node,
+//! nodes may crash, and messages may be lost or duplicated.
+//!
+//! The sequencer runs each transaction to completion before starting the next, and the other nodes
+//! act as gateways to it. Its transaction log is the database. A transaction's effects depend only
+//! on its operations and the current state, so replaying the log reproduces the same lists and the
+//! same results [stonebraker2007 §2], [schneider1990 §2].
+//!
+//! # Rules
+//!
+//! 1. Every transaction runs on the sequencer. This includes reads, because a replica could be
+//!    stale.
+//! 2. A transaction that appends is persisted before its effects become visible.
+//! 3. Such a transaction runs only once. Its request ID is stored in the same disk record, so a
+//!    retry gets the original result. Read-only transactions may run again.
+//! 4. Request IDs are unique, even across gateway restarts.
+//!
+//! # Cost and limitations
+//!
+//! A transaction takes two messages if it arrives at another node, and one disk sync if it appends.
+//!
+//! No transactions run while the sequencer is down. Another node could safely take over only if the
+//! old sequencer could no longer act, which requires consensus. The log and the cached results grow
+//! without bound, which snapshots and client acknowledgements would prevent.
+//!
+//! Next, read `read_committed.rs` to see which guarantees remain if nodes never wait for each
+//! other.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,28 +39,28 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 /// The node that runs the transactions.
 const SEQUENCER: NodeId = NodeId(0);
-/// The time a gateway waits for an answer before it retries.
-const RETRY: Duration = ms(200);
+/// How long a gateway waits for a response before retrying.
+const RETRY_INTERVAL: Duration = ms(200);
 
 /// The sequencer, or a gateway to it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sequencer {
-    /// The lists: the result of the log on disk.
+    /// The lists that result from applying the log.
     lists: BTreeMap<u64, Vec<u64>>,
-    /// The answers to the transactions in the log.
+    /// The cached result of each logged transaction, for deduplicating retries.
     answers: BTreeMap<(NodeId, Call), Vec<Op>>,
-    /// The transactions of clients that wait for an answer.
+    /// Client transactions that are waiting for the sequencer's response.
     open: BTreeMap<Call, (RequestId, Vec<Op>)>,
-    /// The name of the last call.
+    /// The most recently assigned request ID.
     call: Call,
 }
 
-/// The name of a transaction that a gateway passes on.
+/// The ID of a request that a gateway forwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Call {
-    /// The gateway's boot: after a crash it forgets its calls, and must not reuse their names.
+    /// The gateway's boot count, which keeps IDs unique when a restart resets the sequence number.
     pub boot: u64,
-    /// The number of the call in that boot.
+    /// The request's sequence number within that boot.
     pub number: u64,
 }
 
@@ -62,35 +68,35 @@ pub struct Call {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Run this transaction.
+    /// Forwards a transaction from a gateway to the sequencer.
     Run {
-        /// The name of the call, for the answer.
+        /// The request ID, which is echoed in the response.
         call: Call,
         /// The transaction.
         txn: Vec<Op>,
     },
-    /// The transaction has run.
+    /// The sequencer's response to `Run`.
     Done {
-        /// The call that is answered.
+        /// The ID of the original request.
         call: Call,
         /// The transaction, with the results of its reads.
         txn: Vec<Op>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Retry this call.
     Retry(Call),
 }
 
-/// A transaction that has run, as it is on disk, with its origin.
+/// A log record, which holds a transaction and the request that it came from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Entry {
-    /// The gateway that passed it on.
+    /// The gateway that forwarded the request.
     pub gateway: NodeId,
-    /// The gateway's call.
+    /// The gateway's request ID.
     pub call: Call,
     /// The operations.
     pub txn: Vec<Op>,
@@ -100,7 +106,7 @@ impl Node for Sequencer {
     type Api = TxnListAppend;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and the transactions in the order in which they ran.
+    /// The boot count, and the transactions in execution order.
     type Disk = Wal<u64, Entry>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -111,8 +117,8 @@ impl Node for Sequencer {
         let (lists, answers, open) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
         let mut node = Self { lists, answers, open, call };
         for Entry { gateway, call, txn } in cx.disk.log() {
-            let answer = node.run(txn.clone());
-            node.answers.insert((*gateway, *call), answer); // rule 3
+            let result = node.run(txn.clone());
+            node.answers.insert((*gateway, *call), result); // rule 3
         }
         node
     }
@@ -121,7 +127,7 @@ impl Node for Sequencer {
         let Request::Txn { txn } = request;
         self.call.number += 1;
         self.open.insert(self.call, (id, txn));
-        self.ask(cx, self.call);
+        self.forward(cx, self.call);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -135,7 +141,7 @@ impl Node for Sequencer {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(call): Timer) {
-        self.ask(cx, call);
+        self.forward(cx, call);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -146,14 +152,14 @@ impl Node for Sequencer {
 
 /// The gateway.
 impl Sequencer {
-    fn ask(&mut self, cx: &mut Context<Self>, call: Call) {
+    fn forward(&mut self, cx: &mut Context<Self>, call: Call) {
         let Some((_, txn)) = self.open.get(&call).cloned() else { return };
         if cx.id() == SEQUENCER {
             let txn = self.run_once(cx, SEQUENCER, call, txn);
             self.on_done(cx, call, txn);
         } else {
             cx.send(SEQUENCER, Message::Run { call, txn }); // rule 1
-            cx.set_timer(Timer::Retry(call), RETRY);
+            cx.set_timer(Timer::Retry(call), RETRY_INTERVAL);
         }
     }
 
@@ -167,7 +173,7 @@ impl Sequencer {
 
 /// The sequencer.
 impl Sequencer {
-    /// Runs a transaction, unless it has run before. When this returns, the answer may be sent.
+    /// Runs a transaction, or returns its cached result. Once this returns, it is safe to respond.
     fn run_once(
         &mut self,
         cx: &mut Context<Self>,
@@ -175,20 +181,20 @@ impl Sequencer {
         call: Call,
         txn: Vec<Op>,
     ) -> Vec<Op> {
-        if let Some(answer) = self.answers.get(&(gateway, call)) {
-            return answer.clone(); // rule 3
+        if let Some(result) = self.answers.get(&(gateway, call)) {
+            return result.clone(); // rule 3
         }
         if txn.iter().all(|op| matches!(op, Op::Read { .. })) {
             return self.run(txn);
         }
         cx.disk.append(Entry { gateway, call, txn: txn.clone() });
         cx.sync(); // rule 2
-        let answer = self.run(txn);
-        self.answers.insert((gateway, call), answer.clone());
-        answer
+        let result = self.run(txn);
+        self.answers.insert((gateway, call), result.clone());
+        result
     }
 
-    /// Runs the operations one after the other, and fills in the results of the reads.
+    /// Executes the operations in order and fills in the read results.
     fn run(&mut self, mut txn: Vec<Op>) -> Vec<Op> {
         for op in &mut txn {
             match op {

@@ -1,15 +1,19 @@
-//! Transactions over several nodes: all of them apply a transaction, or none does.
+//! Distributed transactions: either every participant applies a transaction, or none does.
 //!
-//! PROBLEM     Each node has a part of the data. A transaction uses the data of three nodes, and
-//!             any of them may refuse, crash or fall silent in the middle.
-//! IDEA        A participant that has voted yes may no longer decide alone. The algorithms here
-//!             differ in who decides then, and in what other transactions see in the meantime.
-//!             *Two-phase commit* waits for the coordinator, and keeps its locks until then; its
-//!             variants differ in what the coordinator may forget.
-//!             *Three-phase commit* does not wait, and is wrong as soon as a silent node is not
-//!             dead. A *saga* has no locks at all, and undoes its steps.
-//! READ NEXT   ../two_phase_commit.rs (one transaction, for the explorer) → shard.rs →
-//!             presumed_abort.rs → presumed_commit.rs → three_phase_commit.rs → saga.rs
+//! When data is sharded, a transaction may involve several nodes. Any of them may reject it, crash
+//! or stop responding partway through.
+//!
+//! Once a participant has voted yes, it can no longer decide on its own. These protocols differ in
+//! who decides instead, and in what other transactions can see in the meantime:
+//!
+//! - *Two-phase commit* holds its locks until the coordinator decides. Its variants differ in what
+//!   the coordinator is allowed to forget.
+//! - *Three-phase commit* does not wait, but is unsafe if an unresponsive node is still running.
+//! - A *saga* takes no locks, and undoes its completed steps if a later one fails.
+//!
+//! Start with `two_phase_commit.rs`, which runs a single transaction so that the explorer can check
+//! it. Then read `shard.rs`, `presumed_abort.rs`, `presumed_commit.rs`, `three_phase_commit.rs` and
+//! `saga.rs`.
 
 pub mod presumed_abort;
 pub mod presumed_commit;

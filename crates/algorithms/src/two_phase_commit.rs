@@ -1,27 +1,28 @@
-//! Two-phase commit: all nodes apply a write, or none does.
+//! Two-phase commit: either every node applies a write, or none does.
 //!
-//! PROBLEM     A write must take effect on every node or on none. But any node may have a reason to
-//!             refuse it, and any node may crash in the middle.
-//! IDEA        First ask every node whether it can apply the write. Only if all vote yes, tell them
-//!             to do it [gray1978 §5.8.3.3]. A node that has voted yes may not change its mind: it
-//!             must wait for the decision, however long that takes.
-//! RULES       1. A participant has the write on disk, prepared, before it votes yes.
-//!             2. A participant that has voted yes neither commits nor aborts on its own.
-//!             3. The coordinator commits only if every participant has voted yes, each counted
-//!                once.
-//!             4. The decision is on disk before anyone learns of it. A coordinator that finds no
-//!                decision after a crash decides to abort, because it cannot have sent a commit to
-//!                anyone.
-//!             5. A participant in doubt asks repeatedly; the coordinator remembers the decision.
-//! MESSAGES    Prepare { value }          to all: can you apply this?
-//!             Vote    { yes }            back
-//!             Decide  { commit, value }  to all: apply it, or forget it
-//!             Ask                        to the coordinator: what was decided?
-//! CAVEATS     The protocol blocks: while the coordinator is dead, participants that have voted yes
-//!             wait for it, and keep their locks. That is not a mistake of this file but of the
-//!             protocol (Skeen 1981). There is only one transaction, coordinated by n1; all other
-//!             writes are refused.
-//! READ NEXT   paxos.rs for an agreement that does not block
+//! A write must take effect atomically across all nodes, even though any of them may reject it or
+//! crash partway through.
+//!
+//! The coordinator first asks every participant to *prepare* the write, and tells them to *commit*
+//! only if they all vote yes [gray1978 §5.8.3.3]. A participant that has voted yes cannot change
+//! its mind. It is *in doubt* until it learns the decision, however long that takes.
+//!
+//! # Rules
+//!
+//! 1. A participant persists the prepared write before voting yes.
+//! 2. After voting yes, a participant never commits or aborts on its own.
+//! 3. The coordinator commits only if every participant has voted yes. Duplicate votes count once.
+//! 4. The coordinator persists its decision before announcing it. If it finds no decision after a
+//!    crash, it can safely abort, because it cannot have told anyone to commit.
+//! 5. A participant in doubt keeps asking for the decision, which the coordinator remembers.
+//!
+//! # Limitations
+//!
+//! The protocol is blocking: while the coordinator is down, participants that have voted yes must
+//! wait and hold their locks. This is inherent in two-phase commit (Skeen 1981). This
+//! implementation runs a single transaction, coordinated by n1, and rejects all other writes.
+//!
+//! Next, read `paxos.rs`, which reaches agreement without blocking on one node.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,24 +31,24 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The rule that all nodes come to the same decision.
-const ONE_DECISION: &str = "one decision: {value:abort|commit}";
+/// The invariant that every node reaches the same decision.
+const ATOMICITY: &str = "one decision: {value:abort|commit}";
 
-/// The time that the coordinator waits for votes, and that a participant in doubt waits before it
-/// asks again.
-const RETRY: Duration = ms(200);
+/// How long the coordinator waits for votes, and how often a participant in doubt asks for the
+/// decision.
+const TIMEOUT: Duration = ms(200);
 
 /// The coordinator.
 const COORDINATOR: NodeId = NodeId(0);
 
-/// A participant and, on n1, also the coordinator.
+/// A participant. Node n1 also acts as the coordinator.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct TwoPhaseCommit {
-    /// This participant's state; all states but `Idle` are on disk.
+    /// This participant's state, which is persisted whenever it changes.
     state: State,
-    /// The client's request, until the coordinator has answered it.
+    /// The client request that the coordinator has yet to respond to.
     request: Option<RequestId>,
-    /// The value of the coordinator's transaction.
+    /// The value that the coordinator's transaction writes.
     value: u64,
     /// The participants that have voted yes.
     yes: BTreeSet<NodeId>,
@@ -56,12 +57,12 @@ pub struct TwoPhaseCommit {
 /// The state of a participant.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
 pub enum State {
-    /// It has not voted.
+    /// The participant has not voted yet.
     #[default]
     Idle,
-    /// It has voted yes for this value.
+    /// The participant has voted yes to writing this value.
     Prepared(u64),
-    /// The value is written.
+    /// The value has been written.
     Committed(u64),
     /// The value will never be written.
     Aborted,
@@ -71,33 +72,33 @@ pub enum State {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Can you apply this write?
+    /// Phase one: asks a participant to prepare the write and vote.
     Prepare {
         /// The value.
         value: u64,
     },
     /// A participant's vote.
     Vote {
-        /// Whether it is a yes.
+        /// Whether the participant is able to commit.
         yes: bool,
     },
-    /// The decision: apply the write, or forget it.
+    /// Phase two: announces the coordinator's decision.
     Decide {
-        /// Whether to apply it.
+        /// `true` to commit, or `false` to abort.
         commit: bool,
         /// The value.
         value: u64,
     },
-    /// What was decided?
+    /// Asks the coordinator for its decision.
     Ask,
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// No decision has arrived.
+    /// A participant timed out waiting for the decision.
     Doubt,
-    /// Some votes have not arrived.
+    /// The coordinator timed out waiting for votes.
     Votes,
 }
 
@@ -105,15 +106,15 @@ impl Node for TwoPhaseCommit {
     type Api = LinKv;
     type Message = Message;
     type Timer = Timer;
-    /// The disk has a register and a log. The register holds the participant's state. The log holds
-    /// the coordinator's records: that the transaction has begun, and the decision.
+    /// The register holds the participant's state. The coordinator uses the log to record the start
+    /// of the transaction and its decision.
     type Disk = Wal<State, Entry>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let state = *cx.disk.get();
         let mut node = Self { state, request: None, value: 0, yes: BTreeSet::new() };
         if let State::Prepared(_) = state {
-            node.doubt(cx);
+            node.request_decision(cx);
         }
         if cx.disk.log() == [Entry::Begun] {
             node.decide(cx, false); // rule 4
@@ -155,7 +156,7 @@ impl Node for TwoPhaseCommit {
         match timer {
             Timer::Doubt => {
                 if let State::Prepared(_) = self.state {
-                    self.doubt(cx); // rules 2 and 5
+                    self.request_decision(cx); // rules 2 and 5
                 }
             }
             Timer::Votes => {
@@ -187,14 +188,14 @@ impl Node for TwoPhaseCommit {
     }
 }
 
-/// A record of the coordinator.
+/// A record in the coordinator's log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Entry {
     /// The transaction has begun.
     Begun,
-    /// The transaction is decided.
+    /// The coordinator has made its decision.
     Decided {
-        /// Whether all nodes apply it.
+        /// `true` to commit, or `false` to abort.
         commit: bool,
         /// The value.
         value: u64,
@@ -205,17 +206,17 @@ pub enum Entry {
 impl TwoPhaseCommit {
     fn on_prepare(&mut self, cx: &mut Context<Self>, from: NodeId, value: u64) {
         if self.state == State::Idle {
-            // Any participant may have a reason to refuse. Here, chance decides.
+            // A real participant might be unable to commit. We model that with a random vote.
             self.state = if cx.choose(2) == 0 { State::Prepared(value) } else { State::Aborted };
-            self.keep(cx); // rule 1
+            self.persist(cx); // rule 1
         }
         match self.state {
             State::Prepared(_) => {
                 cx.send(from, Message::Vote { yes: true });
-                cx.set_timer(Timer::Doubt, RETRY);
+                cx.set_timer(Timer::Doubt, TIMEOUT);
             }
             State::Aborted => {
-                cx.agree(ONE_DECISION, 0, 0);
+                cx.agree(ATOMICITY, 0, 0);
                 cx.send(from, Message::Vote { yes: false });
             }
             State::Idle | State::Committed(_) => {}
@@ -228,19 +229,19 @@ impl TwoPhaseCommit {
             return;
         }
         self.state = if commit { State::Committed(value) } else { State::Aborted };
-        self.keep(cx);
+        self.persist(cx);
         cx.cancel_timer(Timer::Doubt);
-        cx.agree(ONE_DECISION, 0, u64::from(commit));
+        cx.agree(ATOMICITY, 0, u64::from(commit));
     }
 
-    /// Asks for the decision, and sets a timer to ask again.
-    fn doubt(&self, cx: &mut Context<Self>) {
+    /// Asks the coordinator for its decision and schedules a retry.
+    fn request_decision(&self, cx: &mut Context<Self>) {
         cx.send(COORDINATOR, Message::Ask);
-        cx.set_timer(Timer::Doubt, RETRY);
+        cx.set_timer(Timer::Doubt, TIMEOUT);
     }
 
     #[track_caller]
-    fn keep(&self, cx: &mut Context<Self>) {
+    fn persist(&self, cx: &mut Context<Self>) {
         cx.disk.set(self.state);
         cx.sync();
     }
@@ -254,9 +255,9 @@ impl TwoPhaseCommit {
         self.yes = BTreeSet::from([cx.id()]);
         self.state = State::Prepared(value);
         cx.disk.append(Entry::Begun);
-        self.keep(cx);
+        self.persist(cx);
         cx.broadcast(Message::Prepare { value });
-        cx.set_timer(Timer::Votes, RETRY);
+        cx.set_timer(Timer::Votes, TIMEOUT);
     }
 
     fn on_vote(&mut self, cx: &mut Context<Self>, from: NodeId, yes: bool) {
@@ -277,7 +278,7 @@ impl TwoPhaseCommit {
     fn decide(&mut self, cx: &mut Context<Self>, commit: bool) {
         let value = self.value;
         cx.disk.append(Entry::Decided { commit, value });
-        cx.sync(); // on disk before anybody hears of it
+        cx.sync(); // persist the decision before announcing it
         self.finish(cx, commit, value);
         cx.broadcast(Message::Decide { commit, value });
         cx.cancel_timer(Timer::Votes);

@@ -27,7 +27,7 @@ pub(crate) use recording::replay;
 
 /// The built-in node and exercise whose blocks are printed.
 const MINER: &str = "proof-of-work";
-/// The mean time between blocks: `INTERVAL` in the built-in node and in the exercise.
+/// The mean time between blocks: `BLOCK_INTERVAL` in the built-in node and in the exercise.
 const BUILT_IN_BLOCK_MS: u32 = 100;
 const EXERCISE_BLOCK_MS: u32 = 500;
 /// The mean time between served blocks, which is long enough to read each line.

@@ -1,22 +1,27 @@
-//! Causal broadcast: no answer before its question.
+//! Causal broadcast: a reply is never delivered before the message that it replies to.
 //!
-//! PROBLEM     One node asks, another answers, and a third one gets the answer first. Links that
-//!             keep their order do not help, because the two messages used different links.
-//! IDEA        Each message states, as a vector, how many messages of each node its sender had
-//!             delivered. A receiver first delivers at least as many itself (Birman et al.
-//!             1991), [cachin2011 §3.9.4].
-//! RULES       1. A message carries the number of messages of each node that its sender had
-//!                delivered, and the number that the sender itself had broadcast.
-//!             2. A message is delivered when all of these have been delivered here. So the
-//!                messages of one sender are delivered in order, and each once.
-//!             3. The vector counts delivered messages, not arrived ones.
-//! MESSAGES    Post { message, seen, answers }   to all
-//! COST        n - 1 messages for each broadcast, with n numbers in each. A message waits only if
-//!             it has overtaken another one.
-//! CAVEATS     A message that arrives too early is stored until its causes have arrived. Concurrent
-//!             messages come in any order: see total_order.rs. Everything that the sender had
-//!             delivered counts as a cause, even if it had no influence.
-//! READ NEXT   total_order.rs
+//! Suppose that one node posts a question and a second node replies. A third node may receive the
+//! reply first. FIFO links do not help, because the two messages travel over different links.
+//!
+//! To prevent this, each message carries a vector clock that counts the messages its sender had
+//! delivered from each node. The receiver holds the message back until it has caught up with that
+//! clock (Birman et al. 1991), [cachin2011 §3.9.4].
+//!
+//! # Rules
+//!
+//! 1. A message's vector clock counts everything that its sender had delivered, including the
+//!    sender's own earlier broadcasts.
+//! 2. A node delivers a message only after it has delivered all of those. As a result, each
+//!    sender's messages are delivered in order and exactly once.
+//! 3. The vector clock advances when a message is delivered, not when it arrives.
+//!
+//! # Cost and limitations
+//!
+//! Each broadcast sends n - 1 `Post` messages with n counters each. A message is delayed only if it
+//! overtakes one of its dependencies, in which case it is buffered until they arrive. Everything
+//! that the sender had delivered counts as a dependency, even if it was unrelated.
+//!
+//! Concurrent messages may be delivered in any order. `total_order.rs` orders those too.
 
 use std::collections::BTreeSet;
 
@@ -26,28 +31,28 @@ use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{NodeId, RequestId, Shapes};
 
-/// The process as a node.
+/// The process, wrapped so that it can run as a node.
 pub type CausalBroadcast = Perfect<Causal>;
 
-/// A process that broadcasts messages, and delivers them in causal order.
+/// A process that broadcasts messages and delivers them in causal order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Causal {
-    /// The number of messages of each process that were delivered.
+    /// How many messages have been delivered from each process.
     seen: VectorClock,
     /// The delivered messages, in order.
     delivered: Vec<u64>,
-    /// The messages that wait for their causes.
+    /// Messages that are held back until their dependencies have been delivered.
     early: BTreeSet<(NodeId, Post)>,
 }
 
-/// A broadcast message on its way.
+/// A broadcast message and its causal dependencies.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Post {
-    /// The content.
+    /// The payload.
     pub message: u64,
-    /// The number of messages of each process that its sender had delivered, as pairs.
+    /// The sender's vector clock, as `(process, messages delivered)` pairs.
     pub seen: Vec<(NodeId, u64)>,
-    /// The message that its sender had delivered last. It is not needed, except to check the order.
+    /// The last message that the sender delivered. Only the ordering assertion uses this.
     pub answers: Option<u64>,
 }
 
@@ -77,7 +82,7 @@ impl Process for Causal {
 
     fn on_message(&mut self, turn: &mut Turn<'_, Self>, from: NodeId, post: Post) {
         self.early.insert((from, post));
-        while let Some((from, post)) = self.next() {
+        while let Some((from, post)) = self.pop_ready() {
             self.deliver(turn, from, &post);
         }
     }
@@ -89,14 +94,14 @@ impl Process for Causal {
 }
 
 impl Causal {
-    /// Removes and returns a waiting message whose causes have all been delivered.
-    fn next(&mut self) -> Option<(NodeId, Post)> {
-        let next = self.early.iter().find(|(from, post)| self.is_due(*from, post)).cloned()?;
+    /// Removes and returns a buffered message whose dependencies have all been delivered.
+    fn pop_ready(&mut self) -> Option<(NodeId, Post)> {
+        let next = self.early.iter().find(|(from, post)| self.is_ready(*from, post)).cloned()?;
         self.early.take(&next)
     }
 
-    /// Whether this node has delivered all that the sender had, and the sender's earlier posts.
-    fn is_due(&self, from: NodeId, post: &Post) -> bool {
+    /// Whether `post` is the sender's next message and all its dependencies have been delivered.
+    fn is_ready(&self, from: NodeId, post: &Post) -> bool {
         let past: VectorClock = post.seen.iter().copied().collect();
         self.seen.knows(&past) && self.seen.get(from) == past.get(from) // rule 2
     }

@@ -1,24 +1,30 @@
-//! Flooding: send each value to the neighbours, and retransmit it until they acknowledge it.
+//! Flooding: send each value to every neighbour, and retransmit it until it is acknowledged.
 //!
-//! PROBLEM     A client sends a value to one node, and soon every node must have it. The network
-//!             loses, duplicates and delays messages, and may be partitioned for a while. Any node
-//!             may crash, even the one that has just answered the client.
-//! IDEA        A node that learns a value passes it on to all neighbours but the one it came from.
-//!             For each neighbour it remembers the values that were sent but not acknowledged: it
-//!             owes them. Owed values are retransmitted until the neighbour acknowledges them.
-//! RULES       1. A value is on disk before it is acknowledged to a client or a neighbour, because
-//!                the other side stops sending it after an acknowledgement.
-//!             2. A known value is not passed on again. Otherwise the flood would never end.
-//!             3. A node that restarts has forgotten which values it owes, so it owes everything to
-//!                everyone.
-//!             4. A neighbour that sends a value has it, and is not owed this value any more.
-//! MESSAGES    Tell  { messages }   to a neighbour: store these values
-//!             Heard { messages }   back: they are on my disk, stop sending them
-//! COST        One Tell and one Heard per link and value; nothing while idle. In a tree of n nodes
-//!             that is 2(n - 1) messages per broadcast. Other graphs cost more, with fewer hops.
-//! CAVEATS     The set of known values grows forever, and so does the log. Under load, batches
-//!             would save messages (see the variant `broadcast/batched`).
-//! READ NEXT   gossip.rs for the same workload with the opposite trade-off
+//! A client sends a value to one node, and every node must receive it soon afterwards. The network
+//! may drop, duplicate or delay messages, or be partitioned for a while. Any node may crash,
+//! including the one that has just responded to the client.
+//!
+//! When a node learns a new value, it forwards it in a `Tell` to every neighbour except the sender.
+//! It then *owes* the value to each of those neighbours, and keeps retransmitting it until that
+//! neighbour acknowledges it with `Heard`.
+//!
+//! # Rules
+//!
+//! 1. A node persists a value before acknowledging it, because the client or neighbour stops
+//!    sending the value once it is acknowledged.
+//! 2. A node does not forward a value that it already knows. Otherwise, the flood would never end.
+//! 3. After a restart, a node no longer knows what was acknowledged, so it resends every value to
+//!    every neighbour.
+//! 4. Receiving a value from a neighbour counts as an acknowledgement from that neighbour.
+//!
+//! # Cost and limitations
+//!
+//! Each value costs one `Tell` and one `Heard` per link, and an idle cluster sends nothing. In a
+//! tree of n nodes, that is 2(n - 1) messages per broadcast. Denser topologies need more messages
+//! but fewer hops. Under load, batching would save messages (see the `broadcast/batched` variant).
+//! The set of known values and the log both grow without bound.
+//!
+//! Next, read `gossip.rs`, which makes the opposite trade-off for the same workload.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,15 +33,15 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two retransmissions: a few round trips.
-const RETRY: Duration = ms(300);
+/// The retransmission interval, which allows for a few round trips.
+const RETRY_INTERVAL: Duration = ms(300);
 
-/// A node that knows values, and owes them to its neighbours.
+/// A node that stores values and forwards them to its neighbours.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Flooding {
-    /// All values that this node knows. All of them are on disk.
+    /// Every value that this node knows. All of them have been persisted.
     known: BTreeSet<u64>,
-    /// The neighbours, and the values that each of them may not have yet.
+    /// For each neighbour, the values that it has not acknowledged yet.
     owed: BTreeMap<NodeId, BTreeSet<u64>>,
 }
 
@@ -43,22 +49,22 @@ pub struct Flooding {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Store these values.
+    /// Asks the receiver to store these values.
     Tell {
-        /// Values that the sender has, and the receiver may not have.
+        /// Values that the receiver may be missing.
         messages: BTreeSet<u64>,
     },
-    /// These values are on my disk.
+    /// Acknowledges a `Tell` once its values have been persisted.
     Heard {
-        /// The values of the `Tell` that is acknowledged.
+        /// The values being acknowledged.
         messages: BTreeSet<u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Retransmit the values that are still owed.
+    /// Retransmit unacknowledged values.
     Retry,
 }
 
@@ -71,9 +77,9 @@ impl Node for Flooding {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let known: BTreeSet<u64> = cx.disk.log().iter().copied().collect();
-        // Rule 3. Until the topology is known, everyone is a neighbour.
+        // Rule 3. Until the topology arrives, treat every peer as a neighbour.
         let owed = cx.peers().map(|peer| (peer, known.clone())).collect();
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         Self { known, owed }
     }
 
@@ -81,7 +87,7 @@ impl Node for Flooding {
         match request {
             Request::Topology { mut topology } => {
                 let neighbors = topology.remove(&cx.id()).unwrap_or_default();
-                self.meet(neighbors);
+                self.set_neighbors(neighbors);
                 cx.reply(id, Response::TopologyOk);
             }
             Request::Broadcast { message } => {
@@ -109,7 +115,7 @@ impl Node for Flooding {
                 cx.send(*neighbor, Message::Tell { messages: owed.clone() });
             }
         }
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -131,8 +137,8 @@ impl Flooding {
         }
     }
 
-    /// Replaces the neighbours. A new neighbour is owed everything.
-    fn meet(&mut self, neighbors: Vec<NodeId>) {
+    /// Replaces the set of neighbours. A new neighbour has not acknowledged any values yet.
+    fn set_neighbors(&mut self, neighbors: Vec<NodeId>) {
         let mut before = std::mem::take(&mut self.owed);
         for neighbor in neighbors {
             let owed = before.remove(&neighbor).unwrap_or_else(|| self.known.clone());
@@ -140,8 +146,8 @@ impl Flooding {
         }
     }
 
-    /// Stores new values, and passes them on to all neighbours but the one they came from. When
-    /// this returns, `messages` may be acknowledged.
+    /// Persists any new values and forwards them to every neighbour except the sender. Once this
+    /// returns, it is safe to acknowledge `messages`.
     fn learn(&mut self, cx: &mut Context<Self>, from: Option<NodeId>, messages: &BTreeSet<u64>) {
         let new: BTreeSet<u64> = messages.difference(&self.known).copied().collect();
         if new.is_empty() {

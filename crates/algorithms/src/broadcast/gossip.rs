@@ -1,23 +1,29 @@
-//! Anti-entropy: compare the whole state with one peer after another.
+//! Anti-entropy: periodically compare the full state with one peer at a time.
 //!
-//! PROBLEM     The problem of flooding.rs. But there the traffic grows with the number of
-//!             broadcasts times the number of links, and every node must track what it owes.
-//! IDEA        Do not track single values. Each node periodically compares its whole state with one
-//!             peer's, and the two exchange the differences [demers1987 §1.3]. The comparison is
-//!             cheap: a checksum shows whether there is any difference. If a round fails, a later
-//!             one finds the same differences again, so no message is retransmitted, and no node
-//!             owes anything.
-//! RULES       1. A value is on the disk of the node that acknowledges it. That node offers it in
-//!                every round, so all others may keep it in memory only.
-//!             2. A node compares with its peers in turn, not with random ones, so all nodes meet.
-//! MESSAGES    Compare { checksum }   to the peer whose turn it is
-//!             Mine { messages }      back, if the checksums differ: all my values
-//!             Yours { messages }     back again: the values that you lack
-//! COST        One Compare per node and period, and two more messages if there is a difference,
-//!             however many broadcasts there were. The price: a value takes several periods to
-//!             reach all nodes. `Mine` contains all known values; Merkle trees would shorten it.
-//! CAVEATS     The topology is ignored: nodes talk to every peer.
-//! READ NEXT   g_set.rs: the same without checksums, and the theory of why it works
+//! This solves the same problem as `flooding.rs`. With flooding, traffic grows with the number of
+//! broadcasts times the number of links, and every node has to track acknowledgements.
+//!
+//! Anti-entropy does not track individual values. Instead, each node periodically compares its
+//! state with a peer's, and the two exchange their differences [demers1987 §1.3]. The node sends a
+//! checksum in `Compare`. If it does not match, the peer responds with all its values in `Mine`,
+//! and gets the ones that it is missing in `Yours`. Nothing needs to be acknowledged or
+//! retransmitted, because if a round fails, a later one finds the same differences.
+//!
+//! # Rules
+//!
+//! 1. A node persists a value before acknowledging it to the client. It offers that value in every
+//!    round, so the other nodes only need to keep it in memory.
+//! 2. A node picks peers in round-robin order instead of at random, so every pair of nodes is
+//!    guaranteed to compare state.
+//!
+//! # Cost and limitations
+//!
+//! Each node sends one `Compare` per round, followed by up to two more messages if the states
+//! differ, regardless of the number of broadcasts. In exchange, a value takes several rounds to
+//! reach every node. `Mine` contains every known value, which a Merkle tree would avoid. Nodes
+//! ignore the topology and talk to every peer.
+//!
+//! Next, read `g_set.rs`, which does the same without checksums and explains why it converges.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -27,15 +33,15 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{Context, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two comparisons. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The anti-entropy interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
-/// A node that stores values, and compares them with its peers.
+/// A node that stores values and periodically reconciles them with its peers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Gossip {
-    /// All values that this node knows. Those from its own clients are on disk.
+    /// Every value that this node knows. Only those from its own clients are persisted.
     known: BTreeSet<u64>,
-    /// The peer of the last comparison.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
@@ -43,24 +49,24 @@ pub struct Gossip {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Do you have the same values?
+    /// Starts a round by asking the receiver to compare checksums.
     Compare {
         /// The checksum of all the sender's values.
         checksum: u64,
     },
-    /// No: these are mine.
+    /// The response to `Compare` if the checksums differ.
     Mine {
         /// All the sender's values.
         messages: BTreeSet<u64>,
     },
-    /// You lack these.
+    /// The response to `Mine` if its sender is missing any values.
     Yours {
-        /// Values that the sender has and the receiver lacks.
+        /// The values that the receiver is missing.
         messages: BTreeSet<u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Compare with the next peer.
@@ -75,7 +81,7 @@ impl Node for Gossip {
     type Disk = Wal<(), u64>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { known: cx.disk.log().iter().copied().collect(), last: cx.id() }
     }
 
@@ -109,7 +115,7 @@ impl Node for Gossip {
             self.last = peer; // rule 2
             cx.send(peer, Message::Compare { checksum: self.checksum() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -125,9 +131,9 @@ impl Gossip {
     }
 
     fn on_mine(&mut self, cx: &mut Context<Self>, from: NodeId, messages: &BTreeSet<u64>) {
-        let lacked: BTreeSet<u64> = self.known.difference(messages).copied().collect();
-        if !lacked.is_empty() {
-            cx.send(from, Message::Yours { messages: lacked });
+        let missing: BTreeSet<u64> = self.known.difference(messages).copied().collect();
+        if !missing.is_empty() {
+            cx.send(from, Message::Yours { messages: missing });
         }
         self.known.extend(messages);
     }

@@ -1,25 +1,31 @@
 //! Merkle trees: find the one missing value among a million.
 //!
-//! PROBLEM     Two nodes compare checksums of all their values, as in gossip.rs, and the checksums
-//!             differ. Then each node sends all its values, even if only one is missing.
-//! IDEA        Split the values into ranges, those into smaller ranges, and so on. This is a tree:
-//!             the checksum of a range is computed from the checksums of its parts (Merkle 1987).
-//!             Two nodes that differ at the root compare the parts, and continue only in parts that
-//!             differ. Their traffic grows with the number of differences and the height of the
-//!             tree, not with the number of values [decandia2007 §4.7].
-//! RULES       1. A value is on the disk of the node that acknowledges it; as in gossip.rs, all
-//!                others may keep it in memory.
-//!             2. Equal ranges have equal checksums, and the checksum of a range is computed from
-//!                the checksums of all its parts.
-//!             3. The comparison continues in exactly those parts whose checksums differ.
-//!             4. At a leaf, the two nodes exchange their values.
-//!             5. Every peer gets its turn, forever.
-//! MESSAGES    Compare { range, parts }           the checksums of the parts of this range
-//!             Leaf    { range, messages, back }  my values in it; send me those that I lack
-//! COST        One Compare per node and period, and about one more per level and difference.
-//! CAVEATS     Nodes remember nothing between two messages: after a loss, a later round finds the
-//!             difference again. Checksums are recomputed each time; a large store would keep them.
-//! READ NEXT   plumtree.rs
+//! In `gossip.rs`, a checksum mismatch makes a node send all its values, even if only one is
+//! missing.
+//!
+//! A Merkle tree splits the values into ranges, and recursively splits those into smaller ranges.
+//! Each range's checksum is computed from its children's checksums (Merkle 1987). When two nodes
+//! disagree at the root, they compare its children and descend only into those that differ. Traffic
+//! therefore depends on the number of differences and the height of the tree, instead of on the
+//! number of values [decandia2007 §4.7].
+//!
+//! # Rules
+//!
+//! 1. A node persists a value before acknowledging it to the client. As in `gossip.rs`, the other
+//!    nodes only need to keep it in memory.
+//! 2. Ranges with the same values have the same checksum, and a range's checksum covers all its
+//!    children.
+//! 3. The comparison descends into exactly those children whose checksums differ.
+//! 4. When it reaches a leaf, the two nodes exchange their values in that leaf.
+//! 5. A node keeps cycling through all its peers.
+//!
+//! # Cost and limitations
+//!
+//! Each node sends one `Compare` per round, and about one more per level for each difference. The
+//! exchange is stateless: if a message is lost, a later round finds the difference again. Checksums
+//! are recomputed on every use, whereas a large store would cache them.
+//!
+//! Next, read `plumtree.rs`.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -29,35 +35,35 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{Context, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two comparisons. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
-/// The number of parts of a range, as an exponent of 2: 2² = 4 parts.
-const PARTS_LOG2: u32 = 2;
-/// The number of levels below the root: the leaves are 4³ = 64 ranges.
+/// The anti-entropy interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The base-2 logarithm of the fanout: each range has 2² = 4 children.
+const FANOUT_LOG2: u32 = 2;
+/// The number of levels below the root, which gives 4³ = 64 leaves.
 const HEIGHT: u32 = 3;
 
-/// A node that stores values, and compares them with its peers.
+/// A node that stores values and periodically reconciles them with its peers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Merkle {
     tree: Tree,
-    /// The peer of the last comparison.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
-/// A set of values as a tree of ranges. The hash of a value determines its range, so the ranges
-/// fill evenly.
+/// A set of values organised as a tree of ranges. Values are assigned to leaves by hash, so the
+/// ranges fill evenly.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Tree {
-    /// Pairs of numbers: the leaf of a value, and the value.
+    /// The values, as `(leaf index, value)` pairs.
     messages: BTreeSet<(u64, u64)>,
 }
 
-/// A range of the leaves: one node of the tree.
+/// A node in the tree, which covers a range of leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Part {
-    /// The level in the tree; 0 is the root, with all values.
+    /// The level in the tree. The root is at depth 0 and covers every value.
     pub depth: u32,
-    /// The position among the ranges of that level.
+    /// The position within that level.
     pub index: u64,
 }
 
@@ -65,25 +71,25 @@ pub struct Part {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Do you have the same values?
+    /// Asks the receiver to compare the children of a range with its own.
     Compare {
         /// The range.
         range: Part,
-        /// The checksums of its parts.
+        /// The checksum of each child.
         parts: Vec<u64>,
     },
-    /// These are my values.
+    /// Carries the values in a leaf whose checksums differ.
     Leaf {
-        /// The range, which is a leaf.
+        /// The leaf.
         range: Part,
-        /// The sender's values in it, or those that the receiver lacks.
+        /// All the sender's values in the leaf or, in a response, only the missing ones.
         messages: BTreeSet<u64>,
-        /// Whether the receiver should reply with the values that the sender lacks.
+        /// Whether the receiver should respond with the values that the sender is missing.
         back: bool,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Compare with the next peer.
@@ -98,7 +104,7 @@ impl Node for Merkle {
     type Disk = Wal<(), u64>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         let mut tree = Tree::default();
         tree.extend(cx.disk.log().iter().copied());
         Self { tree, last: cx.id() }
@@ -135,16 +141,16 @@ impl Node for Merkle {
             self.last = peer; // rule 5
             self.compare(cx, peer, Part::ALL);
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let known: BTreeSet<u64> = self.tree.messages.iter().map(|(_, value)| *value).collect();
         shapes.value("known", format_args!("{known:?}"));
         shapes.value("root", self.tree.short_checksum(Part::ALL));
-        // Only a small tree fits a picture with all its levels.
+        // A diagram has room for every level only if the tree is small.
         for depth in 1..=if known.len() <= 6 { HEIGHT } else { 1 } {
-            let ranges = (0..1 << (PARTS_LOG2 * depth)).map(|index| Part { depth, index });
+            let ranges = (0..1 << (FANOUT_LOG2 * depth)).map(|index| Part { depth, index });
             let filled = ranges.filter(|range| self.tree.within(*range).next().is_some());
             let rows = filled.map(|range| (range.path(), self.tree.short_checksum(range)));
             shapes.table(&format!("level {depth}"), rows);
@@ -181,35 +187,35 @@ impl Merkle {
         messages: BTreeSet<u64>,
         back: bool,
     ) {
-        let lacked: BTreeSet<u64> =
+        let missing: BTreeSet<u64> =
             self.tree.within(range).filter(|message| !messages.contains(message)).collect();
-        if back && !lacked.is_empty() {
-            cx.send(from, Message::Leaf { range, messages: lacked, back: false });
+        if back && !missing.is_empty() {
+            cx.send(from, Message::Leaf { range, messages: missing, back: false });
         }
         self.tree.extend(messages);
     }
 }
 
 impl Part {
-    /// The root: all values.
+    /// The root, which covers every value.
     pub const ALL: Self = Self { depth: 0, index: 0 };
 
-    /// The parts of this range, in order.
+    /// Returns the children of this range, in order.
     pub fn parts(self) -> impl Iterator<Item = Self> {
-        let first = self.index << PARTS_LOG2;
-        (first..first + (1 << PARTS_LOG2)).map(move |index| Self { depth: self.depth + 1, index })
+        let first = self.index << FANOUT_LOG2;
+        (first..first + (1 << FANOUT_LOG2)).map(move |index| Self { depth: self.depth + 1, index })
     }
 
-    /// `2.3` is the third part of the root's second part.
+    /// Formats the path from the root. For example, `2.3` is the second child's third child.
     fn path(self) -> String {
         let number =
-            |up: u32| ((self.index >> (PARTS_LOG2 * up)) % (1_u64 << PARTS_LOG2) + 1).to_string();
+            |up: u32| ((self.index >> (FANOUT_LOG2 * up)) % (1_u64 << FANOUT_LOG2) + 1).to_string();
         (0..self.depth).rev().map(number).collect::<Vec<_>>().join(".")
     }
 
-    /// The leaves of this range: the first, and the one after the last.
+    /// Returns the leaf indexes that this range covers, as a half-open interval.
     const fn leaves(self) -> (u64, u64) {
-        let below = PARTS_LOG2 * HEIGHT.saturating_sub(self.depth);
+        let below = FANOUT_LOG2 * HEIGHT.saturating_sub(self.depth);
         (self.index << below, (self.index + 1) << below)
     }
 }
@@ -217,7 +223,7 @@ impl Part {
 impl Tree {
     /// Adds values.
     pub fn extend(&mut self, messages: impl IntoIterator<Item = u64>) {
-        let leaf = |message: u64| Fingerprint::of(&message).0 >> (64 - PARTS_LOG2 * HEIGHT);
+        let leaf = |message: u64| Fingerprint::of(&message).0 >> (64 - FANOUT_LOG2 * HEIGHT);
         self.messages.extend(messages.into_iter().map(|message| (leaf(message), message)));
     }
 
@@ -227,7 +233,8 @@ impl Tree {
         self.messages.range((first, 0)..(end, 0)).map(|(_, message)| *message)
     }
 
-    /// The checksum of a range: equal for equal values, and almost certainly different otherwise.
+    /// Returns a range's checksum. Different sets of values almost certainly have different
+    /// checksums.
     pub fn checksum(&self, range: Part) -> u64 {
         if range.depth < HEIGHT {
             let parts: Vec<u64> = range.parts().map(|part| self.checksum(part)).collect();

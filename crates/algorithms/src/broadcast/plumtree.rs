@@ -1,27 +1,31 @@
-//! Plumtree: broadcast over a tree that forms from the traffic, and repairs itself.
+//! Plumtree: broadcast over a spanning tree that builds and repairs itself.
 //!
-//! PROBLEM     A flood is fast, but sends each value over every link: most copies are thrown away.
-//!             A tree needs only n - 1 copies; but who builds it, and what if a branch breaks?
-//! IDEA        Begin with a flood. A second copy of a value shows a link that is not needed. The
-//!             receiver says so, and from then on that link carries only *names* of values, now and
-//!             then. The other links, the fastest ones, form a tree. A node that lacks a named
-//!             value asks for it, and the link becomes a branch again (Leitão et al. 2007).
-//! RULES       1. A value is on disk before it is acknowledged.
-//!             2. A new value goes at once to all eager peers but the one it came from (Leitão et
-//!                al. 2007).
-//!             3. A copy of a known value prunes the link on which it came, on both sides.
-//!             4. Names go to every peer that may lack the value, repeatedly until the peer says
-//!                that it has it. This repairs lost names, lost values and crashes.
-//!             5. A node that lacks a named value asks for it, and grafts the link: both ends
-//!                become eager again.
-//! MESSAGES    Gossip { messages }   to eager peers: new values
-//!             Prune                 back: I had them already
-//!             Have { messages, ask }   to peers that may lack them: I have these; do you?
-//!             Graft { messages }    back: I lack these; send them, and later values too
-//! COST        Without faults n - 1 copies of each value, and its name twice between any two nodes.
-//! CAVEATS     Every peer is a neighbour here; large clusters use a peer sampling service for that.
-//!             The known values, and the lists of which peer has them, grow without bound.
-//! READ NEXT   causal.rs
+//! Flooding is fast, but it sends each value over every link, so most copies are redundant. A
+//! spanning tree needs only n - 1 copies, but it has to be built, and then repaired whenever a link
+//! fails.
+//!
+//! Plumtree starts by flooding. A duplicate shows that a link is redundant, so the receiver
+//! *prunes* it. The link is now *lazy*, and carries only periodic announcements of message IDs. The
+//! remaining *eager* links are the fastest ones, and they form a tree. If a node is missing an
+//! announced value, it requests it and *grafts* that link back onto the tree (Leitão et al. 2007).
+//!
+//! # Rules
+//!
+//! 1. A node persists a value before acknowledging it.
+//! 2. A new value is pushed immediately to every eager peer except the sender (Leitão et al. 2007).
+//! 3. A duplicate causes both ends to prune the link that it arrived on.
+//! 4. A node keeps announcing a value to each peer until it knows that the peer has it. This
+//!    recovers from lost announcements, lost values and crashes.
+//! 5. A node that is missing an announced value requests it with `Graft`, which makes the link
+//!    eager at both ends.
+//!
+//! # Cost and limitations
+//!
+//! Without faults, each value is sent n - 1 times, and its ID is sent twice between each pair of
+//! nodes. Every peer is a neighbour here, whereas a large cluster would use a peer sampling
+//! service. The known values, and the record of which peers have them, grow without bound.
+//!
+//! Next, read `causal.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -31,15 +35,15 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two rounds of names. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(180)..=ms(220);
+/// The announcement interval, with jitter so that the nodes do not all send at once.
+const ANNOUNCE_INTERVAL: RangeInclusive<Duration> = ms(180)..=ms(220);
 
-/// A node that stores values, and knows which peers to send them to.
+/// A node that stores values and pushes them along the spanning tree.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Plumtree {
-    /// All values that this node knows. All of them are on disk.
+    /// Every value that this node knows. All of them have been persisted.
     known: BTreeSet<u64>,
-    /// The peers that get new values at once: the branches of the tree at this node.
+    /// This node's neighbours in the tree, which receive new values immediately.
     eager: BTreeSet<NodeId>,
     /// The values that each peer is known to have.
     has: BTreeMap<NodeId, BTreeSet<u64>>,
@@ -49,31 +53,31 @@ pub struct Plumtree {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// New values.
+    /// Pushes values to an eager peer.
     Gossip {
         /// Values that are new to the sender, or that the receiver has asked for.
         messages: BTreeSet<u64>,
     },
-    /// I had these values already.
+    /// Reports a duplicate and removes the link from the tree.
     Prune,
-    /// I have these values.
+    /// Announces values that the sender has (`IHAVE` in the paper).
     Have {
-        /// Their names. Here these are the values themselves, which are short.
+        /// The message IDs. Our values are small, so they serve as their own IDs.
         messages: BTreeSet<u64>,
         /// Whether the receiver should reply with those that it has.
         ask: bool,
     },
-    /// Send me these, and later values too.
+    /// Requests missing values and adds the link to the tree.
     Graft {
-        /// The values that the sender lacks.
+        /// The values that the sender is missing.
         messages: BTreeSet<u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Send the names of values.
+    /// Announce values to the peers that may be missing them.
     Names,
 }
 
@@ -85,7 +89,7 @@ impl Node for Plumtree {
     type Disk = Wal<(), u64>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Names, PERIOD);
+        cx.set_timer(Timer::Names, ANNOUNCE_INTERVAL);
         let known = cx.disk.log().iter().copied().collect();
         Self { known, eager: cx.peers().collect(), has: BTreeMap::new() }
     }
@@ -121,7 +125,7 @@ impl Node for Plumtree {
                 cx.send(peer, Message::Have { messages, ask: true }); // rule 4
             }
         }
-        cx.set_timer(Timer::Names, PERIOD);
+        cx.set_timer(Timer::Names, ANNOUNCE_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -151,15 +155,15 @@ impl Plumtree {
         ask: bool,
     ) {
         self.has.entry(from).or_default().extend(messages);
-        let (held, lacked): (BTreeSet<u64>, BTreeSet<u64>) =
+        let (held, missing): (BTreeSet<u64>, BTreeSet<u64>) =
             messages.iter().partition(|message| self.known.contains(message));
         if ask && !held.is_empty() {
             cx.send(from, Message::Have { messages: held, ask: false }); // rule 4
         }
-        if !lacked.is_empty() {
+        if !missing.is_empty() {
             cx.sometimes("the tree is repaired");
             self.eager.insert(from);
-            cx.send(from, Message::Graft { messages: lacked }); // rule 5
+            cx.send(from, Message::Graft { messages: missing }); // rule 5
         }
     }
 
@@ -169,8 +173,8 @@ impl Plumtree {
         cx.send(from, Message::Gossip { messages });
     }
 
-    /// Stores new values, and passes them on to the eager peers. When this returns, `messages` may
-    /// be acknowledged.
+    /// Persists any new values and pushes them to the eager peers. Once this returns, it is safe to
+    /// acknowledge `messages`.
     fn learn(&mut self, cx: &mut Context<Self>, from: Option<NodeId>, messages: &BTreeSet<u64>) {
         let new: BTreeSet<u64> = messages.difference(&self.known).copied().collect();
         for message in &new {

@@ -1,27 +1,33 @@
-//! Total order: all nodes deliver the same messages in the same order, without a leader.
+//! Total order broadcast: every node delivers the same messages in the same order, with no leader.
 //!
-//! PROBLEM     Replicas that get the same commands in the same order stay equal. One node could
-//!             number the commands, but all would depend on it. Can they find the order without it?
-//! IDEA        Every process proposes a place for a message, behind all places that it knows. The
-//!             sender takes the largest proposal, which is behind everything that any process knew,
-//!             and sends it to all. A message is delivered when its place is final and no other
-//!             message can get an earlier one: its place is the smallest, and places that are not
-//!             final can only move back (Skeen's algorithm, in Birman and Joseph 1987).
-//! RULES       1. A proposal is larger than all places that its process has proposed or received.
-//!             2. The final place is the largest of all proposals.
-//!             3. A place includes the process that proposed it, so no two messages have the same
-//!                place.
-//!             4. A message is delivered when its place is final and no other message, final or
-//!                not, has a smaller place.
-//! MESSAGES    Post    { name, txns }    to all: propose a place for these transactions
-//!             Propose { name, place }   back: behind all places that I know
-//!             Final   { name, place }   to all: the final place
-//! COST        3(n - 1) messages for each post, which serves all clients that wait at this node. A
-//!             post takes a round trip, and another message delay until other nodes can deliver.
-//! CAVEATS     Every process must propose, so one that stays down stops all, as in Lamport's mutual
-//!             exclusion. But here no process gets exclusive access. To tolerate failures, use
-//!             consensus [cachin2011 §6.1]; see raft.rs.
-//! READ NEXT   sequencer.rs, where one node decides → raft.rs, where a majority decides
+//! Replicas stay consistent if they apply the same commands in the same order. A single node could
+//! assign sequence numbers, but then the whole cluster would depend on it.
+//!
+//! In Skeen's algorithm (Birman and Joseph 1987), every process proposes a timestamp for each
+//! message, higher than any that it has seen. The sender picks the highest proposal and broadcasts
+//! it as the final timestamp. Because a tentative timestamp can only increase, nothing can be
+//! ordered before a message whose timestamp is both final and the lowest.
+//!
+//! # Rules
+//!
+//! 1. A process proposes a timestamp higher than any that it has proposed or received as final.
+//! 2. The final timestamp is the highest of all the proposals.
+//! 3. A timestamp includes the proposer's ID, so no two messages have the same one.
+//! 4. A message is delivered once its timestamp is final and no other pending message has a lower
+//!    one, whether final or tentative.
+//!
+//! # Cost and limitations
+//!
+//! Each broadcast takes 3(n - 1) messages (`Post`, `Propose` and `Final`), and batches the
+//! transactions of all the clients waiting at that node. The sender can deliver it after one round
+//! trip, and the other nodes one message delay later.
+//!
+//! Every process has to propose a timestamp, so one that stays down blocks all the others.
+//! Lamport's mutual exclusion has the same weakness, although here no process gets exclusive
+//! access. Tolerating failures requires consensus [cachin2011 §6.1].
+//!
+//! Next, read `sequencer.rs`, where one node chooses the order, and `raft.rs`, where a majority
+//! does.
 
 use std::collections::BTreeMap;
 
@@ -31,44 +37,44 @@ use splitbrain_algorithms::time::lamport::{LamportClock, Stamp};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
 use splitbrain_core::{NodeId, RequestId, Shapes};
 
-/// The rule that all nodes assert together.
-const ONE_ORDER: &str =
+/// The invariant that every node delivers the same sequence of messages.
+const TOTAL_ORDER: &str =
     "all deliver the same, in the same order: delivery {subject} is message #{value}";
 
-/// The process as a node.
+/// The process, wrapped so that it can run as a node.
 pub type TotalOrderBroadcast = Perfect<TotalOrder>;
 
 /// A process with a replica of all lists.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TotalOrder {
-    /// The largest place that this process has proposed or received.
+    /// The logical clock that this process uses to propose timestamps.
     clock: LamportClock,
-    /// The messages that are not delivered yet.
+    /// Messages that have not been delivered yet.
     pending: BTreeMap<Name, Pending>,
     /// This process's own message, until it is delivered.
     own: Option<Own>,
-    /// The clients that arrived after `own` was posted.
+    /// Client requests that arrived after `own` was posted.
     waiting: Vec<(RequestId, Vec<Op>)>,
-    /// The number of messages that this process has posted, and the number it has delivered.
+    /// How many messages this process has posted.
     posted: u64,
     delivered: u64,
     lists: BTreeMap<u64, Vec<u64>>,
 }
 
-/// The name of a message.
+/// A unique message ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Name {
     /// The process that posted it.
     pub by: NodeId,
-    /// Its number among the messages of that process, from 1.
+    /// That process's sequence number for the message, starting at 1.
     pub number: u64,
 }
 
-/// A message that is not delivered yet.
+/// A message that has not been delivered yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Pending {
     txns: Vec<Vec<Op>>,
-    /// The final place, or the place that this process has proposed.
+    /// The final timestamp if it is known, and otherwise this process's proposal.
     place: Stamp,
     is_final: bool,
 }
@@ -79,7 +85,7 @@ struct Own {
     name: Name,
     /// The clients whose transactions are in it.
     clients: Vec<RequestId>,
-    /// The largest proposed place so far, and the number of proposals.
+    /// The highest timestamp among the `count` proposals received so far.
     largest: Stamp,
     count: usize,
 }
@@ -88,25 +94,25 @@ struct Own {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Propose a place for this message.
+    /// Asks every process to propose a timestamp for a message.
     Post {
-        /// The name of the message.
+        /// The message ID.
         name: Name,
-        /// The transactions to run at its delivery, one after the other.
+        /// The transactions to run, in order, when the message is delivered.
         txns: Vec<Vec<Op>>,
     },
-    /// A place behind all that the sender knows.
+    /// Responds to `Post` with a timestamp from the sender's clock.
     Propose {
-        /// The name of the message.
+        /// The message ID.
         name: Name,
-        /// The proposed place.
+        /// The proposed timestamp.
         place: Stamp,
     },
-    /// The final place of a message.
+    /// Announces a message's final timestamp to every process.
     Final {
-        /// The name of the message.
+        /// The message ID.
         name: Name,
-        /// The final place.
+        /// The final timestamp.
         place: Stamp,
     },
 }
@@ -151,7 +157,8 @@ impl Process for TotalOrder {
 }
 
 impl TotalOrder {
-    /// Posts the transactions of all waiting clients, unless an earlier post is not delivered yet.
+    /// Broadcasts the waiting transactions as one batch, unless the previous batch is still
+    /// pending.
     fn post(&mut self, turn: &mut Turn<'_, Self>) {
         if self.own.is_some() || self.waiting.is_empty() {
             return;
@@ -166,7 +173,7 @@ impl TotalOrder {
         self.on_propose(turn, name, place);
     }
 
-    /// Proposes a place behind all known ones.
+    /// Queues a message with a new tentative timestamp, and returns that timestamp.
     fn propose(&mut self, me: NodeId, name: Name, txns: Vec<Vec<Op>>) -> Stamp {
         let place = Stamp { time: self.clock.tick(), node: me }; // rules 1 and 3
         self.pending.insert(name, Pending { txns, place, is_final: false });
@@ -190,13 +197,13 @@ impl TotalOrder {
             pending.place = place;
             pending.is_final = true;
         }
-        while let Some(name) = self.next() {
+        while let Some(name) = self.next_deliverable() {
             self.deliver(turn, name);
         }
     }
 
-    /// The next message to deliver: no other one can get an earlier place.
-    fn next(&self) -> Option<Name> {
+    /// Returns the pending message with the lowest timestamp, if that timestamp is final.
+    fn next_deliverable(&self) -> Option<Name> {
         let first = self.pending.iter().min_by_key(|(_, pending)| pending.place);
         first.filter(|(_, pending)| pending.is_final).map(|(name, _)| *name) // rule 4
     }
@@ -204,18 +211,18 @@ impl TotalOrder {
     fn deliver(&mut self, turn: &mut Turn<'_, Self>, name: Name) {
         let Some(Pending { txns, .. }) = self.pending.remove(&name) else { return };
         self.delivered += 1;
-        let who = u64::from(name.by.0) << 32 | name.number;
-        turn.agree(ONE_ORDER, self.delivered, who);
-        let answers: Vec<Vec<Op>> = txns.into_iter().map(|txn| self.run(txn)).collect();
+        let message_id = u64::from(name.by.0) << 32 | name.number;
+        turn.agree(TOTAL_ORDER, self.delivered, message_id);
+        let results: Vec<Vec<Op>> = txns.into_iter().map(|txn| self.run(txn)).collect();
         if let Some(own) = self.own.take_if(|own| own.name == name) {
-            for (id, txn) in own.clients.into_iter().zip(answers) {
+            for (id, txn) in own.clients.into_iter().zip(results) {
                 turn.reply(id, Response::TxnOk { txn });
             }
             self.post(turn);
         }
     }
 
-    /// Runs the operations one after the other, and fills in the results of the reads.
+    /// Executes the operations in order and fills in the read results.
     fn run(&mut self, mut txn: Vec<Op>) -> Vec<Op> {
         for op in &mut txn {
             match op {

@@ -1,29 +1,35 @@
-//! Uniform reliable broadcast: once any node, even a lost one, has shown a value, all will.
+//! Uniform reliable broadcast: if any node delivers a value, every surviving node does too.
 //!
-//! PROBLEM     A node receives a value, shows it to a client, and never comes back. The client has
-//!             acted on the value, and no other node has ever received it. Reliable broadcast
-//!             allows that: its promise covers only nodes that stay.
-//! IDEA        A node does not show a value when it receives it, but when a majority has it. If any
-//!             minority is lost then, a remaining node has the value and passes it on
-//!             [cachin2011 §3.4]. Each sender numbers its values, and all nodes keep them in that
-//!             order. So one number per sender describes everything that a node has, and a sender's
-//!             first value is also shown first [cachin2011 §3.9].
-//! RULES       1. A node has a value on disk before it claims to have it [cachin2011 §3.7].
-//!             2. A value is shown when a majority claims to have it, and the earlier values of its
-//!                sender are shown.
-//!             3. A node sends each value that it has to all nodes that do not claim to have it,
-//!                whoever the original sender was.
-//!             4. A sender's numbers have no gaps: a value that arrives too early is not kept, and
-//!                will be sent again.
-//!             5. The client is answered when its value is shown.
-//! MESSAGES    Tell { posts }   to nodes that may lack them: store these values
-//!             Have { counts }  to all: I have this many values of each sender on disk
-//! COST        n(n - 1) messages for each broadcast: every node tells every other that it has the
-//!             value. So a value is shown after two message delays.
-//! CAVEATS     Without a majority no new value is shown. A restarted node must first learn
-//!             again which values a majority has. Values of different senders have no common order:
-//!             see total_order.rs.
-//! READ NEXT   causal.rs
+//! Suppose that a node receives a value, returns it to a client, and then fails permanently. The
+//! client has acted on a value that no other node will ever see. Reliable broadcast allows this,
+//! because it only makes promises about nodes that stay up.
+//!
+//! Here, a node *delivers* a value (makes it visible to reads) only once a majority has stored it.
+//! If any minority then fails, a surviving node still has the value and relays it
+//! [cachin2011 §3.4]. Each sender numbers its values, and every node stores them in that order. One
+//! counter per sender is therefore enough to describe what a node has, and delivery is FIFO
+//! [cachin2011 §3.9].
+//!
+//! # Rules
+//!
+//! 1. A node persists a value before acknowledging it [cachin2011 §3.7].
+//! 2. A value is delivered once a majority has acknowledged it and its sender's earlier values have
+//!    been delivered.
+//! 3. A node relays each value to every node that has not acknowledged it, regardless of where the
+//!    value originated.
+//! 4. Sequence numbers have no gaps. A value that arrives out of order is dropped, and will be
+//!    retransmitted.
+//! 5. The client gets a response once its value has been delivered.
+//!
+//! # Cost and limitations
+//!
+//! Each broadcast takes n(n - 1) messages, because every node acknowledges the value to every other
+//! node. Delivery takes two message delays.
+//!
+//! No new values are delivered without a majority, and a restarted node must first relearn which
+//! values a majority has. Values from different senders are not ordered (see `total_order.rs`).
+//!
+//! Next, read `causal.rs`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,30 +39,30 @@ use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two retransmissions to nodes that do not claim to have a value.
-const RETRY: Duration = ms(300);
+/// How often unacknowledged values are retransmitted.
+const RETRY_INTERVAL: Duration = ms(300);
 
-/// A node that stores all values it receives, and shows those that a majority has.
+/// A node that stores values and delivers them once a majority has them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct UniformBroadcast {
-    /// All received values, by sender and number. All of them are on disk.
+    /// The persisted values, keyed by sender and sequence number.
     kept: BTreeMap<(NodeId, u64), u64>,
-    /// The number of each sender's values that each node claims to have, this node included.
+    /// For each node, including this one, how many values it has acknowledged from each sender.
     have: BTreeMap<NodeId, VectorClock>,
-    /// The number of each sender's values that are shown.
+    /// How many values have been delivered from each sender.
     shown: VectorClock,
-    /// The values that are shown, in order.
+    /// The delivered values, in order.
     messages: Vec<u64>,
-    /// The clients that wait until their values are shown, by the number of the value.
+    /// Client requests that are waiting for delivery, keyed by sequence number.
     waiting: BTreeMap<u64, RequestId>,
 }
 
-/// A value with its sender and number.
+/// A value with its sender and sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Post {
     /// The node whose client broadcast it.
     pub sender: NodeId,
-    /// Its number among the values of that node, from 1.
+    /// The sender's sequence number for the value, starting at 1.
     pub number: u64,
     /// The value.
     pub message: u64,
@@ -66,22 +72,22 @@ pub struct Post {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Store these values.
+    /// Asks the receiver to store these values.
     Tell {
-        /// Values that the receiver may lack, in the order of each sender.
+        /// Values that the receiver may be missing, in sequence order for each sender.
         posts: Vec<Post>,
     },
-    /// I have these values on disk.
+    /// Acknowledges every value that the sending node has persisted.
     Have {
-        /// The number of values of each sender, as pairs.
+        /// How many values it has from each sender, as `(sender, count)` pairs.
         counts: Vec<(NodeId, u64)>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Retransmit values to nodes that do not claim to have them.
+    /// Retransmit values to the nodes that have not acknowledged them.
     Retry,
 }
 
@@ -89,7 +95,7 @@ impl Node for UniformBroadcast {
     type Api = Broadcast;
     type Message = Message;
     type Timer = Timer;
-    /// All received values, in the order of their arrival.
+    /// Every stored value, in order of arrival.
     type Disk = Wal<(), Post>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -101,10 +107,10 @@ impl Node for UniformBroadcast {
             waiting: BTreeMap::new(),
         };
         for post in cx.disk.log() {
-            node.keep(cx.id(), *post);
+            node.insert(cx.id(), *post);
         }
         node.deliver(cx); // a cluster of one is a majority
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         node
     }
 
@@ -113,10 +119,10 @@ impl Node for UniformBroadcast {
             Request::Topology { .. } => cx.reply(id, Response::TopologyOk),
             Request::Read => cx.reply(id, Response::ReadOk { messages: self.messages.clone() }),
             Request::Broadcast { message } => {
-                let (sender, number) = (cx.id(), self.has(cx.id(), cx.id()) + 1);
+                let (sender, number) = (cx.id(), self.acked(cx.id(), cx.id()) + 1);
                 let post = Post { sender, number, message };
                 self.waiting.insert(number, id); // rule 5
-                self.hear(cx, &[post]);
+                self.persist(cx, &[post]);
                 cx.broadcast(Message::Tell { posts: vec![post] });
             }
         }
@@ -127,10 +133,10 @@ impl Node for UniformBroadcast {
             Message::Tell { posts } => {
                 let theirs = posts.iter().map(|post| (post.sender, post.number)).collect();
                 self.have.entry(from).or_default().join(&theirs); // the sender of a value has it
-                let news = self.hear(cx, &posts);
+                let any_new = self.persist(cx, &posts);
                 let counts = self.have.entry(cx.id()).or_default().iter().collect();
                 let have = Message::Have { counts };
-                if news { cx.broadcast(have) } else { cx.send(from, have) }
+                if any_new { cx.broadcast(have) } else { cx.send(from, have) }
             }
             Message::Have { counts } => {
                 self.have.entry(from).or_default().join(&counts.into_iter().collect());
@@ -141,9 +147,10 @@ impl Node for UniformBroadcast {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
         for peer in cx.peers() {
-            let lacks =
-                |((sender, number), _): &(&(NodeId, u64), &u64)| *number > self.has(peer, *sender);
-            let missing = self.kept.iter().filter(lacks); // rule 3
+            let is_missing = |((sender, number), _): &(&(NodeId, u64), &u64)| {
+                *number > self.acked(peer, *sender)
+            };
+            let missing = self.kept.iter().filter(is_missing); // rule 3
             let post = |(&(sender, number), &message)| Post { sender, number, message };
             let posts: Vec<Post> = missing.map(post).collect();
             if !posts.is_empty() {
@@ -151,7 +158,7 @@ impl Node for UniformBroadcast {
                 cx.send(peer, Message::Tell { posts });
             }
         }
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -161,19 +168,19 @@ impl Node for UniformBroadcast {
 }
 
 impl UniformBroadcast {
-    /// The number of values of `sender` that `node` claims to have.
-    fn has(&self, node: NodeId, sender: NodeId) -> u64 {
+    /// Returns how many of `sender`'s values `node` has acknowledged.
+    fn acked(&self, node: NodeId, sender: NodeId) -> u64 {
         self.have.get(&node).map_or(0, |counts| counts.get(sender))
     }
 
-    /// Stores new values. When this returns, the node may claim to have them. Returns whether any
-    /// value was new.
-    fn hear(&mut self, cx: &mut Context<Self>, posts: &[Post]) -> bool {
+    /// Persists any new values so that they can be acknowledged, and returns whether there were
+    /// any.
+    fn persist(&mut self, cx: &mut Context<Self>, posts: &[Post]) -> bool {
         let before = self.kept.len();
         for post in posts {
-            if post.number == self.has(cx.id(), post.sender) + 1 {
+            if post.number == self.acked(cx.id(), post.sender) + 1 {
                 cx.disk.append(*post); // rule 4
-                self.keep(cx.id(), *post);
+                self.insert(cx.id(), *post);
             }
         }
         cx.sync(); // rule 1
@@ -181,15 +188,15 @@ impl UniformBroadcast {
         self.kept.len() > before
     }
 
-    fn keep(&mut self, me: NodeId, post: Post) {
+    fn insert(&mut self, me: NodeId, post: Post) {
         self.kept.insert((post.sender, post.number), post.message);
         self.have.entry(me).or_default().tick(post.sender);
     }
 
-    /// Shows all values that a majority has by now.
+    /// Delivers every value that has reached a majority.
     fn deliver(&mut self, cx: &mut Context<Self>) {
-        while let Some((sender, number, message)) = self.next(cx) {
-            let majority = self.holders(cx, sender, number) >= cx.majority();
+        while let Some((sender, number, message)) = self.next_deliverable(cx) {
+            let majority = self.ack_count(cx, sender, number) >= cx.majority();
             cx.always(majority, "a node shows only values that a majority has");
             let in_order = self.shown.tick(sender) == number;
             cx.always(in_order, "the values of a sender are shown in order");
@@ -202,18 +209,18 @@ impl UniformBroadcast {
         }
     }
 
-    /// A value that a majority has, and that is the next of its sender.
-    fn next(&self, cx: &Context<Self>) -> Option<(NodeId, u64, u64)> {
+    /// Finds a value that has reached a majority and is next in its sender's sequence.
+    fn next_deliverable(&self, cx: &Context<Self>) -> Option<(NodeId, u64, u64)> {
         cx.peers().chain([cx.id()]).find_map(|sender| {
             let number = self.shown.get(sender) + 1;
             let message = *self.kept.get(&(sender, number))?;
-            let majority = self.holders(cx, sender, number) >= cx.majority();
+            let majority = self.ack_count(cx, sender, number) >= cx.majority();
             majority.then_some((sender, number, message)) // rule 2
         })
     }
 
-    /// The number of nodes that claim to have this value.
-    fn holders(&self, cx: &Context<Self>, sender: NodeId, number: u64) -> usize {
-        cx.peers().chain([cx.id()]).filter(|node| self.has(*node, sender) >= number).count()
+    /// Counts the nodes that have acknowledged this value.
+    fn ack_count(&self, cx: &Context<Self>, sender: NodeId, number: u64) -> usize {
+        cx.peers().chain([cx.id()]).filter(|node| self.acked(*node, sender) >= number).count()
     }
 }

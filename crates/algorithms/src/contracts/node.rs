@@ -1,7 +1,7 @@
-//! A replica of the ledger: it puts transactions into the log of Raft, and executes them.
+//! A ledger replica, which appends transactions to the Raft log and executes them.
 //!
-//! The server of Raft (`raft/server.rs`) only returns requests to its caller. This file carries
-//! them out, in the order that `server.rs` prescribes.
+//! The Raft server in `raft/server.rs` does no I/O. It returns a set of actions, which this module
+//! performs in the order that `server.rs` requires.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,12 +21,12 @@ use super::State;
 /// The minimum time without a leader before an election.
 const ELECTION_TIMEOUT: Duration = ms(250);
 const HEARTBEAT: Duration = ms(60);
-/// The time after which a node asks the leader again.
-const ASK_AGAIN: Duration = ms(150);
-/// How often it asks before it gives up.
-const TRIES_MAX: u32 = 30;
-/// The time in which writes are collected, so that one sync serves many.
-const GATHER: Duration = us(500);
+/// How long to wait before resubmitting transactions to the leader.
+const RETRY_INTERVAL: Duration = ms(150);
+/// How many times to resubmit a transaction before giving up.
+const RETRIES_MAX: u32 = 30;
+/// How long to batch writes so that they can share one disk sync.
+const BATCH_DELAY: Duration = us(500);
 /// The number of entries between two snapshots.
 const COMPACT_AFTER: u64 = 40;
 
@@ -40,7 +40,7 @@ const OPTIONS: Options = Options {
     lease: None,
 };
 
-/// A transaction as an entry of the log.
+/// A transaction, wrapped as a Raft command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Command(pub Transaction);
@@ -51,20 +51,20 @@ impl raft::Command for Command {
     }
 }
 
-/// A server of Raft with its state, and the clients that wait.
+/// A Raft server, its copy of the ledger, and its pending client requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Replica {
     raft: Raft<Command>,
-    /// The requests of the server that are not carried out yet.
+    /// Actions from the Raft server that have not been performed yet.
     out: Output<Command>,
     state: State,
-    /// The clients that wait, with their transactions, and how often the leader was asked.
+    /// Pending client requests, each with its transaction and retry count.
     waiting: BTreeMap<RequestId, (Transaction, u32)>,
-    /// Whether writes are being collected, until [`Timer::Write`] expires.
+    /// Whether a batch of writes is waiting for [`Timer::Write`].
     gathering: bool,
 }
 
-/// The register of the disk, next to the log.
+/// The persistent state that is stored alongside the log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Durable {
     current_term: Term,
@@ -77,25 +77,25 @@ pub struct Durable {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message {
-    /// A message between servers of Raft.
+    /// A message between Raft servers.
     Raft(raft::Message<Command>),
-    /// To the leader: put these into the log.
+    /// Asks the leader to append transactions to the log.
     Ask {
         /// The transactions.
         transactions: Vec<Transaction>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// The election timer; on a leader, the check of its quorum.
+    /// The election timeout. A leader uses it to check that it still has a quorum.
     Election,
     /// Send the next heartbeat.
     Heartbeat,
-    /// Write the collected data.
+    /// Flush the current batch of writes.
     Write,
-    /// Ask the leader again.
+    /// Resubmit pending transactions to the leader.
     AskAgain,
 }
 
@@ -112,15 +112,16 @@ impl Node for Replica {
         let snapshot = snapshot.unwrap_or_else(|| Snapshot::initial(everyone));
         let state = State::from_bytes(&snapshot.data);
         let base = snapshot.last_included;
-        if cx.disk.log().iter().any(|(index, it)| *index == base.index && it.term != base.term) {
+        let mut entries = cx.disk.log().iter();
+        if entries.any(|(index, entry)| *index == base.index && entry.term != base.term) {
             cx.disk.truncate(0); // rule 5 of raft/node.rs
         }
         let log = cx.disk.log().to_vec();
-        let found = Recovered { current_term, voted_for, snapshot, log };
+        let recovered = Recovered { current_term, voted_for, snapshot, log };
         let mut out = Output::default();
-        let raft = Raft::start(cx.id(), OPTIONS, found, &mut out);
+        let raft = Raft::start(cx.id(), OPTIONS, recovered, &mut out);
         let mut node = Self { raft, out, state, waiting: BTreeMap::new(), gathering: false };
-        node.settle(cx);
+        node.schedule_output(cx);
         node
     }
 
@@ -132,17 +133,17 @@ impl Node for Replica {
                 cx.reply(id, Response::ReadOk { receipts, holdings, digest });
             }
             Request::Transact(transaction) => match self.state.receipt(transaction.id) {
-                Some(receipt) => answer(cx, id, receipt),
+                Some(receipt) => respond(cx, id, receipt),
                 None => {
-                    self.ask(cx, vec![transaction.clone()]);
+                    self.submit(cx, vec![transaction.clone()]);
                     self.waiting.insert(id, (transaction, 0));
                     if self.waiting.len() == 1 {
-                        cx.set_timer(Timer::AskAgain, ASK_AGAIN);
+                        cx.set_timer(Timer::AskAgain, RETRY_INTERVAL);
                     }
                 }
             },
         }
-        self.settle(cx);
+        self.schedule_output(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -150,7 +151,7 @@ impl Node for Replica {
             Message::Raft(message) => self.raft.on_message(from, message, &mut self.out),
             Message::Ask { transactions } => self.propose(transactions),
         }
-        self.settle(cx);
+        self.schedule_output(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
@@ -159,17 +160,17 @@ impl Node for Replica {
             Timer::Heartbeat => self.raft.on_heartbeat_timeout(&mut self.out),
             Timer::Write => {
                 self.gathering = false;
-                return self.perform(cx);
+                return self.process_output(cx);
             }
-            Timer::AskAgain => self.ask_again(cx),
+            Timer::AskAgain => self.resubmit(cx),
         }
-        self.settle(cx);
+        self.schedule_output(cx);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let (log, accounts) = (self.raft.log(), &self.state.accounts);
         let first = log.base().index.next();
-        let entries = log.tail(first).map(|(_, entry)| (entry.term.0, words(entry)));
+        let entries = log.tail(first).map(|(_, entry)| (entry.term.0, label(entry)));
         shapes.log("log", first.0, entries, self.raft.commit_index().0);
         let coins = |account| (name(account), accounts.coins(account));
         shapes.table("people", (1..=Contracts::PEOPLE).map(coins));
@@ -179,8 +180,8 @@ impl Node for Replica {
     }
 }
 
-/// An entry of the log in a picture.
-const fn words(entry: &Entry<Command>) -> &'static str {
+/// Labels a log entry in diagrams.
+const fn label(entry: &Entry<Command>) -> &'static str {
     let Payload::Command(Command(transaction)) = &entry.payload else { return "no-op" };
     match transaction.to {
         Contracts::ESCROW | Contracts::OLD_ESCROW if transaction.value == 0 => "rel",
@@ -192,55 +193,55 @@ const fn words(entry: &Entry<Command>) -> &'static str {
     }
 }
 
-/// The transactions, from the client into the log.
+/// Submitting and executing transactions.
 impl Replica {
     #[track_caller]
-    fn ask(&mut self, cx: &mut Context<Self>, transactions: Vec<Transaction>) {
+    fn submit(&mut self, cx: &mut Context<Self>, transactions: Vec<Transaction>) {
         match self.raft.leader() {
             Some(leader) if leader == cx.id() => self.propose(transactions),
             Some(leader) => cx.send(leader, Message::Ask { transactions }),
-            None => {} // asked again later
+            None => {} // the retry timer will resubmit them
         }
     }
 
-    /// Puts transactions into the log, if this node is the leader. Without an answer, they are sent
-    /// again, and may be in the log twice.
+    /// Appends transactions to the log if this node is the leader. Because of retries, a
+    /// transaction may be appended more than once.
     fn propose(&mut self, transactions: Vec<Transaction>) {
-        let is_new = |it: &Transaction| self.state.receipt(it.id).is_none();
+        let is_new = |txn: &Transaction| self.state.receipt(txn.id).is_none();
         let new: Vec<Command> = transactions.into_iter().filter(is_new).map(Command).collect();
         let _ = self.raft.propose(new, &mut self.out);
     }
 
-    fn ask_again(&mut self, cx: &mut Context<Self>) {
-        let given_up = self.waiting.extract_if(.., |_, (_, tries)| {
+    fn resubmit(&mut self, cx: &mut Context<Self>) {
+        let expired = self.waiting.extract_if(.., |_, (_, tries)| {
             *tries += 1;
-            *tries > TRIES_MAX
+            *tries > RETRIES_MAX
         });
-        for (id, _) in given_up {
+        for (id, _) in expired {
             cx.reply_error(id, ErrorCode::TIMEOUT, "no leader answers");
         }
         if !self.waiting.is_empty() {
-            cx.set_timer(Timer::AskAgain, ASK_AGAIN);
+            cx.set_timer(Timer::AskAgain, RETRY_INTERVAL);
             let waiting = self.waiting.values().map(|(transaction, _)| transaction.clone());
-            self.ask(cx, waiting.collect());
+            self.submit(cx, waiting.collect());
         }
     }
 
-    /// Executes the committed transactions, and answers the clients that wait for them. The leader
-    /// tells the others at once that they are committed, because clients wait there, too.
+    /// Executes committed transactions and responds to their clients. The leader then sends an
+    /// immediate heartbeat, because clients may also be waiting at the followers.
     fn apply(&mut self, cx: &mut Context<Self>) {
         let before = self.state.receipts.len();
         while let Some((_, entry)) = self.raft.next_to_apply() {
             let Payload::Command(Command(transaction)) = &entry.payload else { continue };
-            let is_asked = self.waiting.values().any(|(it, _)| it.id == transaction.id);
+            let has_client = self.waiting.values().any(|(txn, _)| txn.id == transaction.id);
             let receipt = self.state.apply(transaction, &mut |call| {
-                if is_asked {
+                if has_client {
                     let (from, to) = (name(call.from), name(call.to));
                     cx.note(format!("{from} pays {to}: {}", call.value));
                 }
             });
-            let done = self.waiting.extract_if(.., |_, (it, _)| it.id == receipt.id);
-            done.for_each(|(id, _)| answer(cx, id, receipt));
+            let done = self.waiting.extract_if(.., |_, (txn, _)| txn.id == receipt.id);
+            done.for_each(|(id, _)| respond(cx, id, receipt));
         }
         if self.state.receipts.len() > before {
             self.raft.on_heartbeat_timeout(&mut self.out);
@@ -251,11 +252,11 @@ impl Replica {
         }
     }
 
-    /// Answers the clients whose transactions are in a snapshot. This node will not execute them.
-    fn answer_executed(&mut self, cx: &mut Context<Self>) {
+    /// Responds to clients whose transactions arrived in a snapshot instead of being executed here.
+    fn respond_from_snapshot(&mut self, cx: &mut Context<Self>) {
         self.waiting.retain(|id, (transaction, _)| match self.state.receipt(transaction.id) {
             Some(receipt) => {
-                answer(cx, *id, receipt);
+                respond(cx, *id, receipt);
                 false
             }
             None => true,
@@ -269,34 +270,35 @@ impl Replica {
 }
 
 #[track_caller]
-fn answer(cx: &mut Context<Replica>, id: RequestId, receipt: Receipt) {
+fn respond(cx: &mut Context<Replica>, id: RequestId, receipt: Receipt) {
     let Receipt { outcome, gas, .. } = receipt;
     cx.reply(id, Response::TransactOk { outcome, gas });
 }
 
-/// The requests of the server.
+/// Performing I/O for the Raft server.
 impl Replica {
-    /// Ends a handler. If anything must be written, it waits a short time for more writes.
-    fn settle(&mut self, cx: &mut Context<Self>) {
-        self.arm(cx);
+    /// Runs at the end of each handler. Output that needs a disk write is delayed briefly for
+    /// batching.
+    fn schedule_output(&mut self, cx: &mut Context<Self>) {
+        self.set_timers(cx);
         if !self.out.needs_disk() {
-            self.perform(cx);
+            self.process_output(cx);
         } else if !self.gathering {
             self.gathering = true;
-            cx.set_timer(Timer::Write, GATHER);
+            cx.set_timer(Timer::Write, BATCH_DELAY);
         }
     }
 
-    /// Carries out the requests of the server, until there are none.
-    fn perform(&mut self, cx: &mut Context<Self>) {
+    /// Performs the Raft server's actions until there are none left.
+    fn process_output(&mut self, cx: &mut Context<Self>) {
         loop {
             self.raft.flush(Time::ZERO, &mut self.out);
-            self.arm(cx);
+            self.set_timers(cx);
             let Output { send, hard_state, snapshot, log_from, restore, .. } =
                 std::mem::take(&mut self.out);
-            let at_once = |message: &raft::Message<_>| !hard_state && !message.is_promise();
+            let can_send_early = |message: &raft::Message<_>| !hard_state && !message.is_promise();
             let (first, then): (Vec<_>, Vec<_>) =
-                send.into_iter().partition(|(_, message)| at_once(message));
+                send.into_iter().partition(|(_, message)| can_send_early(message));
             send_all(cx, first);
             self.write(cx, hard_state, snapshot, log_from);
             cx.sync();
@@ -306,7 +308,7 @@ impl Replica {
             }
             if restore {
                 self.state = State::from_bytes(&self.raft.snapshot().data);
-                self.answer_executed(cx);
+                self.respond_from_snapshot(cx);
             }
             self.apply(cx);
             if self.out == Output::default() {
@@ -315,7 +317,7 @@ impl Replica {
         }
     }
 
-    /// Writes the register first, and then the log, as raft/node.rs does.
+    /// Writes the hard state and snapshot before the log, as `raft/node.rs` does.
     fn write(
         &self,
         cx: &mut Context<Self>,
@@ -349,12 +351,12 @@ impl Replica {
         }
     }
 
-    fn arm(&mut self, cx: &mut Context<Self>) {
-        let t = ELECTION_TIMEOUT;
+    fn set_timers(&mut self, cx: &mut Context<Self>) {
+        let timeout = ELECTION_TIMEOUT;
         match self.out.election.take() {
-            Some(Patience::Whole) => cx.set_timer(Timer::Election, t),
-            Some(Patience::Rest) => cx.set_timer(Timer::Election, ms(0)..=t),
-            Some(Patience::Both) => cx.set_timer(Timer::Election, t..=t * 2),
+            Some(Patience::Whole) => cx.set_timer(Timer::Election, timeout),
+            Some(Patience::Rest) => cx.set_timer(Timer::Election, ms(0)..=timeout),
+            Some(Patience::Both) => cx.set_timer(Timer::Election, timeout..=timeout * 2),
             None => {}
         }
         if std::mem::take(&mut self.out.heartbeat) {
@@ -369,7 +371,7 @@ fn send_all(cx: &mut Context<Replica>, messages: Vec<(NodeId, raft::Message<Comm
     }
 }
 
-/// Shows a message of Raft under its own name.
+/// Prints a Raft message without its wrapper.
 impl std::fmt::Debug for Message {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

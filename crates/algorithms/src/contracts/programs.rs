@@ -1,11 +1,11 @@
-//! The contracts: a token, an escrow, and two that mean harm.
+//! The built-in contracts: a token, two versions of an escrow, and two malicious programs.
 //!
-//! A program is a text for a machine with a stack (machine.rs). A number is put on the stack, and
-//! `add` replaces the two topmost numbers by their sum. What follows a `;` is a comment.
+//! Each is written for the stack machine in `state/machine.rs`. For example, a number pushes itself
+//! onto the stack, and `add` replaces the top two numbers with their sum. A `;` starts a comment.
 
 use splitbrain_core::workload::contracts::Contracts;
 
-/// The program of a contract; `None` if the account belongs to a person.
+/// Returns a contract's source code, or `None` if the account is not a contract.
 pub const fn program(account: u64) -> Option<&'static str> {
     match account {
         Contracts::TOKEN => Some(TOKEN),
@@ -22,11 +22,11 @@ pub fn listing(program: &str) -> impl Iterator<Item = &str> {
     program.lines().flat_map(|line| line.split(';').next().unwrap_or_default().split_whitespace())
 }
 
-/// Input: an amount and two accounts. Each of them gets this amount of the caller's tokens. The
-/// storage has the tokens of each account.
+/// A token contract, whose storage holds each account's balance. It takes an amount and two
+/// accounts, and transfers that amount from the caller to each of them.
 ///
-/// The amount itself is compared first, because twice a huge amount can wrap around to a small one.
-/// With such an amount, somebody made himself 10^59 tokens of the BeautyChain in 2018.
+/// It checks the amount before doubling it, because a huge amount could overflow to a small one. In
+/// 2018, an attacker used such an overflow to create 10^59 BeautyChain tokens.
 const TOKEN: &str = "
     caller load   0 input         less if refuse
     caller load   0 input 2 mul   less if refuse
@@ -38,11 +38,11 @@ refuse:
     revert
 ";
 
-/// Input: a seller. With coins, the escrow keeps them for this seller. Without coins, it pays the
-/// seller what the caller has deposited. The key of a deposit is the hash of caller and seller.
+/// An escrow, which takes a seller as input. A call with coins deposits them for that seller, and a
+/// call without coins releases the deposit. Deposits are keyed by the hash of caller and seller.
 ///
-/// The seller may be a contract, which can call this one again while it is paid. By then, the
-/// deposit must be gone. So first come the checks, then the effects, and then the interactions.
+/// The seller may be a contract that re-enters the escrow while it is being paid, so the deposit
+/// must be cleared first. This is the checks-effects-interactions pattern.
 const ESCROW: &str = "
     value if deposit
     caller 0 input hash load   not if refuse   ; check: is there a deposit?
@@ -57,7 +57,7 @@ refuse:
     revert
 ";
 
-/// The first version of the escrow. It pays first, and only then writes that the deposit is gone.
+/// An escrow with a reentrancy bug: it pays the seller before clearing the deposit.
 const OLD_ESCROW: &str = "
     value if deposit
     caller 0 input hash load   not if refuse   ; check: is there a deposit?
@@ -72,10 +72,10 @@ refuse:
     revert
 ";
 
-/// Input: an escrow. Deposits its coins there for itself, and asks the escrow to pay them out. The
-/// payment calls this program again, without input. In that call, it asks the escrow for the same
-/// coins again, as long as the gas lasts. If the deposit is refused, the thief pays the coins back.
-/// But if a refused call costs no gas, it keeps them.
+/// A reentrancy attack on the escrow given as input. It deposits coins for itself and then releases
+/// them. The payment calls this program again with no input, and it keeps releasing the same
+/// deposit while its gas lasts. If the deposit is rejected, it refunds its caller, unless it finds
+/// that a failed call costs no gas.
 const THIEF: &str = "
     0 input not if paid
     value   thief   0 input call        ; deposit

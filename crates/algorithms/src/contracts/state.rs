@@ -1,4 +1,4 @@
-//! The state of the ledger: all accounts, and the receipts of all transactions.
+//! The ledger state, which consists of the accounts and the transaction receipts.
 
 pub(super) mod machine;
 
@@ -9,53 +9,54 @@ use splitbrain_core::workload::contracts::{Contracts, Holding, Outcome, Receipt,
 
 use super::{Call, execute};
 
-/// All accounts, sorted, so that they have the same order on all nodes.
+/// All accounts, sorted so that every node iterates over them in the same order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Accounts(BTreeMap<u64, Account>);
 
-/// An account of a person or of a contract.
+/// An account that belongs to a person or a contract.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub struct Account {
-    /// The coins that it has.
+    /// The balance in coins.
     pub coins: u64,
-    /// The numbers that its program has stored. A missing one is zero, and zero is not stored.
+    /// The contract's storage. Missing keys read as zero, and zeros are never stored.
     pub storage: BTreeMap<u64, u64>,
 }
 
-/// The first state: people have coins and tokens.
+/// The genesis state, which gives every person some coins and tokens.
 impl Default for Accounts {
     fn default() -> Self {
         let people = 1..=Contracts::PEOPLE;
         let person = || Account { coins: Contracts::COINS, storage: BTreeMap::new() };
         let tokens = people.clone().map(|person| (person, Contracts::TOKENS)).collect();
-        let mut accounts: BTreeMap<u64, Account> = people.map(|it| (it, person())).collect();
+        let mut accounts: BTreeMap<u64, Account> = people.map(|id| (id, person())).collect();
         accounts.insert(Contracts::TOKEN, Account { coins: 0, storage: tokens });
         Self(accounts)
     }
 }
 
 impl Accounts {
-    /// The coins of an account.
+    /// Returns an account's balance in coins.
     pub fn coins(&self, account: u64) -> u64 {
         self.0.get(&account).map_or(0, |account| account.coins)
     }
 
-    /// Moves coins.
+    /// Transfers coins between accounts.
     ///
     /// # Panics
-    /// If the first account does not have so many.
+    ///
+    /// Panics if `from` has insufficient funds.
     pub fn pay(&mut self, from: u64, to: u64, coins: u64) {
         let left = self.coins(from).checked_sub(coins).expect("the caller has checked the balance");
         self.0.entry(from).or_default().coins = left;
         self.0.entry(to).or_default().coins += coins;
     }
 
-    /// Reads a number from the storage of a contract.
+    /// Reads a word from a contract's storage.
     pub fn load(&self, contract: u64, key: u64) -> u64 {
-        self.0.get(&contract).and_then(|it| it.storage.get(&key)).copied().unwrap_or(0)
+        self.0.get(&contract).and_then(|account| account.storage.get(&key)).copied().unwrap_or(0)
     }
 
-    /// Writes a number to the storage of a contract.
+    /// Writes a word to a contract's storage.
     pub fn store(&mut self, contract: u64, key: u64, value: u64) {
         let storage = &mut self.0.entry(contract).or_default().storage;
         if value == 0 {
@@ -66,12 +67,12 @@ impl Accounts {
     }
 }
 
-/// The accounts after some transactions.
+/// The state of the ledger after a sequence of transactions.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub struct State {
     /// The accounts.
     pub accounts: Accounts,
-    /// The transactions that were executed, in their order.
+    /// The receipts of the executed transactions, in order.
     pub receipts: Vec<Receipt>,
 }
 
@@ -81,8 +82,8 @@ impl State {
         self.receipts.iter().rfind(|receipt| receipt.id == id).copied()
     }
 
-    /// Executes a transaction, unless it was executed before. `show` gets the payments of
-    /// contracts.
+    /// Executes a transaction unless it is a duplicate. Calls `show` for each payment that a
+    /// contract makes.
     pub fn apply(&mut self, transaction: &Transaction, show: &mut dyn FnMut(Call<'_>)) -> Receipt {
         if let Some(receipt) = self.receipt(transaction.id) {
             return receipt; // rule 2
@@ -101,7 +102,7 @@ impl State {
     /// The coins and tokens of each account that has any.
     pub fn holdings(&self) -> Vec<Holding> {
         let Accounts(accounts) = &self.accounts;
-        let tokens = accounts.get(&Contracts::TOKEN).map(|it| &it.storage);
+        let tokens = accounts.get(&Contracts::TOKEN).map(|account| &account.storage);
         let owners = tokens.into_iter().flat_map(BTreeMap::keys).chain(accounts.keys());
         let all: std::collections::BTreeSet<u64> = owners.copied().collect();
         let holdings = all.into_iter().map(|account| Holding {
@@ -109,13 +110,13 @@ impl State {
             coins: self.accounts.coins(account),
             tokens: self.accounts.load(Contracts::TOKEN, account),
         });
-        holdings.filter(|it| it.coins > 0 || it.tokens > 0).collect()
+        holdings.filter(|holding| holding.coins > 0 || holding.tokens > 0).collect()
     }
 }
 
-/// The state as bytes: numbers of eight bytes each, and each list after its length.
+/// Serialization. Each number takes eight bytes, and each list is prefixed with its length.
 impl State {
-    /// The snapshot of the state.
+    /// Serializes the state as a snapshot.
     pub fn to_bytes(&self) -> Vec<u8> {
         let Accounts(accounts) = &self.accounts;
         let mut numbers = vec![accounts.len() as u64];
@@ -124,15 +125,20 @@ impl State {
             numbers.extend(storage.iter().flat_map(|(key, value)| [*key, *value]));
         }
         numbers.push(self.receipts.len() as u64);
-        let outcome = |it| OUTCOMES.iter().position(|known| *known == it).unwrap_or(0) as u64;
-        numbers.extend(self.receipts.iter().flat_map(|it| [it.id, outcome(it.outcome), it.gas]));
+        let code =
+            |outcome| OUTCOMES.iter().position(|known| *known == outcome).unwrap_or(0) as u64;
+        numbers.extend(
+            self.receipts.iter().flat_map(|&Receipt { id, outcome, gas }| [id, code(outcome), gas]),
+        );
         numbers.into_iter().flat_map(u64::to_le_bytes).collect()
     }
 
-    /// Restores the state from a snapshot. An empty one is the first state.
+    /// Restores the state from a snapshot. An empty snapshot represents the genesis state.
     ///
     /// # Panics
-    /// If the bytes are not a valid snapshot: they come from our own disk or from a peer.
+    ///
+    /// Panics if the snapshot is invalid. Snapshots are trusted, because they come from our own
+    /// disk or from a peer.
     pub fn from_bytes(bytes: &[u8]) -> Self {
         if bytes.is_empty() {
             return Self::default();
@@ -157,6 +163,6 @@ impl State {
     }
 }
 
-/// The number of each outcome in a snapshot.
+/// A snapshot encodes each outcome as its index in this array.
 const OUTCOMES: [Outcome; 4] =
     [Outcome::Done, Outcome::Reverted, Outcome::OutOfGas, Outcome::Refused];

@@ -1,25 +1,30 @@
-//! A counter that sends only its changes: delta states.
+//! A delta-state counter, which sends only what has changed.
 //!
-//! PROBLEM     A state-based CRDT sends its whole state, again and again, even if only one number
-//!             has changed.
-//! IDEA        A change is itself a small state: the tally of one node. A join works for states
-//!             of any size. So collect the changes, and send each peer the join of those that it
-//!             has not confirmed: a *delta interval* [almeida2018 §4]. A node that has just started
-//!             knows no changes and no confirmations, and sends everything once.
-//! RULES       1. A node counts only in its own tally, which is on its disk before anyone may see
-//!                it.
-//!             2. Joined tallies are on disk before they are confirmed, because they will not be
-//!                sent to this node again.
-//!             3. A change counts as sent when the peer has confirmed it, not before.
-//!             4. After a restart, a node numbers its changes from 1 again. So a confirmation names
-//!                the boot of the changes, and the number of the last one that it confirms.
-//!             5. Tallies that a node learns from a peer are a change too, and go to the others.
-//! MESSAGES    Delta   { boot, upto, tallies }   to the peer whose turn it is: changes for you
-//!             Confirm { boot, upto }            back: I have all changes up to this number
-//! COST        One message per node and period while there are changes, none otherwise.
-//! CAVEATS     Changes are kept until every peer has confirmed them, so a peer that is down makes
-//!             the list grow. To prevent that, send the whole state once the list is too long.
-//! READ NEXT   abd.rs, a register, where nodes must agree on which write was last
+//! A state-based CRDT keeps sending its full state, even if only one number has changed.
+//!
+//! An update can itself be represented as a small state, or *delta*, such as a single node's tally.
+//! Since the join works on states of any size, a node can buffer its deltas and send each peer the
+//! join of those that it has not acknowledged. This is called a *delta interval* [almeida2018 §4].
+//! A node that has just started has no deltas or acknowledgements, so it begins by sending its full
+//! state.
+//!
+//! # Rules
+//!
+//! 1. A node updates only its own tally, and persists it before anyone can see it.
+//! 2. A node persists the tallies that it receives before acknowledging them, because they will not
+//!    be sent again.
+//! 3. A delta counts as delivered only once the peer has acknowledged it.
+//! 4. Sequence numbers start from 1 again after a restart, so an acknowledgement includes the boot
+//!    count as well as the last sequence number that it covers.
+//! 5. Tallies learned from a peer also form a delta, which is forwarded to the other peers.
+//!
+//! # Cost and limitations
+//!
+//! Each node sends one `Delta` per round while there are changes, and nothing otherwise. Deltas are
+//! kept until every peer has acknowledged them, so the buffer grows while a peer is down. It could
+//! be bounded by falling back to sending the full state.
+//!
+//! Next, read `abd.rs`, a register whose nodes must agree on which write came last.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -29,13 +34,13 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two messages. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
-/// The tallies of all nodes, which are the state, or of some nodes, which are a change of it.
+/// Per-node tallies, which represent either the full state or a delta.
 pub type Tallies = BTreeMap<NodeId, Tally>;
 
-/// The increments and decrements of one node. Both sums only grow.
+/// One node's increments and decrements. Neither sum ever decreases.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -49,17 +54,17 @@ pub struct Tally {
 /// A replica of the counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DeltaCounter {
-    /// All tallies that this node knows. They are on disk.
+    /// Every tally that this node knows. All of them have been persisted.
     tallies: Tallies,
-    /// The number of this boot.
+    /// How many times this node has started.
     boot: u64,
-    /// The number of changes since the start.
+    /// The sequence number of the latest delta since this node started.
     changes: u64,
-    /// The changes that some peer has not confirmed, by number.
+    /// Deltas that at least one peer has not acknowledged, keyed by sequence number.
     deltas: BTreeMap<u64, Tallies>,
-    /// The last change that each peer has confirmed. A peer without an entry may have nothing.
+    /// The last delta that each peer acknowledged. A peer with no entry needs the full state.
     confirmed: BTreeMap<NodeId, u64>,
-    /// The peer that had the last turn.
+    /// The peer that was chosen in the previous round.
     last: NodeId,
 }
 
@@ -67,28 +72,28 @@ pub struct DeltaCounter {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Join these tallies.
+    /// Asks the receiver to join these tallies into its state.
     Delta {
-        /// The sender's boot.
+        /// The sender's boot count.
         boot: u64,
-        /// The number of the last change that is included.
+        /// The sequence number of the last delta included.
         upto: u64,
         /// The tallies that changed.
         tallies: Tallies,
     },
-    /// The tallies are joined.
+    /// Acknowledges a `Delta` once it has been joined and persisted.
     Confirm {
-        /// The boot from the confirmed message.
+        /// The boot count from the `Delta`.
         boot: u64,
-        /// The number of the last change that is confirmed.
+        /// The sequence number of the last delta being acknowledged.
         upto: u64,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Send the next peer the changes that it lacks.
+    /// Send the next peer the deltas that it has not acknowledged.
     Round,
 }
 
@@ -96,11 +101,11 @@ impl Node for DeltaCounter {
     type Api = PnCounter;
     type Message = Message;
     type Timer = Timer;
-    /// The number of starts, and all tallies.
+    /// The boot count and all the tallies.
     type Disk = Wal<(u64, Tallies), ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         let (boots, tallies) = cx.disk.get().clone();
         let node = Self {
             tallies,
@@ -119,7 +124,7 @@ impl Node for DeltaCounter {
             Request::Add { delta } => {
                 let mut own = self.tallies.get(&cx.id()).copied().unwrap_or_default();
                 own.count(delta);
-                self.change(cx, &BTreeMap::from([(cx.id(), own)])); // rule 1
+                self.merge(cx, &BTreeMap::from([(cx.id(), own)])); // rule 1
                 cx.reply(id, Response::AddOk);
             }
             Request::Read => cx.reply(id, Response::ReadOk { value: self.value() }),
@@ -129,7 +134,7 @@ impl Node for DeltaCounter {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Delta { boot, upto, tallies } => {
-                self.change(cx, &tallies); // rule 2
+                self.merge(cx, &tallies); // rule 2
                 cx.send(from, Message::Confirm { boot, upto });
             }
             Message::Confirm { boot, upto } => self.on_confirm(cx, from, boot, upto),
@@ -141,11 +146,11 @@ impl Node for DeltaCounter {
         if let Some(peer) = next {
             self.last = peer;
             let (boot, upto) = (self.boot, self.changes);
-            if let Some(tallies) = self.lacks(peer) {
+            if let Some(tallies) = self.delta_interval(peer) {
                 cx.send(peer, Message::Delta { boot, upto, tallies });
             }
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -156,15 +161,15 @@ impl Node for DeltaCounter {
 }
 
 impl DeltaCounter {
-    /// Joins `tallies`, and records the difference. Afterwards `tallies` may be confirmed.
-    fn change(&mut self, cx: &mut Context<Self>, tallies: &Tallies) {
+    /// Joins `tallies` and records what changed as a delta. They are then safe to acknowledge.
+    fn merge(&mut self, cx: &mut Context<Self>, tallies: &Tallies) {
         let mut delta = Tallies::new();
         for (node, theirs) in tallies {
-            let held = self.tallies.entry(*node).or_default();
-            let before = *held;
-            held.join(*theirs);
-            if *held != before {
-                delta.insert(*node, *held);
+            let ours = self.tallies.entry(*node).or_default();
+            let before = *ours;
+            ours.join(*theirs);
+            if *ours != before {
+                delta.insert(*node, *ours);
             }
         }
         if !delta.is_empty() {
@@ -173,12 +178,13 @@ impl DeltaCounter {
             self.save(cx);
         }
         if cx.node_count() == 1 {
-            self.deltas.clear(); // nobody will confirm them
+            self.deltas.clear(); // there are no peers to acknowledge them
         }
     }
 
-    /// The tallies to send to a peer: all if it has confirmed nothing, `None` if it lacks nothing.
-    fn lacks(&self, peer: NodeId) -> Option<Tallies> {
+    /// Returns the tallies to send to a peer, or `None` if it is up to date. A peer that has not
+    /// acknowledged anything gets the full state.
+    fn delta_interval(&self, peer: NodeId) -> Option<Tallies> {
         let Some(confirmed) = self.confirmed.get(&peer) else {
             return Some(self.tallies.clone());
         };

@@ -1,23 +1,31 @@
-//! Dotted stores: the OR-Set, the OR-Map and the multi-value register, in one type.
+//! Dot stores: a single type that implements the OR-Set, OR-Map and multi-value register.
 //!
-//! PROBLEM     A removed element must not come back with an old replica's state, but must come back
-//!             when it is added again. A tombstone for its name cannot tell the two cases apart,
-//!             and can never be deleted.
-//! IDEA        Identify each add by a *dot*: its node, and its number on that node. A remove
-//!             deletes the dots that it has observed, and no others. If a dot is in a replica's
-//!             vector of seen dots but not in its store, the replica has seen its removal. So no
-//!             tombstones are needed (Bieniusa et al. 2012).
-//! RULES       1. Every add has a new dot. A node that forgot its count would reuse dots, so the
-//!                store is on its disk.
-//!             2. A remove deletes only the dots that it has observed, not those of concurrent
-//!                adds. So add wins.
-//!             3. A join keeps common dots, and the dots of one side that the other has not seen.
-//! COST        One number for each node that ever added an element, and one dot for each element in
-//!             the set.
-//! CAVEATS     The dots of a node must be seen in order, without gaps. Whole states satisfy that,
-//!             but deltas that may be lost do not. If two nodes add the same element, it has two
-//!             dots until a node writes it again.
-//! READ NEXT   or_set.rs; time/dotted.rs, the same idea for one key
+//! A removed element must not reappear when we merge a stale replica, but it must reappear if it is
+//! added again. A tombstone for the element cannot distinguish the two cases, and can never be
+//! garbage collected.
+//!
+//! Instead, each add is tagged with a *dot*, which consists of a node ID and that node's counter. A
+//! remove deletes only the dots that it has observed. If a replica's version vector includes a dot
+//! that its store does not, the dot must have been removed, so no tombstones are needed (Bieniusa
+//! et al. 2012).
+//!
+//! # Rules
+//!
+//! 1. Every add gets a new dot. The store must be persisted, because a node that lost its counter
+//!    would reuse dots.
+//! 2. A remove deletes only the dots that it has observed, so a concurrent add wins.
+//! 3. A join keeps a dot if both sides have it, or if one side has it and the other has never seen
+//!    it.
+//!
+//! # Cost and limitations
+//!
+//! The metadata is one counter for each node that has ever added an element, and one dot per
+//! element. An element that two nodes add concurrently has two dots until it is written again.
+//!
+//! Each node's dots must be observed in order and without gaps. Exchanging full states guarantees
+//! this, but sending deltas that may be lost does not.
+//!
+//! Next, read `or_set.rs`. `time/dotted.rs` applies the same idea to a single key.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -29,14 +37,14 @@ use splitbrain_core::NodeId;
 
 use super::Join;
 
-/// Keys with values. Each value is stored under its key and the dot of its write.
+/// A map in which each value is tagged with the dot of the write that created it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound(
     serialize = "K: Serialize, V: Serialize",
     deserialize = "K: Deserialize<'de> + Ord, V: Deserialize<'de>"
 ))]
 pub struct Dotted<K: Ord, V> {
-    /// The values, by key and dot. Stored in files as pairs, because these keys are not strings.
+    /// The values by key and dot. They are serialized as pairs, because the keys are not strings.
     #[serde(with = "pairs")]
     entries: BTreeMap<(K, Dot), V>,
     /// All dots that this replica has seen.
@@ -58,7 +66,7 @@ pub struct Dotted<K: Ord, V> {
 /// assert!(one.contains(&"milk"), "add wins");
 /// ```
 pub type OrSet<T> = Dotted<T, ()>;
-/// A map with the keys of an OR-Set. It keeps all concurrent writes of a key.
+/// A map whose keys behave like an OR-Set. It keeps all concurrent writes to a key.
 pub type OrMap<K, V> = Dotted<K, V>;
 /// A register that keeps all writes that no later write has replaced [shapiro2011 §3.2.2].
 pub type MvRegister<V> = Dotted<(), V>;
@@ -69,11 +77,11 @@ impl<K: Ord, V> Default for Dotted<K, V> {
     }
 }
 
-const FIRST: Dot = Dot { node: NodeId::N0, number: 0 };
-const LAST: Dot = Dot { node: NodeId(u16::MAX - 1), number: u64::MAX };
+const MIN_DOT: Dot = Dot { node: NodeId::N0, number: 0 };
+const MAX_DOT: Dot = Dot { node: NodeId(u16::MAX - 1), number: u64::MAX };
 
 impl<K: Ord + Clone, V> Dotted<K, V> {
-    /// Writes a value at `node`. It replaces all observed values of the key.
+    /// Writes a value on behalf of `node`, replacing every observed value for the key.
     pub fn put(&mut self, node: NodeId, key: K, value: V) {
         self.remove(&key);
         let dot = Dot { node, number: self.seen.tick(node) }; // rule 1
@@ -82,12 +90,12 @@ impl<K: Ord + Clone, V> Dotted<K, V> {
 
     /// Removes all observed values of the key.
     pub fn remove(&mut self, key: &K) {
-        self.entries.retain(|(held, _), _| held != key); // rule 2
+        self.entries.retain(|(stored, _), _| stored != key); // rule 2
     }
 
-    /// The values of a key: one for each write that no other write has replaced.
+    /// Returns a key's values, one for each write that has not been superseded.
     pub fn get(&self, key: &K) -> impl Iterator<Item = &V> {
-        self.entries.range((key.clone(), FIRST)..=(key.clone(), LAST)).map(|(_, value)| value)
+        self.entries.range((key.clone(), MIN_DOT)..=(key.clone(), MAX_DOT)).map(|(_, value)| value)
     }
 
     /// Whether the key has a value.
@@ -95,7 +103,7 @@ impl<K: Ord + Clone, V> Dotted<K, V> {
         self.get(key).next().is_some()
     }
 
-    /// The keys, each once, in order.
+    /// Returns the distinct keys in order.
     pub fn keys(&self) -> Vec<&K> {
         let mut keys: Vec<&K> = self.entries.keys().map(|(key, _)| key).collect();
         keys.dedup();
@@ -105,19 +113,18 @@ impl<K: Ord + Clone, V> Dotted<K, V> {
 
 impl<K: Ord + Clone, V: Clone + Eq> Join for Dotted<K, V> {
     fn join(&mut self, other: &Self) {
-        let both_or_new =
-            |name: &(K, Dot)| other.entries.contains_key(name) || !other.seen.has(name.1);
-        self.entries.retain(|name, _| both_or_new(name)); // rule 3
-        for (name, value) in &other.entries {
-            if !self.seen.has(name.1) {
-                self.entries.insert(name.clone(), value.clone());
+        let survives = |tag: &(K, Dot)| other.entries.contains_key(tag) || !other.seen.has(tag.1);
+        self.entries.retain(|tag, _| survives(tag)); // rule 3
+        for (tag, value) in &other.entries {
+            if !self.seen.has(tag.1) {
+                self.entries.insert(tag.clone(), value.clone());
             }
         }
         self.seen.join(&other.seen);
     }
 }
 
-/// An arbitrary order, because messages need one. It does not show which store is newer.
+/// Messages must implement `Ord`. This order is arbitrary, and does not say which store is newer.
 impl<K: Ord, V: Ord> Ord for Dotted<K, V> {
     fn cmp(&self, other: &Self) -> Ordering {
         self.entries.cmp(&other.entries).then_with(|| self.seen.iter().cmp(other.seen.iter()))

@@ -1,20 +1,26 @@
-//! OR-Set: a set whose elements are removed and added again all the time.
+//! OR-Set: a replicated set whose elements can be removed and added again.
 //!
-//! PROBLEM     Every node has a replica of a list, and people edit it: an edit removes an entry and
-//!             adds it again. Two concurrent edits of one entry must not lose it, and an old
-//!             replica must not bring a removed entry back.
-//! IDEA        Replicate the set of dotted.rs. A remove affects only observed dots, so the add of a
-//!             concurrent edit wins [shapiro2011 §3.3.5].
-//! RULES       1. An add is on the disk of the node that acknowledges it, together with the node's
-//!                count, so that no dot is used twice.
-//!             2. An edit is on disk before others see it, because they then drop the old dot.
-//!             3. States are joined as in dotted.rs.
-//!             4. Every peer gets its turn to receive the state, forever.
-//! MESSAGES    Merge { state }   to the peer whose turn it is: my whole set
-//! COST        The whole state in every message, as for g_set.rs.
-//! CAVEATS     The edits are artificial: now and then a node removes one of its entries and adds it
-//!             again. The workload itself has no remove.
-//! READ NEXT   text.rs, where the order of elements matters too
+//! Every node has a replica of a list, and users edit an entry by removing it and adding it back.
+//! Two concurrent edits must not lose the entry, and a stale replica must not resurrect one that
+//! was removed.
+//!
+//! This node replicates the observed-remove set from `dotted.rs`. A remove affects only the dots
+//! that it has observed, so the add from a concurrent edit wins [shapiro2011 §3.3.5].
+//!
+//! # Rules
+//!
+//! 1. A node persists an add before acknowledging it. It also persists its counter, so that it
+//!    never reuses a dot.
+//! 2. A node persists an edit before its peers see it, because they will then drop the old dot.
+//! 3. States are joined as described in `dotted.rs`.
+//! 4. A node keeps sending its state to each of its peers in turn.
+//!
+//! # Cost and limitations
+//!
+//! As in `g_set.rs`, every message carries the full state. This workload has no remove operation,
+//! so the edits are synthetic: each node periodically removes an entry and adds it back.
+//!
+//! Next, read `text.rs`, where the order of the elements also matters.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -26,15 +32,15 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 use super::Join;
 use super::dotted::OrSet;
 
-/// The time between two merges. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, with jitter so that the nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
 /// A replica of the set.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct OrSetNode {
-    /// The set, as far as this node knows. This node's own changes are on disk.
+    /// The local replica. This node's own updates have been persisted.
     set: OrSet<u64>,
-    /// The peer that was last sent the set.
+    /// The peer that was contacted in the previous round.
     last: NodeId,
 }
 
@@ -42,14 +48,14 @@ pub struct OrSetNode {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Join this set.
+    /// Asks the receiver to join this set into its own.
     Merge {
         /// The sender's whole set.
         state: OrSet<u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Edit an element, and send the state to the next peer.
@@ -60,11 +66,11 @@ impl Node for OrSetNode {
     type Api = g_set::GSet;
     type Message = Message;
     type Timer = Timer;
-    /// The set after this node's last own change.
+    /// The set as of the last local update.
     type Disk = Wal<OrSet<u64>, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { set: cx.disk.get().clone(), last: cx.id() }
     }
 
@@ -93,7 +99,7 @@ impl Node for OrSetNode {
             self.last = peer; // rule 4
             cx.send(peer, Message::Merge { state: self.set.clone() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -102,7 +108,7 @@ impl Node for OrSetNode {
 }
 
 impl OrSetNode {
-    /// Adds an element. If it is there, this is a remove and an add.
+    /// Adds an element and persists the set. An existing element is removed and added again.
     #[track_caller]
     fn put(&mut self, cx: &mut Context<Self>, element: u64) {
         self.set.put(cx.id(), element, ());

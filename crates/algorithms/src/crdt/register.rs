@@ -1,15 +1,22 @@
-//! The last-writer-wins register: of concurrent writes, all nodes keep the same one.
+//! A last-writer-wins register, in which every replica picks the same winner among concurrent
+//! writes.
 //!
-//! PROBLEM     Two nodes write at the same time. All must keep the same one of the two values.
-//! IDEA        Each write has a unique stamp, and the value with the larger stamp stays
-//!             [shapiro2011 §3.2.1]. The stamps of Lamport's clock respect causes: a writer that
-//!             has read a value replaces it.
-//! RULES       1. A write's stamp is larger than that of the value it replaces.
-//!             2. Equal times are ordered by the writer, in the same way on all nodes.
-//! CAVEATS     One of two concurrent writes is lost without notice. If the stamps are wall-clock
-//!             times, a later write may be lost even though its writer knew the other one. To lose
-//!             none, use [`MvRegister`](super::dotted::MvRegister), and merge its values.
-//! READ NEXT   set.rs
+//! Each write has a unique timestamp, and the value with the highest timestamp wins
+//! [shapiro2011 §3.2.1]. Lamport timestamps respect causality, so a write always replaces any value
+//! that its writer has read.
+//!
+//! # Rules
+//!
+//! 1. A write's timestamp is higher than that of the value it replaces.
+//! 2. Ties are broken by node ID, so every replica resolves them the same way.
+//!
+//! # Limitations
+//!
+//! When two writes are concurrent, one is silently lost. With wall-clock timestamps, a write could
+//! even lose to an earlier one that its writer had seen. To keep every concurrent write, use
+//! [`MvRegister`](super::dotted::MvRegister) and merge its values.
+//!
+//! Next, read `set.rs`.
 
 use serde::{Deserialize, Serialize};
 use splitbrain_algorithms::time::lamport::Stamp;
@@ -17,7 +24,7 @@ use splitbrain_core::NodeId;
 
 use super::Join;
 
-/// A value, and the stamp of its write. Empty at first.
+/// A value and the timestamp at which it was written. The register is initially empty.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LwwRegister<T> {
     held: Option<(Stamp, T)>,
@@ -30,12 +37,12 @@ impl<T> Default for LwwRegister<T> {
 }
 
 impl<T> LwwRegister<T> {
-    /// The value, unless it was never written.
+    /// Returns the value, or `None` if the register has never been written.
     pub fn get(&self) -> Option<&T> {
         self.held.as_ref().map(|(_, value)| value)
     }
 
-    /// Writes a value at `node`.
+    /// Writes a value on behalf of `node`.
     pub fn set(&mut self, node: NodeId, value: T) {
         let time = self.held.as_ref().map_or(0, |(stamp, _)| stamp.time) + 1; // rule 1
         self.held = Some((Stamp { time, node }, value));

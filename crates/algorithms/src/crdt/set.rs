@@ -1,13 +1,20 @@
-//! G-Set and 2P-Set: sets whose elements can be added, and removed once.
+//! The grow-only set (G-Set), and the two-phase set (2P-Set), which supports permanent removal.
 //!
-//! PROBLEM     A set whose join is the union cannot lose an element: the next merge brings it back.
-//! IDEA        Keep a second set, with the removed elements. Both sets only grow. The elements are
-//!             those in the first set that are not in the second [shapiro2011 §3.3.2].
-//! RULES       1. Only an element that is in the set can be removed.
-//!             2. A removed element stays removed, forever and on all nodes.
-//! CAVEATS     A removed element cannot be added again, and is remembered forever as a *tombstone*.
-//!             or_set.rs has neither problem.
-//! READ NEXT   dotted.rs
+//! A set that merges by union cannot simply delete an element, because the next merge would bring
+//! it back. A 2P-Set therefore records removals in a second grow-only set. An element is present if
+//! it has been added and not removed [shapiro2011 §3.3.2].
+//!
+//! # Rules
+//!
+//! 1. An element can be removed only if it is present.
+//! 2. Removal is permanent on every replica.
+//!
+//! # Limitations
+//!
+//! A removed element can never be added again, and its *tombstone* is kept forever. `or_set.rs` has
+//! neither problem.
+//!
+//! Next, read `dotted.rs`.
 
 use std::collections::BTreeSet;
 
@@ -87,7 +94,7 @@ impl<T: Ord + Clone> TwoPhaseSet<T> {
         self.added.insert(element);
     }
 
-    /// Removes an element that is there.
+    /// Removes an element if it is present.
     pub fn remove(&mut self, element: &T) {
         if self.contains(element) {
             self.removed.insert(element.clone()); // rule 1

@@ -1,21 +1,28 @@
-//! RGA: a text that several people edit at once.
+//! RGA (replicated growable array): a CRDT for collaborative text editing.
 //!
-//! PROBLEM     Two people type into one text at the same time. A position cannot be a number,
-//!             because the other person's letters shift all positions.
-//! IDEA        Each letter has a permanent name, and is inserted *after* a letter that its writer
-//!             saw. So the text is a tree. Letters after the same letter are sorted by their
-//!             stamps, the newest first: a newer writer either saw the other letters and typed
-//!             before them, or did not know them. In the second case, any order is right that is
-//!             the same on all replicas (Roh et al. 2011), [shapiro2011 §4.2].
-//! RULES       1. A letter's stamp is larger than all stamps in the text that its writer saw.
-//!             2. A deleted letter stays in the tree, invisible: other letters may have been
-//!                inserted after it.
-//!             3. Of the letters after the same letter, the one with the larger stamp comes first,
-//!                followed by all letters after it.
-//!             4. The join is the union. A letter that one side has deleted is deleted.
-//! CAVEATS     Deleted letters are kept forever. If two people each write a word at the same place,
-//!             from its end to its beginning, their letters are mixed (Kleppmann et al. 2019).
-//! READ NEXT   delta_counter.rs
+//! When two people edit a document concurrently, an index cannot identify a position, because each
+//! person's edits shift the other's indexes.
+//!
+//! RGA gives each character a permanent ID, and inserts it *after* a character that its author
+//! could see. The document therefore forms a tree. Siblings are sorted by timestamp, newest first.
+//! Either the later author saw the other siblings and chose to type in front of them, or the
+//! inserts were concurrent, and any order will do as long as every replica uses it (Roh et al.
+//! 2011), [shapiro2011 §4.2].
+//!
+//! # Rules
+//!
+//! 1. A character's timestamp is higher than every timestamp that its author had seen.
+//! 2. A deleted character stays in the tree as a tombstone, because other characters may have been
+//!    inserted after it.
+//! 3. The sibling with the highest timestamp comes first, followed by all its descendants.
+//! 4. The join is the union of both trees. A character is deleted if either side deleted it.
+//!
+//! # Limitations
+//!
+//! Tombstones are kept forever. If two people each type a word backwards at the same position,
+//! their characters can interleave (Kleppmann et al. 2019).
+//!
+//! Next, read `delta_counter.rs`.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +32,7 @@ use splitbrain_core::NodeId;
 
 use super::Join;
 
-/// A text that can be edited and joined.
+/// A document that replicas can edit concurrently and then join.
 ///
 /// ```
 /// # use splitbrain_algorithms::crdt::{Join, text::Text};
@@ -44,18 +51,17 @@ pub struct Text {
     letters: BTreeMap<Stamp, Letter>,
 }
 
-/// A letter. It never moves in the tree.
+/// A character, whose position in the tree never changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Letter {
-    /// The letter after which it was inserted; `None` at the beginning of the text.
+    /// The character that this one was inserted after, or `None` for the start of the document.
     after: Option<Stamp>,
     letter: char,
     deleted: bool,
 }
 
 impl Text {
-    /// Inserts `text` at `node`, so that it begins at the position `at`, or at the end of a shorter
-    /// text.
+    /// Inserts `text` at index `at` on behalf of `node`, or appends it if `at` is past the end.
     pub fn write(&mut self, node: NodeId, at: usize, text: &str) {
         let order = self.order();
         let mut after = at.min(order.len()).checked_sub(1).map(|before| order[before]);
@@ -67,7 +73,7 @@ impl Text {
         }
     }
 
-    /// Deletes the letter at the position `at`, if there is one.
+    /// Deletes the character at index `at`, if there is one.
     pub fn delete(&mut self, at: usize) {
         let stamp = self.order().get(at).copied();
         if let Some(letter) = stamp.and_then(|stamp| self.letters.get_mut(&stamp)) {
@@ -75,20 +81,20 @@ impl Text {
         }
     }
 
-    /// The visible letters, from the first to the last.
+    /// Returns the IDs of the visible characters in document order.
     fn order(&self) -> Vec<Stamp> {
-        let mut next: BTreeMap<Option<Stamp>, Vec<Stamp>> = BTreeMap::new();
+        let mut children: BTreeMap<Option<Stamp>, Vec<Stamp>> = BTreeMap::new();
         for (stamp, letter) in &self.letters {
-            next.entry(letter.after).or_default().push(*stamp);
+            children.entry(letter.after).or_default().push(*stamp);
         }
-        // The last letter pushed is popped first: the one with the largest stamp (rule 3).
-        let mut open = next.remove(&None).unwrap_or_default();
+        // Siblings are pushed in ascending order, so the newest is popped first (rule 3).
+        let mut stack = children.remove(&None).unwrap_or_default();
         let mut order = Vec::new();
-        while let Some(stamp) = open.pop() {
+        while let Some(stamp) = stack.pop() {
             if !self.letters[&stamp].deleted {
                 order.push(stamp);
             }
-            open.extend(next.remove(&Some(stamp)).unwrap_or_default());
+            stack.extend(children.remove(&Some(stamp)).unwrap_or_default());
         }
         order
     }
@@ -104,8 +110,8 @@ impl std::fmt::Display for Text {
 impl Join for Text {
     fn join(&mut self, other: &Self) {
         for (stamp, letter) in &other.letters {
-            let held = self.letters.entry(*stamp).or_insert(*letter);
-            held.deleted |= letter.deleted; // rule 4
+            let ours = self.letters.entry(*stamp).or_insert(*letter);
+            ours.deleted |= letter.deleted; // rule 4
         }
     }
 }

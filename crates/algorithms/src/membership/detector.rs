@@ -1,29 +1,36 @@
-//! Failure detectors: heartbeats with a timeout, and with a degree of suspicion.
+//! Heartbeat failure detectors: a fixed timeout, and the φ accrual detector.
 //!
-//! PROBLEM     A peer sends heartbeats regularly. After how long a silence is it dead? A fixed
-//!             timeout is too short on a slow day, and too long on all others.
-//! IDEA        Learn the timeout. Keep the last intervals between heartbeats, and compute *how
-//!             unlikely* the silence is if the peer is alive: φ = 1 means that a silence of this
-//!             length happens one time in ten, 2 one time in a hundred. Each user chooses a
-//!             threshold: 3 to stop sending work, 8 to start an election [hayashibara2004 §4]. If
-//!             heartbeats are a Poisson process, φ is the silence divided by the mean interval,
-//!             times log₁₀ e (as in Cassandra): no logarithm is needed.
-//! RULES       1. φ grows with the silence, so every dead peer is suspected in the end.
-//!             2. A heartbeat ends all suspicion.
-//!             3. The detector uses this node's monotonic clock. If a wall clock jumped, it would
-//!                suspect all peers.
-//!             4. A silence after which the peer was suspected does not count as an interval.
-//!                Otherwise one crash would make the detector slow to notice the next ones.
-//! CAVEATS     Few intervals say little, so the detector starts with a guess. Real intervals vary
-//!             less than those of a Poisson process, so φ is rather too small than too large.
-//! READ NEXT   swim.rs
+//! How long should we wait for a peer's next heartbeat before suspecting it? A fixed timeout is too
+//! short when the network is slow, and too long the rest of the time.
+//!
+//! An accrual detector uses recent heartbeat intervals to estimate how unlikely the current delay
+//! would be if the peer were alive. φ = 1 means a one in ten chance, and φ = 2 means one in a
+//! hundred. Each caller picks its own threshold, such as 3 to stop sending work or 8 to start an
+//! election [hayashibara2004 §4]. Like Cassandra, we model heartbeats as a Poisson process, so φ is
+//! simply the delay divided by the mean interval, times the constant log₁₀ e.
+//!
+//! # Rules
+//!
+//! 1. φ grows until the next heartbeat, so a crashed peer is eventually suspected.
+//! 2. A heartbeat resets φ to zero.
+//! 3. The detector uses the monotonic clock, because a wall-clock jump would make it suspect every
+//!    peer.
+//! 4. A gap long enough to count as an outage is not sampled. Otherwise, one crash would make the
+//!    detector slow to notice the next.
+//!
+//! # Limitations
+//!
+//! The detector starts from an estimate, because it has no samples at first. Real heartbeats are
+//! more regular than a Poisson process, so it tends to underestimate φ.
+//!
+//! Next, read `swim.rs`.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use splitbrain_core::Time;
 
-/// The number of intervals that are kept.
+/// The number of intervals in the sampling window.
 const WINDOW: usize = 100;
 /// 1000 × log₁₀ e.
 const MILLI_LOG10_E: u64 = 434;
@@ -57,7 +64,7 @@ impl TimeOut {
         self.last = now;
     }
 
-    /// Whether the silence is longer than the timeout.
+    /// Whether the time since the last heartbeat exceeds the timeout.
     pub fn suspects(&self, now: Time) -> bool {
         now.since(self.last) > self.silence_max
     }
@@ -77,16 +84,17 @@ impl TimeOut {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PhiAccrual {
     last: Time,
-    /// The last intervals, the oldest first, in nanoseconds.
+    /// The most recent intervals in nanoseconds, oldest first.
     intervals: VecDeque<u64>,
     sum: u64,
 }
 
 impl PhiAccrual {
-    /// The maximum suspicion for an interval to count: beyond it, the peer was away (rule 4).
+    /// Above this suspicion level, a gap counts as an outage and is not sampled (rule 4).
     pub const AWAY_MILLI_PHI: u64 = 8_000;
 
-    /// Creates a detector, as if a heartbeat had arrived `now`, and heartbeats came every `guess`.
+    /// Creates a detector as if a heartbeat had arrived `now`, with `guess` as the initial
+    /// interval.
     pub fn new(now: Time, guess: Duration) -> Self {
         let guess = nanos(guess).max(1);
         Self { last: now, intervals: VecDeque::from([guess]), sum: guess }
@@ -111,11 +119,11 @@ impl PhiAccrual {
         Duration::from_nanos(self.sum / u64::try_from(self.intervals.len().max(1)).unwrap_or(1))
     }
 
-    /// 1000 × φ: how unlikely a silence of this length is if the peer is alive
-    /// [hayashibara2004 §4].
+    /// Returns 1000 × φ, which measures how unlikely the current delay would be if the peer were
+    /// alive [hayashibara2004 §4].
     pub fn milli_phi(&self, now: Time) -> u64 {
-        let silence = u128::from(nanos(now.since(self.last)));
-        let phi = silence * u128::from(MILLI_LOG10_E) / u128::from(nanos(self.mean()).max(1));
+        let elapsed = u128::from(nanos(now.since(self.last)));
+        let phi = elapsed * u128::from(MILLI_LOG10_E) / u128::from(nanos(self.mean()).max(1));
         u64::try_from(phi).unwrap_or(u64::MAX)
     }
 }

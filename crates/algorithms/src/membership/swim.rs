@@ -1,36 +1,40 @@
-//! SWIM: membership by gossip, at a cost per node that does not grow with the cluster.
+//! SWIM: gossip-based membership, with a per-node message rate that is independent of cluster size.
 //!
-//! PROBLEM     If all nodes send each other heartbeats, a cluster of a thousand does nothing else.
-//!             If one node watches all others, it is wrong about every node that *it* cannot reach.
-//! IDEA        Each node probes one other per period. If there is no answer, the link may be
-//!             broken: so a few other nodes probe it too. If none of them reaches it, it is
-//!             *suspected*, and this news spreads with the next probes. The suspected node has some
-//!             time to object. Each node has a number that only it may increase, its *incarnation*.
-//!             To object, it increases this number: the larger one wins [das2002 §4.2].
-//! RULES       1. Every member gets its turn to be probed, in a new random order each time
-//!                [das2002 §4.3].
-//!             2. A silent member is probed by others before it is suspected [das2002 §3.1].
-//!             3. Of two claims about a member, the one with the larger incarnation wins. If these
-//!                are equal, dead beats suspected, and suspected beats alive [das2002 §4.2].
-//!             4. Only the member itself increments its incarnation: when it learns that it is
-//!                suspected or declared dead.
-//!             5. A member that does not object to a suspicion in time is declared dead.
-//!             6. The incarnation is on disk, and grows with each start, so that claims from before
-//!                a restart do not win after it.
-//!             7. Now and then a node exchanges all its data with a random node, even a dead one.
-//!                So the two sides of a partition find each other again. SWIM has no such rule, but
-//!                its implementations do.
-//! MESSAGES    Ping { on_behalf_of }         to the member whose turn it is: are you up?
-//!             Ack { member, on_behalf_of }  back, and on to the node that wants to know
-//!             Probe { member }              to some others: ping it for me
-//!             Sync { messages, back }       now and then, to a random node: all my data
-//!             Each message carries the sender's claims about all members.
-//! COST        Two messages per node and period without faults, however many nodes there are.
-//! CAVEATS     This is a failure detector: two nodes may disagree, and for a long time. So it must
-//!             not choose a leader. Here each message carries all claims; a large cluster sends
-//!             only a few new ones, several times each. The exchanges also carry the clients'
-//!             values: a node that is left out lacks some of them, which the judge notices.
-//! READ NEXT   raft/election.rs, for a decision that does not depend on suspicions
+//! All-to-all heartbeats would overwhelm a cluster of a thousand nodes. A single monitor is
+//! cheaper, but it wrongly reports every node that it cannot reach itself.
+//!
+//! In SWIM, each node pings one member per protocol period. If there is no response, the link may
+//! be at fault, so it asks a few other nodes to try. If they also fail, the member becomes
+//! *suspected*, and that update is piggybacked on later messages. The member then has a limited
+//! time to refute the suspicion by incrementing its *incarnation number*, which overrides earlier
+//! claims about it [das2002 §4.2].
+//!
+//! # Rules
+//!
+//! 1. Members are probed in round-robin order, which is reshuffled after each pass [das2002 §4.3].
+//! 2. An unresponsive member is probed indirectly before it is suspected [das2002 §3.1].
+//! 3. The claim with the higher incarnation wins. In a tie, dead overrides suspected, and suspected
+//!    overrides alive [das2002 §4.2].
+//! 4. Only a member can increment its own incarnation, which it does when it learns that it is
+//!    suspected or declared dead.
+//! 5. A member that does not refute a suspicion in time is declared dead.
+//! 6. The incarnation is persisted and incremented on every start, so that it overrides claims from
+//!    before the restart.
+//! 7. Each node periodically exchanges its full state with a random node, even one declared dead,
+//!    so that the two sides of a partition can rejoin. This is not in the paper, but
+//!    implementations add it.
+//!
+//! # Cost and limitations
+//!
+//! Without faults, probing takes two messages per node per period, regardless of cluster size.
+//! Here, every message carries claims about all members, whereas a large cluster would piggyback
+//! only a few recent updates, several times each.
+//!
+//! SWIM is a failure detector, so nodes may disagree for a long time, and it must not be used to
+//! elect a leader. Our full-state exchanges also carry client values, which lets the checker notice
+//! when a node has been left out.
+//!
+//! Next, read `raft/election.rs`, which stays safe even when its suspicions are wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -40,31 +44,31 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::broadcast::{Broadcast, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two probes. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(180)..=ms(220);
-/// The time to wait for an answer before other nodes are asked to probe.
-const PATIENCE: Duration = ms(60);
-/// The number of other nodes that probe a silent member.
-const HELPERS: usize = 2;
-/// The time in which a suspected member may object.
-const SUSPICION: Duration = ms(800);
-/// The time between two exchanges of all data.
-const EXCHANGE: RangeInclusive<Duration> = ms(300)..=ms(500);
+/// The protocol period, with jitter so that the nodes do not all probe at once.
+const PROTOCOL_PERIOD: RangeInclusive<Duration> = ms(180)..=ms(220);
+/// How long to wait for an `Ack` before probing indirectly.
+const PING_TIMEOUT: Duration = ms(60);
+/// How many other nodes are asked to probe an unresponsive member.
+const INDIRECT_PROBES: usize = 2;
+/// How long a suspected member has to refute the suspicion.
+const SUSPICION_TIMEOUT: Duration = ms(800);
+/// The interval between full-state exchanges.
+const SYNC_INTERVAL: RangeInclusive<Duration> = ms(300)..=ms(500);
 
-/// A member.
+/// A member of a SWIM cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Swim {
-    /// The current claim about every node, this one included.
+    /// The latest claim about each node, including this one.
     members: BTreeMap<NodeId, Claim>,
-    /// The members that are still to be probed in this round, the next one last.
+    /// A stack of the members that remain to be probed in this pass.
     turns: Vec<NodeId>,
-    /// The member that was probed and has not answered.
+    /// The current probe's target, until it responds.
     silent: Option<NodeId>,
-    /// The known values of all clients. Those from this node's own clients are on disk.
+    /// Every known client value. Only those from this node's own clients are persisted.
     known: BTreeSet<u64>,
 }
 
-/// A claim about a member. The order is that of rule 3: the larger claim wins.
+/// A claim about a member's state. The derived ordering implements rule 3: the greater claim wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Claim {
     /// The member's incarnation.
@@ -77,70 +81,70 @@ pub struct Claim {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
-    /// It is up.
+    /// The member is believed to be running.
     Alive,
-    /// It is silent.
+    /// The member failed to respond to a probe.
     Suspected,
-    /// It was declared dead.
+    /// The member did not refute a suspicion in time.
     Dead,
 }
 
-/// A message between nodes, with the claims of its sender.
+/// A message between nodes, with the sender's claims piggybacked on it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Message {
     /// The claim about each node.
     pub claims: BTreeMap<NodeId, Claim>,
-    /// The content.
+    /// The payload.
     pub body: Body,
 }
 
-/// The content comes first, because diagrams name a message by its first word.
+/// Prints the body first, because diagrams label a message with its first word.
 impl std::fmt::Debug for Message {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{:?} with {:?}", self.body, self.claims)
     }
 }
 
-/// The content of a message.
+/// The payload of a message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Body {
-    /// Are you up?
+    /// Checks whether the receiver is alive.
     Ping {
-        /// The node that wants to know.
+        /// The node that started the probe.
         on_behalf_of: NodeId,
     },
-    /// Yes.
+    /// The response to `Ping`. For an indirect probe, it is relayed to the node that started it.
     Ack {
         /// The member that is up.
         member: NodeId,
-        /// The node that wants to know.
+        /// The node that started the probe.
         on_behalf_of: NodeId,
     },
-    /// Ping this member for me.
+    /// Asks the receiver to ping a member on the sender's behalf (`ping-req` in the paper).
     Probe {
         /// The member.
         member: NodeId,
     },
-    /// All my data.
+    /// A full-state exchange with a random node.
     Sync {
-        /// The values of clients.
+        /// Every client value that the sender knows.
         messages: BTreeSet<u64>,
         /// Whether the receiver should reply with its own data.
         back: bool,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// Probe the next member.
     Period,
-    /// The probed member has not answered: ask others.
+    /// The direct ping timed out, so probe indirectly.
     Patience,
-    /// This member has not objected to the suspicion of this incarnation.
+    /// The deadline for this member to refute the suspicion about this incarnation.
     Suspicion(NodeId, u64),
-    /// Exchange all data with a random node.
+    /// Exchange the full state with a random node.
     Exchange,
 }
 
@@ -164,7 +168,7 @@ impl Node for Swim {
                 self.known.insert(message);
                 cx.reply(id, Response::BroadcastOk);
             }
-            // While a member is declared dead, an answer might lack its values, so reads fail.
+            // Reject reads while any member is declared dead, because we may be missing its values.
             Request::Read if self.members.values().all(|claim| claim.state != State::Dead) => {
                 let messages = self.known.iter().copied().collect();
                 cx.reply(id, Response::ReadOk { messages });
@@ -194,18 +198,18 @@ impl Node for Swim {
     }
 }
 
-/// A node that contains a [`Swim`], and may serve another workload.
+/// A node that embeds [`Swim`], possibly to serve a different workload.
 #[doc(hidden)] // for the built-in node `swim`
 pub trait Host: Node<Message = Message, Timer = Timer, Disk = Wal<u64, u64>> {
-    /// The time in which a suspected member may object.
+    /// How long a suspected member has to refute the suspicion.
     const SUSPICION: Duration;
 }
 
 impl Host for Swim {
-    const SUSPICION: Duration = SUSPICION;
+    const SUSPICION: Duration = SUSPICION_TIMEOUT;
 }
 
-/// The handlers, for any such node.
+/// The handlers that a [`Host`] delegates to.
 #[doc(hidden)]
 impl Swim {
     pub fn join(cx: &mut Context<impl Host>) -> Self {
@@ -216,9 +220,9 @@ impl Swim {
             silent: None,
             known: cx.disk.log().iter().copied().collect(),
         };
-        node.live(cx, *cx.disk.get() + 1); // rule 6
-        cx.set_timer(Timer::Period, PERIOD);
-        cx.set_timer(Timer::Exchange, EXCHANGE);
+        node.set_incarnation(cx, *cx.disk.get() + 1); // rule 6
+        cx.set_timer(Timer::Period, PROTOCOL_PERIOD);
+        cx.set_timer(Timer::Exchange, SYNC_INTERVAL);
         node
     }
 
@@ -240,7 +244,7 @@ impl Swim {
     pub fn expire(&mut self, cx: &mut Context<impl Host>, timer: &Timer) {
         match *timer {
             Timer::Period => self.on_period(cx),
-            Timer::Patience => self.on_patience(cx),
+            Timer::Patience => self.on_ping_timeout(cx),
             Timer::Suspicion(member, incarnation) => {
                 let suspected = Claim { incarnation, state: State::Suspected };
                 if self.members.get(&member) == Some(&suspected) {
@@ -254,7 +258,7 @@ impl Swim {
                     let messages = self.known.clone();
                     self.send(cx, peer, Body::Sync { messages, back: true }); // rule 7
                 }
-                cx.set_timer(Timer::Exchange, EXCHANGE);
+                cx.set_timer(Timer::Exchange, SYNC_INTERVAL);
             }
         }
     }
@@ -268,11 +272,11 @@ impl Swim {
 
 /// The failure detector.
 impl Swim {
-    /// Ends a period: suspects the member that has not answered, and probes the next one.
+    /// Ends a protocol period. Suspects the last target if it never responded, and probes the next.
     fn on_period(&mut self, cx: &mut Context<impl Host>) {
         if let Some(member) = self.silent.take() {
-            let held = self.members[&member];
-            self.on_claim(cx, member, Claim { state: State::Suspected, ..held });
+            let known = self.members[&member];
+            self.on_claim(cx, member, Claim { state: State::Suspected, ..known });
         }
         if self.turns.is_empty() {
             self.turns = cx.peers().collect();
@@ -282,16 +286,16 @@ impl Swim {
             self.silent = Some(member);
             let on_behalf_of = cx.id();
             self.send(cx, member, Body::Ping { on_behalf_of });
-            cx.set_timer(Timer::Patience, PATIENCE);
+            cx.set_timer(Timer::Patience, PING_TIMEOUT);
         }
-        cx.set_timer(Timer::Period, PERIOD);
+        cx.set_timer(Timer::Period, PROTOCOL_PERIOD);
     }
 
-    fn on_patience(&mut self, cx: &mut Context<impl Host>) {
+    fn on_ping_timeout(&mut self, cx: &mut Context<impl Host>) {
         let Some(member) = self.silent else { return };
         let mut helpers: Vec<NodeId> = cx.peers().filter(|peer| *peer != member).collect();
         cx.shuffle(&mut helpers);
-        for helper in helpers.into_iter().take(HELPERS) {
+        for helper in helpers.into_iter().take(INDIRECT_PROBES) {
             self.send(cx, helper, Body::Probe { member }); // rule 2
         }
     }
@@ -305,7 +309,7 @@ impl Swim {
     }
 }
 
-/// The claims.
+/// Dissemination of membership updates.
 impl Swim {
     #[track_caller]
     fn send(&self, cx: &mut Context<impl Host>, to: NodeId, body: Body) {
@@ -314,21 +318,21 @@ impl Swim {
 
     /// Handles a claim about a member.
     fn on_claim<H: Host>(&mut self, cx: &mut Context<H>, member: NodeId, claim: Claim) {
-        let Some(held) = self.members.get(&member).copied() else { return };
-        if claim <= held {
+        let Some(known) = self.members.get(&member).copied() else { return };
+        if claim <= known {
             return; // rule 3
         }
         if member == cx.id() {
             cx.sometimes("a live member objects to its suspicion or death");
-            self.live(cx, claim.incarnation + 1); // rule 4
+            self.set_incarnation(cx, claim.incarnation + 1); // rule 4
             return;
         }
-        let revived = held.state == State::Dead && claim.state != State::Dead;
+        let revived = known.state == State::Dead && claim.state != State::Dead;
         cx.always(
-            !revived || claim.incarnation > held.incarnation,
+            !revived || claim.incarnation > known.incarnation,
             "a dead member returns only with a larger incarnation",
         );
-        cx.always(claim.incarnation >= held.incarnation, "an incarnation never falls");
+        cx.always(claim.incarnation >= known.incarnation, "an incarnation never falls");
         self.members.insert(member, claim);
         if claim.state == State::Suspected {
             cx.set_timer(Timer::Suspicion(member, claim.incarnation), H::SUSPICION);
@@ -337,7 +341,7 @@ impl Swim {
 
     /// Starts a new incarnation of this node.
     #[track_caller]
-    fn live(&mut self, cx: &mut Context<impl Host>, incarnation: u64) {
+    fn set_incarnation(&mut self, cx: &mut Context<impl Host>, incarnation: u64) {
         cx.disk.set(incarnation);
         cx.sync(); // rule 6
         self.members.insert(cx.id(), Claim { incarnation, state: State::Alive });

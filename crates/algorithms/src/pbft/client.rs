@@ -1,4 +1,4 @@
-//! The clients of one node, as PBFT sees them: each waits for f + 1 equal replies [pbft §4.1].
+//! The PBFT client, which waits for f + 1 matching replies to each request [pbft §4.1].
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use splitbrain_core::{NodeId, RequestId};
 
 use super::{Answer, Ask, Client, Group};
 
-/// The clients of a node that wait for an answer.
+/// Tracks a node's outstanding client requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Clients {
     key: Key,
@@ -23,22 +23,22 @@ pub struct Clients {
 struct Waiting {
     id: RequestId,
     ask: Signed<Ask>,
-    /// The answer of each replica.
+    /// The reply from each replica.
     replies: BTreeMap<NodeId, Answer>,
-    /// The number of rounds for which it has waited.
+    /// How many retry rounds the request has been waiting for.
     rounds: u32,
 }
 
 impl Clients {
-    /// No client waits yet.
+    /// Creates a tracker with no outstanding requests.
     pub const fn new(key: Key, node: NodeId, boot: u64) -> Self {
         Self { key, node, boot, time: 0, waiting: BTreeMap::new() }
     }
 
-    /// Takes a request, and signs it.
+    /// Starts tracking a request and returns it signed.
     pub fn take(&mut self, id: RequestId, request: Request) -> Signed<Ask> {
         self.time += 1;
-        // A client has one request at a time, so this one needs a number that no waiting one has.
+        // A client may have only one outstanding request, so pick an idle client number.
         let number = (0..).find(|number| !self.waiting.contains_key(number)).unwrap_or(0);
         let client = Client { node: self.node, boot: self.boot, number };
         let ask = self.key.sign(Ask { client, time: self.time, request });
@@ -47,7 +47,7 @@ impl Clients {
         ask
     }
 
-    /// Takes the reply of a replica. Returns the answer when enough replicas have given it.
+    /// Records a replica's reply, and returns the result once f + 1 replies match.
     pub fn hear(
         &mut self,
         group: Group,
@@ -61,9 +61,9 @@ impl Clients {
             return None;
         }
         waiting.replies.insert(from, answer.clone());
-        // [pbft §4.1] One of f + 1 replicas is honest.
-        let equal = waiting.replies.values().filter(|reply| **reply == answer).count();
-        if equal <= group.liars() {
+        // [pbft §4.1] At least one of any f + 1 replicas is honest.
+        let matching = waiting.replies.values().filter(|reply| **reply == answer).count();
+        if matching <= group.liars() {
             return None;
         }
         let id = waiting.id;
@@ -71,15 +71,15 @@ impl Clients {
         Some((id, answer))
     }
 
-    /// Begins a round. Returns the requests that are sent again.
+    /// Advances to the next retry round and returns the requests to retransmit.
     pub fn due(&mut self) -> Vec<Signed<Ask>> {
         self.waiting.values_mut().for_each(|waiting| waiting.rounds += 1);
-        let due = self.waiting.values().filter(|waiting| is_due(waiting.rounds));
+        let due = self.waiting.values().filter(|waiting| is_retry_due(waiting.rounds));
         due.map(|waiting| waiting.ask.clone()).collect()
     }
 }
 
-/// Whether to repeat a message after this many rounds without success: after 2, 4, 8, 16, 24 ...
-pub(super) const fn is_due(rounds: u32) -> bool {
+/// Whether to retransmit after this many rounds. Retries back off: 2, 4, 8, 16, 24 and so on.
+pub(super) const fn is_retry_due(rounds: u32) -> bool {
     matches!(rounds, 2 | 4) || (rounds > 0 && rounds.is_multiple_of(8))
 }

@@ -1,7 +1,7 @@
-//! The messages of PBFT, and the proofs in them.
+//! PBFT messages and the certificates that they carry.
 //!
-//! RULES       A proof is a list of signed values that are equal, from enough nodes. Whoever gets
-//!             one checks each signature, and counts each signer once.
+//! A certificate, or proof, is a list of matching values signed by a quorum. The receiver verifies
+//! every signature and counts each signer only once.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -13,7 +13,7 @@ use splitbrain_core::{Fingerprint, NodeId};
 
 use super::{Answer, Ask, Client, Service};
 
-/// The nodes, and how many of them may lie.
+/// The replica group, whose size determines how many faults it tolerates.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Group {
     /// The number of nodes.
@@ -21,29 +21,28 @@ pub struct Group {
 }
 
 impl Group {
-    /// The number of nodes that may lie: `f` in the paper [pbft §3].
+    /// The number of Byzantine nodes that the group tolerates: `f` in the paper [pbft §3].
     pub const fn liars(self) -> usize {
         (self.count as usize - 1) / 3
     }
 
-    /// The number of nodes that must say the same: 2f + 1 of 3f + 1. Any two such groups have an
-    /// honest node in common.
+    /// The quorum size, which is 2f + 1 out of 3f + 1 nodes. Any two quorums share an honest node.
     pub const fn quorum(self) -> usize {
         (self.count as usize + self.liars()) / 2 + 1
     }
 
-    /// The primary of a view: the nodes take turns.
+    /// Returns the primary for a view. The role rotates through the nodes.
     pub fn primary(self, view: u64) -> NodeId {
         NodeId(u16::try_from(view % u64::from(self.count)).unwrap_or(0))
     }
 }
 
-/// The hash of a request or of a state. Most messages contain only this hash.
+/// The hash of a request or state. Most messages carry this instead of the full value.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Digest(pub u64);
 
 impl Digest {
-    /// The digest of no request.
+    /// The digest of the null request, which is a no-op.
     pub const NOTHING: Self = Self(0);
 
     /// The digest of a value.
@@ -52,7 +51,7 @@ impl Digest {
     }
 }
 
-/// `#18c9`, which is enough to tell a few requests apart.
+/// Prints a short form such as `#18c9`, which is enough to tell a few requests apart.
 impl fmt::Debug for Digest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
@@ -62,30 +61,30 @@ impl fmt::Debug for Digest {
     }
 }
 
-/// The digest of what a place of the log contains.
+/// Returns the digest of a request, or of the null request for `None`.
 pub fn digest_of(ask: Option<&Signed<Ask>>) -> Digest {
     ask.map_or(Digest::NOTHING, Digest::of)
 }
 
-/// Whether the request is signed by its client. Also true if there is no request.
+/// Whether the request was signed by its client. The null request needs no signature.
 pub fn is_from_client(ask: Option<&Signed<Ask>>) -> bool {
     ask.is_none_or(|ask| {
         ask.verified().is_some_and(|(signer, content)| signer == content.client.node)
     })
 }
 
-/// A statement that a place of the log contains a request.
+/// A vote to assign a sequence number to a request in a given view.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Vote {
     /// The view.
     pub view: u64,
-    /// The place in the log: the sequence number of the paper.
+    /// The sequence number, which is the request's position in the log.
     pub number: u64,
     /// The digest of the request.
     pub digest: Digest,
 }
 
-/// The proof that a request was prepared: the votes of the primary and of enough backups.
+/// A prepared certificate: matching votes from a quorum that includes the primary.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Prepared {
     /// The request.
@@ -95,70 +94,70 @@ pub struct Prepared {
 }
 
 impl Prepared {
-    /// What was prepared, if the proof is right.
+    /// Verifies the certificate and returns the vote that it proves.
     pub fn vote(&self, group: Group) -> Option<Vote> {
         let vote = *self.votes.first()?.unverified();
         let signers = equal(&self.votes, &vote);
-        let is_right = signers.len() >= group.quorum()
+        let is_valid = signers.len() >= group.quorum()
             && signers.contains(&group.primary(vote.view))
             && vote.digest == digest_of(self.ask.as_ref())
             && is_from_client(self.ask.as_ref());
-        is_right.then_some(vote)
+        is_valid.then_some(vote)
     }
 }
 
-/// The nodes that have really signed this value.
+/// Returns the nodes that have a valid signature on `value`.
 pub fn equal<T: PartialEq>(signed: &[Signed<T>], value: &T) -> BTreeSet<NodeId> {
     let signers = signed.iter().filter_map(Signed::verified);
-    signers.filter(|(_, said)| *said == value).map(|(signer, _)| signer).collect()
+    signers.filter(|(_, content)| *content == value).map(|(signer, _)| signer).collect()
 }
 
-/// The state after a place of the log.
+/// A digest of the state at a sequence number.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
 pub struct Checkpoint {
-    /// The place.
+    /// The last sequence number that the state includes.
     pub number: u64,
     /// The digest of the state.
     pub digest: Digest,
 }
 
-/// The checkpoint that this proof proves, if it is right. The empty log needs no proof.
+/// Verifies a proof and returns its stable checkpoint. An empty proof stands for the initial state.
 pub fn is_stable(group: Group, proof: &[Signed<Checkpoint>]) -> Option<Checkpoint> {
     let Some(first) = proof.first() else { return Some(Checkpoint::default()) };
     let checkpoint = *first.unverified();
     (equal(proof, &checkpoint).len() >= group.quorum()).then_some(checkpoint)
 }
 
-/// A replica wants a new view, and proves what it has prepared.
+/// A replica's request to move to a new view, with proof of what it has prepared.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ViewChange {
     /// The new view.
     pub view: u64,
     /// The proof of the last stable checkpoint.
     pub stable: Vec<Signed<Checkpoint>>,
-    /// What was prepared after it.
+    /// The certificates for requests that were prepared after that checkpoint.
     pub prepared: Vec<Prepared>,
 }
 
 impl ViewChange {
-    /// Whether all proofs are right.
+    /// Whether every proof in the message is valid.
     pub fn is_right(&self, group: Group) -> bool {
         let is_earlier = |vote: Vote| vote.view < self.view;
         is_stable(group, &self.stable).is_some()
-            && self.prepared.iter().all(|one| one.vote(group).is_some_and(is_earlier))
+            && self.prepared.iter().all(|proof| proof.vote(group).is_some_and(is_earlier))
     }
 }
 
-/// A view begins.
+/// The new primary's announcement that a view has started.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct NewView {
     /// The view.
     pub view: u64,
-    /// The messages of the replicas that want it.
+    /// The view-change messages from a quorum of replicas.
     pub changes: Vec<Signed<ViewChange>>,
-    /// The primary's proposals, which follow from `changes`.
+    /// The primary's proposals, which are derived from `changes`.
     pub votes: Vec<Signed<Vote>>,
 }
 
@@ -166,42 +165,42 @@ pub struct NewView {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message {
-    /// Execute this request.
+    /// A client request, which is sent to the primary first and to every replica on a retry.
     Request(Signed<Ask>),
-    /// The request was executed.
+    /// A replica's reply to the client after executing a request.
     Reply {
         /// The client.
         client: Client,
-        /// The number of the request.
+        /// The request's logical timestamp.
         time: u64,
-        /// The answer.
+        /// The result.
         answer: Answer,
     },
-    /// The primary proposes a request for a place.
+    /// The primary's proposal to assign a sequence number to a request.
     PrePrepare {
-        /// The place, with the signature of the primary.
+        /// The assignment, signed by the primary.
         vote: Signed<Vote>,
         /// The request.
         ask: Option<Signed<Ask>>,
     },
-    /// The sender has accepted this proposal.
+    /// Announces that the sender has accepted this proposal.
     Prepare(Signed<Vote>),
-    /// The request is prepared at the sender.
+    /// Announces that the sender has a prepared certificate for the request.
     Commit(Vote),
-    /// The sender has this state.
+    /// Announces the digest of the sender's state.
     Checkpoint(Signed<Checkpoint>),
-    /// The sender wants a new view.
+    /// Asks every replica to move to a new view.
     ViewChange(Signed<ViewChange>),
-    /// A view begins.
+    /// The new primary's announcement that a view has started.
     NewView(NewView),
-    /// This is what the sender has: what does it lack?
+    /// Reports the sender's progress, so that its peers can resend anything that it missed.
     Status {
-        /// Its view.
+        /// The sender's view.
         view: u64,
-        /// The last place that it has executed.
+        /// The last sequence number that the sender executed.
         executed: u64,
     },
-    /// The state at the last stable checkpoint.
+    /// Transfers the state at the last stable checkpoint to a lagging replica.
     State {
         /// The proof of the checkpoint.
         proof: Vec<Signed<Checkpoint>>,

@@ -1,4 +1,4 @@
-//! The replica of PBFT: how a request gets a place in the log [pbft §4.2].
+//! The PBFT replica, and how it orders requests during normal operation [pbft §4.2].
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,118 +9,121 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms, us};
 
-use super::client::is_due;
+use super::client::is_retry_due;
 use super::{
     Answer, Ask, Checkpoint, Client, Clients, Digest, Group, Message, NewView, Prepared, Service,
     ViewChange, Vote, digest_of, is_from_client,
 };
 
-/// The rule that all nodes assert together.
-const ONE_REQUEST: &str =
+/// The invariant that all replicas execute the same request at each sequence number.
+const AGREEMENT: &str =
     "one request for each place in the log: place {subject} has request #{value}";
 
-/// The number of places between two checkpoints.
-pub(super) const INTERVAL: u64 = 10;
-/// The number of places after the last stable checkpoint that can be used.
-pub(super) const WINDOW: u64 = 2 * INTERVAL;
-/// The time after which a backup gives up the primary. It doubles after each view in which no
-/// request was executed.
-const PATIENCE: Duration = ms(600);
-const DOUBLED_MAX: u32 = 3;
-/// The time between two rounds in which a replica looks whether it is stuck.
-const ROUND: Duration = ms(100);
-/// The time in which messages are collected, so that one sync serves many.
-const GATHER: Duration = us(500);
-/// The maximum number of places for which a replica repeats its messages at once.
-const REPEATED_MAX: usize = 8;
+/// A replica takes a checkpoint at every multiple of this sequence number.
+pub(super) const CHECKPOINT_INTERVAL: u64 = 10;
+/// The distance from the low water mark (the last stable checkpoint) to the high water mark.
+pub(super) const WINDOW: u64 = 2 * CHECKPOINT_INTERVAL;
+/// How long a backup waits before starting a view change. The timeout doubles after each view that
+/// executes no requests.
+const VIEW_TIMEOUT: Duration = ms(600);
+const DOUBLINGS_MAX: u32 = 3;
+/// How often a replica checks whether it has stalled and needs to retransmit.
+const RETRY_INTERVAL: Duration = ms(100);
+/// How long to batch outgoing messages so that they can share one disk sync.
+const BATCH_DELAY: Duration = us(500);
+/// The maximum number of log slots to retransmit at once.
+const RETRANSMIT_MAX: usize = 8;
 
-/// A replica of the store, which is also the client of its own clients' requests.
+/// A replica of the store. It also acts as the PBFT client for the requests that it receives.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Pbft {
     pub(super) key: Key,
     pub(super) group: Group,
     pub(super) kept: Kept,
-    /// The requests that were not executed yet. A client has one at a time.
+    /// Requests that have not been executed yet, at most one per client.
     pub(super) waiting: BTreeMap<Client, Signed<Ask>>,
-    /// The request for which the timer [`Timer::Patience`] runs.
+    /// The request that the view-change timer, [`Timer::Patience`], is waiting for.
     pub(super) watched: Option<(Client, u64)>,
-    /// The number of views without an executed request.
+    /// How many views have timed out since a request was last executed.
     pub(super) attempts: u32,
-    /// Whether the timer runs for the view that this replica wants.
+    /// Whether the timer has been started for the view change in progress.
     pub(super) is_timed: bool,
-    /// The signed checkpoints after the last stable one: by place in the log, then by replica.
+    /// Signed checkpoints after the last stable one, keyed by sequence number and then replica.
     pub(super) checkpoints: BTreeMap<u64, BTreeMap<NodeId, Signed<Checkpoint>>>,
-    /// The latest view that each replica wants.
+    /// The latest view-change message from each replica.
     pub(super) changes: BTreeMap<NodeId, Signed<ViewChange>>,
-    /// The replica has heard of a view or a place that it cannot use yet.
+    /// Whether this replica may be lagging, because it restarted or saw a future view or sequence
+    /// number.
     pub(super) is_behind: bool,
-    /// The messages that this replica will send to all nodes after its next write to disk.
+    /// Messages to broadcast after the next disk sync.
     outbox: Vec<Message>,
     clients: Clients,
-    /// The view and the last executed place in the last round. `stuck`: rounds without progress.
+    /// The view and last executed sequence number as of the previous retry round. `stuck` counts
+    /// the rounds without progress.
     seen: (u64, u64),
     stuck: u32,
 }
 
-/// What a replica still knows after a crash.
+/// A replica's persistent state.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Kept {
     pub(super) boot: u64,
-    /// The current view, or the one that this replica wants.
+    /// The current view or, during a view change, the target view.
     pub(super) view: u64,
     pub(super) is_changing: bool,
-    /// The message with which the view began.
+    /// The message that started the view.
     pub(super) new_view: Option<NewView>,
-    /// The last stable checkpoint, and its proof.
+    /// The low water mark, which is the last stable checkpoint. `stable` holds its proof.
     pub(super) low: u64,
     pub(super) stable: Vec<Signed<Checkpoint>>,
-    /// The states at this checkpoint and at later ones.
+    /// Snapshots of the state at that checkpoint and later ones.
     pub(super) states: BTreeMap<u64, Service>,
-    /// The log after this checkpoint, in the current view.
+    /// The current view's log above the low water mark.
     pub(super) slots: BTreeMap<u64, Slot>,
-    /// The last proof for each place in which something was prepared.
+    /// The latest prepared certificate for each sequence number.
     pub(super) prepared: BTreeMap<u64, Prepared>,
     pub(super) service: Service,
 }
 
-/// A place of the log in one view.
+/// The protocol state for one sequence number in one view.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Slot {
-    /// The proposal that this replica has accepted: the vote of the primary, and the request.
+    /// The accepted pre-prepare, which consists of the primary's vote and the request.
     pub(super) proposal: Option<(Signed<Vote>, Option<Signed<Ask>>)>,
-    /// The votes of the primary and of the backups.
+    /// The primary's pre-prepare vote and the backups' prepare votes.
     pub(super) votes: BTreeMap<NodeId, Signed<Vote>>,
-    /// Whether this replica has noticed that the request is prepared.
+    /// Whether this replica has collected a prepared certificate.
     pub(super) is_prepared: bool,
-    /// The digest of the request that each replica has prepared, and has on its disk.
+    /// The digest in each replica's commit message, sent once its certificate is on disk.
     pub(super) commits: BTreeMap<NodeId, Digest>,
 }
 
 impl Slot {
-    /// The accepted proposal and its votes, if there are enough: the request is prepared.
+    /// Returns the accepted proposal and its certificate, if a quorum has voted for it.
     fn prepared(&self, group: Group) -> Option<(Vote, Prepared)> {
         let (proposal, ask) = self.proposal.as_ref()?;
-        let is_equal = |vote: &&Signed<Vote>| vote.unverified() == proposal.unverified();
-        let equal = || self.votes.values().filter(is_equal);
-        let is_enough = equal().count() >= group.quorum(); // rule 3
-        is_enough.then(|| {
+        let matches = |vote: &&Signed<Vote>| vote.unverified() == proposal.unverified();
+        let matching = || self.votes.values().filter(matches);
+        let has_quorum = matching().count() >= group.quorum(); // rule 3
+        has_quorum.then(|| {
             (
                 *proposal.unverified(),
-                Prepared { ask: ask.clone(), votes: equal().copied().collect() },
+                Prepared { ask: ask.clone(), votes: matching().copied().collect() },
             )
         })
     }
 
-    /// The request, if enough replicas have said that it is prepared: it will never change.
+    /// Returns the request once it is prepared and a quorum has sent matching commits. From then
+    /// on, it can never change.
     fn committed(&self, group: Group) -> Option<(Digest, Option<Signed<Ask>>)> {
         let digest = self.proposal.as_ref()?.0.unverified().digest;
-        let equal = self.commits.values().filter(|said| **said == digest).count();
-        let is_enough = equal >= group.quorum(); // 2f + 1
-        is_enough.then(|| self.prepared(group)).flatten().map(|(_, it)| (digest, it.ask))
+        let matching = self.commits.values().filter(|commit| **commit == digest).count();
+        let has_quorum = matching >= group.quorum(); // 2f + 1
+        has_quorum.then(|| self.prepared(group)).flatten().map(|(_, proof)| (digest, proof.ask))
     }
 
-    /// The accepted proposal in a picture.
-    fn words(&self) -> String {
+    /// Describes the accepted proposal for diagrams.
+    fn label(&self) -> String {
         let Some((_, ask)) = &self.proposal else { return "?".into() };
         match ask.as_ref().map(|ask| &ask.unverified().request) {
             None => "empty".into(),
@@ -132,14 +135,14 @@ impl Slot {
     }
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// A request was not executed in time.
+    /// The view-change timer, which fires if a request is not executed in time.
     Patience,
-    /// It is time to look whether messages were lost.
+    /// Check for progress, and retransmit if there has been none.
     Round,
-    /// Write everything to disk, and then send the collected messages.
+    /// Persist the state, and then send the queued messages.
     Write,
 }
 
@@ -174,10 +177,10 @@ impl Node for Pbft {
             stuck: 0,
             kept,
         };
-        node.keep(cx);
+        node.persist(cx);
         node.sign_states(cx);
-        node.take_part(cx);
-        cx.set_timer(Timer::Round, ROUND);
+        node.assume_role(cx);
+        cx.set_timer(Timer::Round, RETRY_INTERVAL);
         node
     }
 
@@ -185,7 +188,7 @@ impl Node for Pbft {
         let ask = self.clients.take(id, request);
         let primary = self.primary();
         if primary == cx.id() {
-            self.on_ask(cx, primary, ask);
+            self.on_client_request(cx, primary, ask);
         } else {
             cx.send(primary, Message::Request(ask));
         }
@@ -193,7 +196,7 @@ impl Node for Pbft {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Request(ask) => self.on_ask(cx, from, ask),
+            Message::Request(ask) => self.on_client_request(cx, from, ask),
             Message::Reply { client, time, answer } => {
                 self.on_reply(cx, from, (client, time), answer);
             }
@@ -212,36 +215,37 @@ impl Node for Pbft {
         match timer {
             Timer::Patience => {
                 self.attempts += 1;
-                self.want(cx, self.kept.view + 1); // [pbft §4.4] rule 5
+                self.start_view_change(cx, self.kept.view + 1); // [pbft §4.4] rule 5
             }
             Timer::Round => self.on_round(cx),
-            Timer::Write => self.write(cx),
+            Timer::Write => self.flush(cx),
         }
     }
 
     fn lies(&self, message: &Message) -> Vec<Message> {
-        self.false_messages(message)
+        self.byzantine_messages(message)
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let Kept { view, low, slots, service, .. } = &self.kept;
         shapes.value("view", view);
-        let places = low + 1..=slots.keys().last().copied().unwrap_or(0);
-        let entry = |place| {
-            let slot = slots.get(&place);
-            let proposed = slot.and_then(|it| it.proposal.as_ref());
+        let numbers = low + 1..=slots.keys().last().copied().unwrap_or(0);
+        let entry = |number| {
+            let slot = slots.get(&number);
+            let proposed = slot.and_then(|slot| slot.proposal.as_ref());
             let view = proposed.map_or(*view, |(vote, _)| vote.unverified().view);
-            (view, slot.map_or_else(|| "?".into(), Slot::words))
+            (view, slot.map_or_else(|| "?".into(), Slot::label))
         };
-        shapes.log("log", low + 1, places.map(entry), service.executed);
-        // The votes that agree with the last proposal that this replica has accepted.
-        let last = slots.values().rev().find_map(|it| Some((it, it.proposal.as_ref()?.0)));
+        shapes.log("log", low + 1, numbers.map(entry), service.executed);
+        // Show the votes that match the most recently accepted proposal.
+        let last = slots.values().rev().find_map(|slot| Some((slot, slot.proposal.as_ref()?.0)));
         let (mut prepares, mut commits) = (Vec::new(), Vec::new());
         if let Some((slot, proposal)) = last {
             let digest = proposal.unverified().digest;
-            let votes = slot.votes.iter().filter(|(_, it)| it.unverified().digest == digest);
+            let votes = slot.votes.iter().filter(|(_, vote)| vote.unverified().digest == digest);
             prepares.extend(votes.map(|(node, _)| *node));
-            commits.extend(slot.commits.iter().filter(|it| *it.1 == digest).map(|it| *it.0));
+            let matching = slot.commits.iter().filter(|(_, commit)| **commit == digest);
+            commits.extend(matching.map(|(node, _)| *node));
         }
         shapes.votes("prepare", prepares, self.group.quorum());
         shapes.votes("commit", commits, self.group.quorum());
@@ -250,7 +254,7 @@ impl Node for Pbft {
 
 /// Requests and replies [pbft §4.1].
 impl Pbft {
-    /// The view, and the last place of the log that was executed, for pictures of a node.
+    /// Returns the view and the last executed sequence number, for diagrams.
     pub const fn progress(&self) -> (u64, u64) {
         (self.kept.view, self.kept.service.executed)
     }
@@ -259,15 +263,15 @@ impl Pbft {
         self.group.primary(self.kept.view)
     }
 
-    fn on_ask(&mut self, cx: &mut Context<Self>, from: NodeId, signed: Signed<Ask>) {
+    fn on_client_request(&mut self, cx: &mut Context<Self>, from: NodeId, signed: Signed<Ask>) {
         if !is_from_client(Some(&signed)) {
             return;
         }
         let ask = signed.unverified().clone();
         if let Some(answer) = self.kept.service.answer(&ask) {
-            return self.reply(cx, &ask, answer); // the first reply may be lost
+            return self.reply(cx, &ask, answer); // the first reply may have been lost
         }
-        if !self.expect(cx, &signed) {
+        if !self.track_request(cx, &signed) {
             return;
         }
         if self.primary() == cx.id() {
@@ -277,20 +281,20 @@ impl Pbft {
         }
     }
 
-    /// Notes that a request must be executed. Returns `false` if it is old or already executed.
-    fn expect(&mut self, cx: &mut Context<Self>, signed: &Signed<Ask>) -> bool {
+    /// Tracks a request until it is executed. Returns `false` if it is stale or already executed.
+    fn track_request(&mut self, cx: &mut Context<Self>, signed: &Signed<Ask>) -> bool {
         let ask = signed.unverified();
         let known = self.waiting.get(&ask.client).map_or(0, |known| known.unverified().time);
         if self.kept.service.is_done(ask) || known > ask.time {
             return false;
         }
         self.waiting.insert(ask.client, signed.clone());
-        self.watch(cx);
+        self.update_view_timer(cx);
         true
     }
 
-    /// Lets the timer run for one of the waiting requests, until this very request is executed.
-    pub(super) fn watch(&mut self, cx: &mut Context<Self>) {
+    /// Keeps the view-change timer running for one pending request until that request is executed.
+    pub(super) fn update_view_timer(&mut self, cx: &mut Context<Self>) {
         let is_waiting = |(client, time): (Client, u64)| {
             self.waiting.get(&client).is_some_and(|ask| ask.unverified().time == time)
         };
@@ -300,16 +304,16 @@ impl Pbft {
         let next = self.waiting.iter().next();
         self.watched = next.map(|(client, ask)| (*client, ask.unverified().time));
         if self.watched.is_some() && self.primary() != cx.id() {
-            self.wait(cx);
+            self.start_view_timer(cx);
         } else {
             cx.cancel_timer(Timer::Patience);
         }
     }
 
-    /// Sets the timer after which this replica gives up the current view.
-    pub(super) fn wait(&self, cx: &mut Context<Self>) {
-        // [pbft §4.5.2] Each view gets twice the time of the one before it.
-        cx.set_timer(Timer::Patience, PATIENCE * (1 << self.attempts.min(DOUBLED_MAX)));
+    /// Starts the timer that triggers the next view change.
+    pub(super) fn start_view_timer(&self, cx: &mut Context<Self>) {
+        // [pbft §4.5.2] Each failed view doubles the timeout for the next one.
+        cx.set_timer(Timer::Patience, VIEW_TIMEOUT * (1 << self.attempts.min(DOUBLINGS_MAX)));
     }
 
     #[track_caller]
@@ -326,10 +330,10 @@ impl Pbft {
         &mut self,
         cx: &mut Context<Self>,
         from: NodeId,
-        asked: (Client, u64),
+        request_key: (Client, u64),
         answer: Answer,
     ) {
-        if let Some((id, answer)) = self.clients.hear(self.group, from, asked, answer) {
+        if let Some((id, answer)) = self.clients.hear(self.group, from, request_key, answer) {
             match answer {
                 Ok(response) => cx.reply(id, response),
                 Err(code) => cx.reply_error(id, code, code.to_string()),
@@ -340,30 +344,30 @@ impl Pbft {
 
 /// Normal operation [pbft §4.2].
 impl Pbft {
-    /// Puts the state on disk. When this returns, others may see it: rule 6.
+    /// Persists the state. Once this returns, it is safe to reveal it to other nodes (rule 6).
     #[track_caller]
-    pub(super) fn keep(&self, cx: &mut Context<Self>) {
+    pub(super) fn persist(&self, cx: &mut Context<Self>) {
         cx.disk.set(self.kept.clone());
         cx.sync();
     }
 
-    /// Says something to all nodes, this one included, as soon as it is on disk.
-    pub(super) fn say(&mut self, cx: &mut Context<Self>, message: Message) {
+    /// Queues a message for every replica, including this one, until the state has been persisted.
+    pub(super) fn queue_broadcast(&mut self, cx: &mut Context<Self>, message: Message) {
         if self.outbox.is_empty() {
-            cx.set_timer(Timer::Write, GATHER);
+            cx.set_timer(Timer::Write, BATCH_DELAY);
         }
         self.outbox.push(message);
     }
 
-    fn write(&mut self, cx: &mut Context<Self>) {
-        let said = std::mem::take(&mut self.outbox);
-        if !said.is_empty() {
-            self.keep(cx);
+    fn flush(&mut self, cx: &mut Context<Self>) {
+        let messages = std::mem::take(&mut self.outbox);
+        if !messages.is_empty() {
+            self.persist(cx);
         }
-        for message in &said {
+        for message in &messages {
             cx.broadcast(message.clone());
         }
-        for message in said {
+        for message in messages {
             match message {
                 Message::Commit(vote) => self.on_commit(cx, cx.id(), vote),
                 Message::Checkpoint(signed) => self.on_checkpoint(cx, signed),
@@ -372,7 +376,7 @@ impl Pbft {
         }
     }
 
-    /// On the primary: proposes all waiting requests that have no place yet.
+    /// If this replica is the primary, assigns sequence numbers to the requests that have none.
     pub(super) fn propose(&mut self, cx: &mut Context<Self>) {
         if self.kept.is_changing || self.primary() != cx.id() {
             return;
@@ -382,29 +386,29 @@ impl Pbft {
         if last >= low + WINDOW {
             return; // the next checkpoint makes room
         }
-        let placed = |ask: &Signed<Ask>| {
+        let assigned = |ask: &Signed<Ask>| {
             let mut proposals = self.kept.slots.values().filter_map(|slot| slot.proposal.as_ref());
-            proposals.any(|(_, placed)| placed.as_ref() == Some(ask))
+            proposals.any(|(_, assigned)| assigned.as_ref() == Some(ask))
         };
-        let new: Vec<_> = self.waiting.values().filter(|ask| !placed(ask)).cloned().collect();
+        let new: Vec<_> = self.waiting.values().filter(|ask| !assigned(ask)).cloned().collect();
         for (number, ask) in (last + 1..=low + WINDOW).zip(new) {
             let ask = Some(ask);
             let vote = self.key.sign(Vote { view, number, digest: digest_of(ask.as_ref()) });
             let slot = self.kept.slots.entry(number).or_default();
             slot.proposal = Some((vote, ask.clone()));
             slot.votes.insert(cx.id(), vote);
-            self.say(cx, Message::PrePrepare { vote, ask });
-            self.advance(cx, number);
+            self.queue_broadcast(cx, Message::PrePrepare { vote, ask });
+            self.commit_if_prepared(cx, number);
         }
     }
 
-    /// Whether a vote is for this view, and for a place between the water marks.
-    fn is_usable(&mut self, vote: &Vote) -> bool {
+    /// Whether a vote is for the current view and a sequence number between the water marks.
+    fn accepts(&mut self, vote: &Vote) -> bool {
         let Kept { view, low, is_changing, .. } = self.kept;
-        // [pbft §4.2] A liar could name places far away.
-        let is_near = vote.number <= low + WINDOW;
-        self.is_behind |= vote.view > view || !is_near;
-        !is_changing && vote.view == view && vote.number > low && is_near
+        // [pbft §4.2] A faulty node could pick an arbitrarily high sequence number.
+        let in_window = vote.number <= low + WINDOW;
+        self.is_behind |= vote.view > view || !in_window;
+        !is_changing && vote.view == view && vote.number > low && in_window
     }
 
     fn on_pre_prepare(
@@ -415,11 +419,11 @@ impl Pbft {
     ) {
         let Some((signer, vote)) = proposal.verified() else { return };
         let vote = *vote;
-        let is_sound = signer == self.group.primary(vote.view)
+        let is_valid = signer == self.group.primary(vote.view)
             && signer != cx.id()
             && vote.digest == digest_of(ask.as_ref())
             && is_from_client(ask.as_ref());
-        if !is_sound || !self.is_usable(&vote) {
+        if !is_valid || !self.accepts(&vote) {
             return;
         }
         let slot = self.kept.slots.entry(vote.number).or_default();
@@ -430,41 +434,41 @@ impl Pbft {
         slot.votes.extend([(signer, proposal), (cx.id(), own)]);
         slot.proposal = Some((proposal, ask.clone()));
         if let Some(ask) = ask {
-            self.expect(cx, &ask);
+            self.track_request(cx, &ask);
         }
-        self.say(cx, Message::Prepare(own));
-        self.advance(cx, vote.number);
+        self.queue_broadcast(cx, Message::Prepare(own));
+        self.commit_if_prepared(cx, vote.number);
     }
 
     fn on_prepare(&mut self, cx: &mut Context<Self>, signed: Signed<Vote>) {
         let Some((signer, vote)) = signed.verified() else { return };
-        if signer != self.primary() && signer != cx.id() && self.is_usable(vote) {
+        if signer != self.primary() && signer != cx.id() && self.accepts(vote) {
             self.kept.slots.entry(vote.number).or_default().votes.insert(signer, signed);
-            self.advance(cx, vote.number);
+            self.commit_if_prepared(cx, vote.number);
         }
     }
 
     fn on_commit(&mut self, cx: &mut Context<Self>, from: NodeId, vote: Vote) {
-        if self.is_usable(&vote) {
+        if self.accepts(&vote) {
             let slot = self.kept.slots.entry(vote.number).or_default();
             slot.commits.insert(from, vote.digest);
             self.execute(cx);
         }
     }
 
-    /// Says that a request is prepared, as soon as it is.
-    pub(super) fn advance(&mut self, cx: &mut Context<Self>, number: u64) {
+    /// Queues a commit message if the request has just become prepared.
+    pub(super) fn commit_if_prepared(&mut self, cx: &mut Context<Self>, number: u64) {
         let Some(slot) = self.kept.slots.get_mut(&number) else { return };
         if !slot.is_prepared
             && let Some((vote, prepared)) = slot.prepared(self.group)
         {
             slot.is_prepared = true;
             self.kept.prepared.insert(number, prepared);
-            self.say(cx, Message::Commit(vote));
+            self.queue_broadcast(cx, Message::Commit(vote));
         }
     }
 
-    /// Executes all committed requests, in the order of the log.
+    /// Executes the committed requests in sequence number order.
     pub(super) fn execute(&mut self, cx: &mut Context<Self>) {
         let before = self.kept.service.executed;
         loop {
@@ -473,47 +477,47 @@ impl Pbft {
             let Some((digest, ask)) = slot.and_then(|slot| slot.committed(self.group)) else {
                 break;
             };
-            cx.agree(ONE_REQUEST, number, digest.0);
+            cx.agree(AGREEMENT, number, digest.0);
             let ask = ask.map(|ask| ask.unverified().clone());
             let answer = self.kept.service.execute(ask.as_ref());
             if let (Some(ask), Some(answer)) = (&ask, answer) {
                 self.reply(cx, ask, answer);
             }
-            if number.is_multiple_of(INTERVAL) {
+            if number.is_multiple_of(CHECKPOINT_INTERVAL) {
                 self.sign_checkpoint(cx);
             }
         }
         if self.kept.service.executed > before {
             self.attempts = 0;
-            self.forget_done(cx);
+            self.remove_executed(cx);
         }
     }
 
-    /// Stops waiting for requests that were executed.
-    pub(super) fn forget_done(&mut self, cx: &mut Context<Self>) {
+    /// Stops tracking the requests that have been executed.
+    pub(super) fn remove_executed(&mut self, cx: &mut Context<Self>) {
         let service = &self.kept.service;
         self.waiting.retain(|_, ask| !service.is_done(ask.unverified()));
-        self.watch(cx);
+        self.update_view_timer(cx);
     }
 }
 
-/// Lost messages.
+/// Recovery from lost messages.
 impl Pbft {
     fn on_round(&mut self, cx: &mut Context<Self>) {
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Round, RETRY_INTERVAL);
         for ask in self.clients.due() {
             cx.broadcast(Message::Request(ask.clone())); // [pbft §4.1]
-            self.on_ask(cx, cx.id(), ask);
+            self.on_client_request(cx, cx.id(), ask);
         }
         let Kept { view, low, is_changing, .. } = self.kept;
         let executed = self.kept.service.executed;
         let last = self.kept.slots.keys().last().copied().unwrap_or(0).max(low);
         let is_done =
             self.waiting.is_empty() && last <= executed && !is_changing && !self.is_behind;
-        let has_moved = self.seen != (view, executed);
+        let made_progress = self.seen != (view, executed);
         self.seen = (view, executed);
-        self.stuck = if is_done || has_moved { 0 } else { self.stuck + 1 };
-        if !is_due(self.stuck) {
+        self.stuck = if is_done || made_progress { 0 } else { self.stuck + 1 };
+        if !is_retry_due(self.stuck) {
             return;
         }
         self.is_behind = false;
@@ -521,23 +525,23 @@ impl Pbft {
             cx.broadcast(Message::ViewChange(change.clone()));
         }
         for peer in cx.peers() {
-            self.repeat(cx, peer, executed);
+            self.retransmit(cx, peer, executed);
         }
         cx.broadcast(Message::Status { view, executed });
     }
 
-    /// Sends a replica everything that this one has signed about the places after `executed`.
-    fn repeat(&self, cx: &mut Context<Self>, to: NodeId, executed: u64) {
+    /// Resends this replica's checkpoints, and its messages for the slots after `executed`.
+    fn retransmit(&self, cx: &mut Context<Self>, to: NodeId, executed: u64) {
         let me = cx.id();
-        for (_, slot) in self.kept.slots.range(executed + 1..).take(REPEATED_MAX) {
+        for (_, slot) in self.kept.slots.range(executed + 1..).take(RETRANSMIT_MAX) {
             let Some((vote, ask)) = slot.proposal.clone() else { continue };
-            let said = *vote.unverified();
+            let accepted = *vote.unverified();
             cx.send(to, Message::PrePrepare { vote, ask });
-            if self.group.primary(said.view) != me {
-                cx.send(to, Message::Prepare(self.key.sign(said)));
+            if self.group.primary(accepted.view) != me {
+                cx.send(to, Message::Prepare(self.key.sign(accepted)));
             }
             if slot.commits.contains_key(&me) {
-                cx.send(to, Message::Commit(said));
+                cx.send(to, Message::Commit(accepted));
             }
         }
         for state in self.kept.states.values() {
@@ -553,7 +557,7 @@ impl Pbft {
             Some(new_view) if view < self.kept.view && !self.kept.is_changing => {
                 cx.send(from, Message::NewView(new_view.clone()));
             }
-            _ => self.repeat(cx, from, executed),
+            _ => self.retransmit(cx, from, executed),
         }
     }
 }

@@ -7,17 +7,17 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{Request, Response};
 use splitbrain_core::{ErrorCode, NodeId};
 
-/// The answer to a client's request.
+/// The result of a client request.
 pub type Answer = Result<Response, ErrorCode>;
 
-/// A client as the replicas know it. It has one request at a time.
+/// A client's identity. Each client has at most one outstanding request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Client {
-    /// The node that passes its requests on.
+    /// The node that submits the client's requests.
     pub node: NodeId,
-    /// The number of this node's boot.
+    /// That node's boot count.
     pub boot: u64,
-    /// The number of the client on this node.
+    /// The client's number on that node.
     pub number: u32,
 }
 
@@ -27,55 +27,56 @@ impl fmt::Debug for Client {
     }
 }
 
-/// A request of a client.
+/// A client request, tagged so that replicas can detect duplicates.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Ask {
     /// The client.
     pub client: Client,
-    /// A number that grows with each request of the client.
+    /// A logical timestamp that increases with each of the client's requests.
     pub time: u64,
     /// The request.
     pub request: Request,
 }
 
-/// The state of the store. It depends only on the log, so it is equal on all honest replicas.
+/// The replicated state machine. Honest replicas that have executed the same log have the same
+/// state.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Service {
-    /// The last place of the log that was executed.
+    /// The last sequence number that was executed.
     pub executed: u64,
     /// The value of each key.
     pub values: BTreeMap<u64, u64>,
-    /// The number of each client's last request, and the answer.
+    /// The timestamp and cached result of each client's latest request.
     answered: Vec<(Client, u64, Answer)>,
 }
 
 impl Service {
-    /// Executes the next place of the log. Returns the answer, unless the request is older than the
-    /// last one of its client [pbft §4.1].
+    /// Executes the next log entry and returns its result. Returns `None` for the null request, or
+    /// for a request older than the client's latest one [pbft §4.1].
     pub fn execute(&mut self, ask: Option<&Ask>) -> Option<Answer> {
         self.executed += 1;
         let ask = ask?;
         if self.is_done(ask) {
             return self.answer(ask);
         }
-        let answer = self.perform(&ask.request);
+        let answer = self.apply(&ask.request);
         self.answered.retain(|(client, ..)| *client != ask.client);
         self.answered.push((ask.client, ask.time, answer.clone()));
         Some(answer)
     }
 
-    /// Whether this request or a later one of the same client was executed.
+    /// Whether this request, or a later one from the same client, has been executed.
     pub fn is_done(&self, ask: &Ask) -> bool {
         self.answered.iter().any(|(client, time, _)| *client == ask.client && *time >= ask.time)
     }
 
-    /// The answer to this request, if it is the last one of its client that was executed.
+    /// Returns the cached result if this is the client's most recently executed request.
     pub fn answer(&self, ask: &Ask) -> Option<Answer> {
-        let is_asked = |it: &&(Client, u64, Answer)| (it.0, it.1) == (ask.client, ask.time);
-        self.answered.iter().find(is_asked).map(|(.., answer)| answer.clone())
+        let matches = |entry: &&(Client, u64, Answer)| (entry.0, entry.1) == (ask.client, ask.time);
+        self.answered.iter().find(matches).map(|(.., answer)| answer.clone())
     }
 
-    fn perform(&mut self, request: &Request) -> Answer {
+    fn apply(&mut self, request: &Request) -> Answer {
         let value = self.values.get(&request.key()).copied();
         match *request {
             Request::Read { .. } => {

@@ -1,4 +1,4 @@
-//! Blocks, the tree that they form, and the votes in them. Every few blocks there is a checkpoint.
+//! Blocks, the block tree, checkpoints and votes.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,10 +17,10 @@ pub const SPACING: u64 = 3;
 pub struct BlockId(pub u64);
 
 impl BlockId {
-    /// The predecessor of the first block.
+    /// The parent of the first block.
     pub const GENESIS: Self = Self(0);
 
-    /// A short number, which is enough to tell a few blocks apart.
+    /// Returns an abbreviated hash, which is enough to tell a few blocks apart.
     pub const fn short(self) -> u64 {
         self.0 % 10_000
     }
@@ -32,17 +32,17 @@ impl fmt::Debug for BlockId {
     }
 }
 
-/// A block: payments and votes, and the block before them.
+/// A batch of payments and votes, linked to its parent block.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Block {
-    /// The hash of the block before this one.
+    /// The hash of the parent block.
     pub parent: BlockId,
-    /// The slot, which says who may sign the block.
+    /// The slot, which determines the validator that may propose the block.
     pub slot: u64,
     /// The payments.
     pub payments: Vec<Payment>,
-    /// All votes that its validator knows and that the earlier blocks lack, even votes for other
-    /// chains. So the chain shows everybody what is final in it, and who has voted twice.
+    /// Every vote known to the proposer that is not in an earlier block, including votes for other
+    /// forks. The chain itself therefore proves what is finalized and who has voted twice.
     pub votes: Vec<Signed<Vote>>,
 }
 
@@ -53,16 +53,16 @@ impl Block {
     }
 }
 
-/// A block at which validators vote. Number k is the block number k · [`SPACING`] of its chain.
+/// A block that validators vote on. Checkpoint k is the block at height k · [`SPACING`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Checkpoint {
-    /// Its number in its chain.
+    /// The checkpoint height, which counts checkpoints instead of blocks.
     pub height: u64,
     /// The block.
     pub block: BlockId,
 }
 
-/// `2#4711`
+/// Prints the height and block, as in `2#4711`.
 impl fmt::Debug for Checkpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{:?}", self.height, self.block)
@@ -70,19 +70,19 @@ impl fmt::Debug for Checkpoint {
 }
 
 impl Checkpoint {
-    /// The beginning of all chains. It is final.
+    /// The genesis checkpoint, which is finalized by definition.
     pub const ROOT: Self = Self { height: 0, block: BlockId::GENESIS };
 }
 
 /// All blocks that a node knows.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub struct Tree {
-    /// The number of blocks up to each one, and the block.
+    /// Every known block, with its height.
     blocks: BTreeMap<BlockId, (u64, Signed<Block>)>,
 }
 
 impl Tree {
-    /// Adds a block whose predecessor is known.
+    /// Adds a block whose parent is known.
     pub fn insert(&mut self, id: BlockId, block: Signed<Block>) {
         let height = 1 + self.height(block.unverified().parent);
         self.blocks.insert(id, (height, block));
@@ -98,9 +98,9 @@ impl Tree {
         self.blocks.get(&id).map(|(_, block)| block)
     }
 
-    /// All blocks for a picture, the highest ones last: the id, the parent, and a few words. A
-    /// checkpoint has its number, as in `C2`.
-    pub(super) fn pictured(&self) -> impl Iterator<Item = (u64, u64, String)> {
+    /// Returns each block's ID, parent and diagram label, in order of height. A checkpoint's label
+    /// includes its height, as in `C2`.
+    pub(super) fn labelled_blocks(&self) -> impl Iterator<Item = (u64, u64, String)> {
         let mut blocks: Vec<_> = self.blocks.iter().collect();
         blocks.sort_by_key(|(_, (height, _))| *height);
         blocks.into_iter().map(|(id, (height, block))| {
@@ -111,12 +111,12 @@ impl Tree {
                 [Payment { coin, to }] => Some(format!("{coin}→{to}")),
                 ref many => Some(format!("{} pay", many.len())),
             };
-            let words: Vec<String> = checkpoint.into_iter().chain(paid).collect();
-            (id.0, block.parent.0, words.join(" "))
+            let labels: Vec<String> = checkpoint.into_iter().chain(paid).collect();
+            (id.0, block.parent.0, labels.join(" "))
         })
     }
 
-    /// The number of blocks up to this one.
+    /// Returns a block's height, which is the length of the chain that ends with it.
     pub fn height(&self, id: BlockId) -> u64 {
         self.blocks.get(&id).map_or(0, |(height, _)| *height)
     }
@@ -126,14 +126,14 @@ impl Tree {
         self.get(id).map_or(0, |block| block.unverified().slot)
     }
 
-    /// The chain up to this block, the newest block first.
+    /// Iterates over a block and its ancestors, newest first.
     pub fn back_from(&self, id: BlockId) -> impl Iterator<Item = (BlockId, &Signed<Block>)> {
         let known = |id: BlockId| self.get(id).map(|block| (id, block));
         std::iter::successors(known(id), move |(_, block)| known(block.unverified().parent))
     }
 
     /// The block at this height in the chain up to `tip`.
-    fn at(&self, tip: BlockId, height: u64) -> BlockId {
+    fn ancestor_at(&self, tip: BlockId, height: u64) -> BlockId {
         let above = self.height(tip).saturating_sub(height);
         let steps = usize::try_from(above).unwrap_or(usize::MAX);
         self.back_from(tip).nth(steps).map_or(BlockId::GENESIS, |(id, _)| id)
@@ -144,9 +144,9 @@ impl Tree {
         self.checkpoint(tip, self.height(tip) / SPACING)
     }
 
-    /// The checkpoint with this number in the chain up to `tip`.
+    /// Returns the checkpoint at this height in the chain that ends at `tip`.
     pub fn checkpoint(&self, tip: BlockId, height: u64) -> Checkpoint {
-        Checkpoint { height, block: self.at(tip, height * SPACING) }
+        Checkpoint { height, block: self.ancestor_at(tip, height * SPACING) }
     }
 
     /// Whether the chain up to `tip` contains this checkpoint.
@@ -159,17 +159,17 @@ impl Tree {
     pub fn beside(&self, tip: BlockId) -> Option<Checkpoint> {
         let ends = self.blocks.iter().filter(|(_, (height, _))| height % SPACING == 0);
         let all = ends.map(|(id, (height, _))| Checkpoint { height: height / SPACING, block: *id });
-        all.filter(|it| !self.leads_to(*it, tip)).max()
+        all.filter(|checkpoint| !self.leads_to(*checkpoint, tip)).max()
     }
 
-    /// The end of the longest chain that contains this checkpoint.
+    /// Returns the tip of the longest chain that contains this checkpoint.
     pub fn longest(&self, after: Checkpoint) -> BlockId {
         let ends = self.blocks.iter().filter(|(id, _)| self.leads_to(after, **id));
         ends.max_by_key(|(_, (height, _))| *height).map_or(after.block, |(id, _)| *id)
     }
 }
 
-/// Two checkpoints of one chain. Links are sorted by their targets.
+/// A link between two checkpoints on the same chain. Links are ordered by target.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Link {
     /// The later checkpoint.
@@ -178,7 +178,7 @@ pub struct Link {
     pub source: Checkpoint,
 }
 
-/// The vote of a validator for a link.
+/// A validator's vote for a link.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Vote {
     /// The validator.
@@ -187,7 +187,7 @@ pub struct Vote {
     pub link: Link,
 }
 
-/// `v4:1#9618→2#4711`
+/// Prints the validator, source and target, as in `v4:1#9618→2#4711`.
 impl fmt::Debug for Vote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}:{:?}→{:?}", self.validator, self.link.source, self.link.target)
@@ -195,7 +195,7 @@ impl fmt::Debug for Vote {
 }
 
 impl Vote {
-    /// Whether the two votes are evidence against their validator: a double or a surround vote.
+    /// Whether the two votes violate a slashing condition, as a double vote or a surround vote.
     pub fn contradicts(&self, other: &Self) -> bool {
         let (one, two) = (self.link, other.link);
         let surrounds = |outer: Link, inner: Link| {

@@ -1,4 +1,4 @@
-//! Votes, and which checkpoints they make justified and final [casper §2].
+//! Counts votes to determine which checkpoints are justified and finalized [casper §2].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,16 +6,16 @@ use splitbrain_algorithms::signature::Signed;
 
 use super::{BlockId, Checkpoint, Link, Stakes, Tree, Validator, Vote};
 
-/// All votes that a node knows, and what follows from them.
+/// The votes that a node has seen, and the checkpoints that they justify and finalize.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Finality {
     votes: BTreeMap<Link, BTreeMap<Validator, Signed<Vote>>>,
     /// The supermajority links that begin at a justified checkpoint.
     links: BTreeSet<Link>,
-    /// The highest justified checkpoint after the final one.
+    /// The highest justified checkpoint that extends the finalized one.
     justified: Checkpoint,
     finalized: Checkpoint,
-    /// For each validator that has broken rule 4: two votes that prove it.
+    /// For each validator that has violated rule 4, a pair of votes that proves it.
     evidence: BTreeMap<Validator, [Signed<Vote>; 2]>,
 }
 
@@ -32,17 +32,17 @@ impl Default for Finality {
 }
 
 impl Finality {
-    /// The highest justified checkpoint after the final one.
+    /// The highest justified checkpoint that extends the finalized one.
     pub const fn justified(&self) -> Checkpoint {
         self.justified
     }
 
-    /// The highest final checkpoint.
+    /// The highest finalized checkpoint.
     pub const fn finalized(&self) -> Checkpoint {
         self.finalized
     }
 
-    /// The validators that have broken rule 4, with the proofs.
+    /// Returns the slashing evidence against each validator that has violated rule 4.
     pub const fn evidence(&self) -> &BTreeMap<Validator, [Signed<Vote>; 2]> {
         &self.evidence
     }
@@ -52,12 +52,12 @@ impl Finality {
         self.votes.get(&link).map_or(0, |votes| stakes.sum(votes.keys()))
     }
 
-    /// The link for which to vote: to the last checkpoint of the chain up to `tip` (rule 2).
+    /// Returns the link to vote for, which targets the last checkpoint at or before `tip` (rule 2).
     pub fn link_to(&self, tip: BlockId, tree: &Tree) -> Link {
         Link { source: self.justified, target: tree.last_checkpoint(tip) }
     }
 
-    /// Keeps a vote whose signature is right. Returns whether it was new.
+    /// Records a vote whose signature has been verified, and returns whether it was new.
     pub fn keep(&mut self, signed: Signed<Vote>) -> bool {
         let vote = *signed.unverified();
         let mut earlier = self.votes.values().filter_map(|votes| votes.get(&vote.validator));
@@ -67,8 +67,8 @@ impl Finality {
         self.votes.entry(vote.link).or_default().insert(vote.validator, signed).is_none()
     }
 
-    /// Finds the next link that makes a checkpoint justified, and perhaps its source final: rules 2
-    /// and 3.
+    /// Applies and returns the next supermajority link, which justifies its target and may finalize
+    /// its source (rules 2 and 3).
     pub fn advance(&mut self, tree: &Tree, stakes: &Stakes) -> Option<Link> {
         let after = Checkpoint { height: self.finalized.height + 1, block: BlockId::GENESIS };
         let mut new = self.votes.range(Link { target: after, source: Checkpoint::ROOT }..);
@@ -85,8 +85,8 @@ impl Finality {
         let Link { source, target } = link;
         let is_final = source.height + 1 == target.height;
         if is_final && source.height > self.finalized.height {
-            // If a third of the stake lies, a contradicting checkpoint can be final, too. Then the
-            // first one counts [casper §4.1].
+            // If a third of the stake is Byzantine, conflicting checkpoints can both be finalized.
+            // In that case, keep the first one [casper §4.1].
             if tree.leads_to(self.finalized, source.block) {
                 self.finalized = source;
             }

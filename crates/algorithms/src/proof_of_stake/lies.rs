@@ -1,4 +1,6 @@
-//! What a node says when it lies. It can sign anything itself, but nothing for others.
+//! The messages that a Byzantine validator sends.
+//!
+//! It can sign anything with its own key, but cannot produce a valid signature for another node.
 
 use splitbrain_algorithms::signature::Signed;
 use splitbrain_core::NodeId;
@@ -6,8 +8,8 @@ use splitbrain_core::NodeId;
 use super::{Block, BlockId, Checkpoint, Link, Message, ProofOfStake, Vote};
 
 impl ProofOfStake {
-    /// The false messages that a liar may send in place of `message`.
-    pub(super) fn false_messages(&self, message: &Message) -> Vec<Message> {
+    /// Returns the messages that a Byzantine node may send instead of `message`.
+    pub(super) fn byzantine_messages(&self, message: &Message) -> Vec<Message> {
         match message {
             Message::Blocks { blocks } => match &blocks[..] {
                 [block] => self.false_blocks(block.unverified()),
@@ -18,8 +20,8 @@ impl ProofOfStake {
         }
     }
 
-    /// A second block for the same slot, which lacks something; a block beside the last one; one
-    /// that spends coins again; one that nobody may add yet; one in the name of another node.
+    /// Returns five bad blocks: an empty rival for the same slot, a fork, a double spend, a block
+    /// for a future slot, and a block with a forged signature.
     fn false_blocks(&self, block: &Block) -> Vec<Message> {
         let Block { parent, slot, .. } = *block;
         let before = self.tree.get(parent).map(Signed::unverified);
@@ -38,8 +40,8 @@ impl ProofOfStake {
         signed.map(|block| Message::Blocks { blocks: vec![block] }).into()
     }
 
-    /// Votes for another chain; votes that surround all earlier ones; votes from a source that is
-    /// not justified; votes in the name of all others.
+    /// Returns votes for another fork, surround votes, votes from an unjustified source, or forged
+    /// votes from every validator.
     fn false_votes(&self, votes: &[Signed<Vote>]) -> Vec<Message> {
         let Some(Vote { link, .. }) = votes.first().map(|vote| *vote.unverified()) else {
             return Vec::new();
@@ -48,21 +50,21 @@ impl ProofOfStake {
             let sign = |vote: &Signed<Vote>| self.key.sign(Vote { link, ..*vote.unverified() });
             Message::Votes { votes: votes.iter().map(sign).collect() }
         };
-        let from_the_last = |target: Checkpoint| {
+        let direct_link = |target: Checkpoint| {
             let source = self.tree.checkpoint(target.block, target.height.saturating_sub(1));
             Link { source, target }
         };
         let forge = |validator| {
             let node = self.stakes.node(validator).unwrap_or(NodeId(0));
-            Signed::forged(node, Vote { validator, link: from_the_last(link.target) })
+            Signed::forged(node, Vote { validator, link: direct_link(link.target) })
         };
-        let other_chain = self.tree.beside(self.tip()).map(|it| sign(from_the_last(it)));
+        let other_chain = self.tree.beside(self.tip()).map(|target| sign(direct_link(target)));
         let others = [
             sign(Link { source: Checkpoint::ROOT, ..link }),
-            sign(from_the_last(link.target)),
+            sign(direct_link(link.target)),
             Message::Votes { votes: self.stakes.all().map(forge).collect() },
         ];
-        // Whoever can vote for two chains does so.
-        other_chain.map_or(others.into(), |it| vec![it])
+        // Prefer to vote for a second fork whenever there is one.
+        other_chain.map_or(others.into(), |votes| vec![votes])
     }
 }

@@ -1,4 +1,4 @@
-//! Who has how much stake, and who may add a block in which slot.
+//! The validator set, its stakes, and proposer selection.
 
 use std::fmt;
 
@@ -6,13 +6,14 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::NodeId;
 use splitbrain_core::workload::ledger;
 
-/// The stakes of the first four nodes. Each other node has the usual stake.
+/// The stakes of the first four nodes. Any other node has the default stake.
 const STAKES: [u64; 4] = [9, 8, 7, 6];
-const USUAL: u64 = 8;
-/// This node splits its stake among many validators. That costs nothing, so only the stake counts.
-const SPLIT: u16 = 3;
+const DEFAULT_STAKE: u64 = 8;
+/// This node splits its stake among many validators. Identities are free, which is why votes must
+/// be weighted by stake.
+const SYBIL_NODE: u16 = 3;
 
-/// A deposit that votes. A node can have several.
+/// A validator, whose votes are backed by a deposit. A node may run several.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Validator(pub u16);
 
@@ -22,7 +23,7 @@ impl fmt::Debug for Validator {
     }
 }
 
-/// All validators: the node of each one, and its stake.
+/// The validator set, with each validator's node and stake.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Stakes(Vec<(NodeId, u64)>);
 
@@ -32,8 +33,8 @@ impl Stakes {
     pub fn new(nodes: u16) -> Self {
         let mut validators = Vec::new();
         for node in NodeId::all(nodes) {
-            let stake = STAKES.get(node.index()).copied().unwrap_or(USUAL);
-            if node.0 == SPLIT {
+            let stake = STAKES.get(node.index()).copied().unwrap_or(DEFAULT_STAKE);
+            if node.0 == SYBIL_NODE {
                 validators.extend((0..stake).map(|_| (node, 1)));
             } else {
                 validators.push((node, stake));
@@ -49,17 +50,20 @@ impl Stakes {
 
     /// All validators.
     pub fn all(&self) -> impl Iterator<Item = Validator> {
-        (0..).zip(&self.0).map(|(at, _)| Validator(at))
+        (0..).zip(&self.0).map(|(id, _)| Validator(id))
     }
 
-    /// The validators of a node.
+    /// Returns the validators that a node runs.
     pub fn of(&self, node: NodeId) -> impl Iterator<Item = Validator> {
-        (0..).zip(&self.0).filter(move |(_, it)| it.0 == node).map(|(at, _)| Validator(at))
+        (0..)
+            .zip(&self.0)
+            .filter(move |(_, (owner, _))| *owner == node)
+            .map(|(id, _)| Validator(id))
     }
 
-    /// The stake of some validators.
+    /// Returns the combined stake of these validators.
     pub fn sum<'a>(&self, validators: impl Iterator<Item = &'a Validator>) -> u64 {
-        validators.filter_map(|it| self.0.get(usize::from(it.0))).map(|(_, stake)| stake).sum()
+        validators.filter_map(|id| self.0.get(usize::from(id.0))).map(|(_, stake)| stake).sum()
     }
 
     /// The stake of all validators.
@@ -72,7 +76,7 @@ impl Stakes {
         3 * self.sum(validators) >= 2 * self.total()
     }
 
-    /// The validator that may add a block in a slot: rule 1.
+    /// Returns the validator that may propose a block in this slot (rule 1).
     pub fn proposer(&self, slot: u64) -> Validator {
         let mut coin = ledger::hash(&slot) % self.total().max(1);
         for (validator, (_, stake)) in (0..).zip(&self.0) {

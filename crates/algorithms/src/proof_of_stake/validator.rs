@@ -1,4 +1,4 @@
-//! A node of the ledger: it adds blocks, votes for checkpoints, and follows the best chain.
+//! The validator node, which proposes blocks, votes for checkpoints and follows the best chain.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,25 +12,25 @@ use super::{Block, BlockId, Finality, Link, SPACING, Stakes, Tree, Vote};
 
 /// The length of a slot.
 const SLOT: Duration = ms(200);
-/// The clocks of two nodes differ by at most this number of slots.
-const AHEAD: u64 = 2;
+/// The maximum clock skew between two nodes, in slots.
+const SKEW_MAX: u64 = 2;
 
-/// A node, which signs for one or more validators.
+/// A node that runs one or more validators.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct ProofOfStake {
     pub(super) key: Key,
     pub(super) stakes: Stakes,
     pub(super) tree: Tree,
     pub(super) finality: Finality,
-    /// The chain that this node follows, from the first block to the last one.
+    /// The canonical chain, oldest block first.
     pub(super) chain: Vec<BlockId>,
-    /// The coins that this chain spends, each with its receiver and the position of the block.
+    /// For each coin that this chain spends, the recipient and the block's index in `chain`.
     spent: BTreeMap<u64, (u64, usize)>,
-    /// Payments that wait for a block: the receiver for each coin.
+    /// The mempool: payments that are not in the chain yet, as a map from coin to recipient.
     payments: BTreeMap<u64, u64>,
-    /// Votes that wait for a block.
+    /// Votes that have not been included in the chain yet.
     votes: BTreeSet<Signed<Vote>>,
-    /// The link for which this node has voted last.
+    /// The link that this node last voted for.
     voted: Option<Link>,
     /// The slot of this node's last block.
     proposed: u64,
@@ -42,45 +42,45 @@ pub struct ProofOfStake {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Put these payments into a block.
+    /// Submits payments for inclusion in the receiver's next block.
     Pay {
         /// The payments.
         payments: Vec<Payment>,
     },
-    /// These blocks exist.
+    /// Announces a new block, or responds to `Ask`.
     Blocks {
-        /// The blocks, each after its predecessor.
+        /// The blocks, oldest first.
         blocks: Vec<Signed<Block>>,
     },
-    /// The sender's validators have voted.
+    /// Broadcasts the votes of the sender's validators.
     Votes {
         /// Their votes.
         votes: Vec<Signed<Vote>>,
     },
-    /// Send me the chain up to this block.
+    /// Requests missing ancestors from the sender of a block whose parent is unknown.
     Ask {
-        /// The last block of the chain.
+        /// The tip of the requested chain.
         block: BlockId,
-        /// Some blocks that I know, the newest first.
+        /// A sample of the blocks that the requester already has, newest first.
         known: Vec<BlockId>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// A slot begins.
     Slot,
 }
 
-/// The data that survives a crash.
+/// A record in the write-ahead log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record {
     /// A payment that a client made at this node.
     Payment(Payment),
-    /// A block. Its predecessor is in an earlier record.
+    /// A block whose parent appears earlier in the log.
     Block(Signed<Block>),
-    /// A vote of this node.
+    /// A vote that this node cast.
     Vote(Signed<Vote>),
 }
 
@@ -106,16 +106,16 @@ impl Node for ProofOfStake {
         };
         for record in cx.disk.log().to_vec() {
             match record {
-                Record::Payment(payment) => node.wait(payment),
-                Record::Block(block) => node.keep(cx, block),
+                Record::Payment(payment) => node.add_pending(payment),
+                Record::Block(block) => node.add_block(cx, block),
                 Record::Vote(vote) => {
                     node.voted = Some(vote.unverified().link);
-                    node.count(vote);
+                    node.count_vote(vote);
                 }
             }
         }
         node.advance(cx);
-        await_slot(cx);
+        schedule_next_slot(cx);
         node
     }
 
@@ -125,12 +125,12 @@ impl Node for ProofOfStake {
                 let spent = self.spent.get(&payment.coin).map(|(to, _)| to);
                 let known = spent.or_else(|| self.payments.get(&payment.coin));
                 if known.is_some_and(|to| *to != payment.to) {
-                    let why = "the coin is spent already";
-                    return cx.reply_error(id, ErrorCode::PRECONDITION_FAILED, why);
+                    let reason = "the coin is spent already";
+                    return cx.reply_error(id, ErrorCode::PRECONDITION_FAILED, reason);
                 }
                 cx.disk.append(Record::Payment(payment));
                 cx.sync();
-                self.wait(payment);
+                self.add_pending(payment);
                 cx.broadcast(Message::Pay { payments: vec![payment] });
                 cx.reply(id, Response::PayOk);
             }
@@ -140,7 +140,11 @@ impl Node for ProofOfStake {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Pay { payments } => payments.into_iter().for_each(|it| self.wait(it)),
+            Message::Pay { payments } => {
+                for payment in payments {
+                    self.add_pending(payment);
+                }
+            }
             Message::Blocks { blocks } => self.on_blocks(cx, from, blocks),
             Message::Votes { votes } => self.on_votes(cx, votes),
             Message::Ask { block, known } => {
@@ -160,18 +164,18 @@ impl Node for ProofOfStake {
         if is_next && self.stakes.node(self.stakes.proposer(slot)) == Some(cx.id()) {
             self.propose(cx, slot);
         }
-        await_slot(cx);
+        schedule_next_slot(cx);
     }
 
     fn lies(&self, message: &Message) -> Vec<Message> {
-        self.false_messages(message)
+        self.byzantine_messages(message)
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        let (finality, (guilty, total)) = (&self.finality, self.evidence());
+        let (finality, (slashable, total)) = (&self.finality, self.evidence());
         shapes.tree(
             "chain",
-            self.tree.pictured(),
+            self.tree.labelled_blocks(),
             self.tip().0,
             Some(finality.finalized().block.0),
         );
@@ -182,16 +186,16 @@ impl Node for ProofOfStake {
         shapes.value("vote", tally);
         shapes.value("justified", format!("C{}", finality.justified().height));
         shapes.value("final", format!("C{}", finality.finalized().height));
-        shapes.value("slashable", format!("{guilty}/{total}"));
+        shapes.value("slashable", format!("{slashable}/{total}"));
     }
 }
 
-/// The current slot, by the node's clock.
+/// Returns the current slot according to the node's wall clock.
 fn slot(cx: &mut Context<ProofOfStake>) -> u64 {
     cx.wall().as_millis() / as_millis(SLOT)
 }
 
-fn await_slot(cx: &mut Context<ProofOfStake>) {
+fn schedule_next_slot(cx: &mut Context<ProofOfStake>) {
     let passed = cx.wall().as_millis() % as_millis(SLOT);
     cx.set_timer(Timer::Slot, SLOT - ms(passed));
 }
@@ -200,15 +204,15 @@ fn as_millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Blocks.
+/// Block proposal and validation.
 impl ProofOfStake {
-    /// Adds a block to the chain: rule 1.
+    /// Proposes a block on top of the canonical chain (rule 1).
     fn propose(&mut self, cx: &mut Context<Self>, slot: u64) {
         let votes = self.votes.iter().copied().collect();
-        let block = Block { parent: self.tip(), slot, payments: self.waiting(), votes };
+        let block = Block { parent: self.tip(), slot, payments: self.pending_payments(), votes };
         let block = self.key.sign(block);
         self.proposed = slot;
-        self.learn(cx, block.clone());
+        self.accept_block(cx, block.clone());
         cx.broadcast(Message::Blocks { blocks: vec![block] });
         self.advance(cx);
     }
@@ -223,127 +227,126 @@ impl ProofOfStake {
                 return;
             }
             if !self.tree.contains(parent) {
-                self.ask(cx, from, id);
+                self.request_ancestors(cx, from, id);
                 return;
             }
             if !self.is_valid(block.unverified()) {
                 return;
             }
-            self.learn(cx, block);
+            self.accept_block(cx, block);
         }
         self.advance(cx);
         if !self.payments.is_empty() {
-            // The other node may not know these payments: the message may have been lost.
-            cx.send(from, Message::Pay { payments: self.waiting() });
+            // Resend the pending payments in case the peer never received them.
+            cx.send(from, Message::Pay { payments: self.pending_payments() });
         }
     }
 
-    /// Whether the validator of the slot has signed this block, and the slot has begun.
+    /// Whether the slot's proposer signed this block, and the slot is not too far in the future.
     fn is_signed(&self, cx: &mut Context<Self>, block: &Signed<Block>) -> bool {
         block.verified().is_some_and(|(signer, block)| {
             let proposer = self.stakes.proposer(block.slot);
-            self.stakes.node(proposer) == Some(signer) && block.slot <= slot(cx) + AHEAD
+            self.stakes.node(proposer) == Some(signer) && block.slot <= slot(cx) + SKEW_MAX
         })
     }
 
-    /// Asks a node for the blocks before this one, but only once in each slot: a liar may send any
-    /// number of blocks with unknown predecessors.
-    fn ask(&mut self, cx: &mut Context<Self>, from: NodeId, block: BlockId) {
+    /// Requests a block's ancestors. Each peer is asked at most once per slot, because a Byzantine
+    /// node could send any number of orphan blocks.
+    fn request_ancestors(&mut self, cx: &mut Context<Self>, from: NodeId, block: BlockId) {
         if self.asked.insert(from) {
-            // The node names some of its own blocks, ever further apart, so that the answer begins
-            // shortly after the last common one.
-            let back = std::iter::successors(Some(1), |back| Some(back * 2));
-            let known = back.map_while(|back| self.chain.len().checked_sub(back));
+            // List our blocks at exponentially growing distances from the tip, so that the response
+            // starts close to the fork point.
+            let depth = std::iter::successors(Some(1), |depth| Some(depth * 2));
+            let known = depth.map_while(|depth| self.chain.len().checked_sub(depth));
             let known = known.map(|at| self.chain[at]).collect();
             cx.send(from, Message::Ask { block, known });
         }
     }
 
-    /// Whether the block is in a later slot than the one before it, and spends only coins that the
-    /// chain before it has not spent.
+    /// Whether the block is in a later slot than its parent and is free of double spends.
     fn is_valid(&self, block: &Block) -> bool {
-        // Blocks beside the followed chain are searched one by one; `spent` covers the rest.
-        let beside = self.tree.back_from(block.parent).take_while(|(id, _)| !self.follows(*id));
-        let beside: Vec<&Block> = beside.map(|(_, block)| block.unverified()).collect();
-        let common = position(self.tree.height(block.parent)) - beside.len();
+        // Scan the blocks on the fork one by one. `spent` covers the common prefix.
+        let fork = self.tree.back_from(block.parent).take_while(|(id, _)| !self.is_canonical(*id));
+        let fork: Vec<&Block> = fork.map(|(_, block)| block.unverified()).collect();
+        let common = position(self.tree.height(block.parent)) - fork.len();
         let is_unspent = |(nth, Payment { coin, .. }): (usize, &Payment)| {
-            let spends = |it: &Payment| it.coin == *coin;
+            let spends = |payment: &Payment| payment.coin == *coin;
             !block.payments[..nth].iter().any(spends)
-                && !beside.iter().any(|block| block.payments.iter().any(spends))
+                && !fork.iter().any(|block| block.payments.iter().any(spends))
                 && self.spent.get(coin).is_none_or(|(_, at)| *at >= common)
         };
         block.slot > self.tree.slot(block.parent)
             && block.payments.iter().enumerate().all(is_unspent)
     }
 
-    /// Takes a valid block whose predecessor is known.
+    /// Persists and adds a valid block whose parent is known.
     #[track_caller]
-    fn learn(&mut self, cx: &mut Context<Self>, block: Signed<Block>) {
+    fn accept_block(&mut self, cx: &mut Context<Self>, block: Signed<Block>) {
         cx.disk.append(Record::Block(block.clone()));
         cx.sync();
-        self.keep(cx, block);
+        self.add_block(cx, block);
     }
 
-    fn keep(&mut self, cx: &mut Context<Self>, block: Signed<Block>) {
+    fn add_block(&mut self, cx: &mut Context<Self>, block: Signed<Block>) {
         let id = block.unverified().id();
         for vote in &block.unverified().votes {
-            self.count(*vote);
+            self.count_vote(*vote);
         }
         self.tree.insert(id, block);
         let is_longer = position(self.tree.height(id)) > self.chain.len();
         if is_longer && self.tree.leads_to(self.finality.justified(), id) {
-            self.follow(cx, id); // rule 5
+            self.set_tip(cx, id); // rule 5
         }
     }
 }
 
-/// Votes.
+/// Voting and finality.
 impl ProofOfStake {
     fn on_votes(&mut self, cx: &mut Context<Self>, votes: Vec<Signed<Vote>>) {
         for vote in votes {
-            // Whoever has broken a rule could fill the memory with votes. From now on, only its
-            // votes in blocks count.
+            // A slashable validator could exhaust our memory with votes, so we count its votes only
+            // when they appear in blocks.
             if !self.finality.evidence().contains_key(&vote.unverified().validator) {
-                self.count(vote);
+                self.count_vote(vote);
             }
         }
         self.advance(cx);
     }
 
-    /// Counts a vote, if the node of its validator has signed it.
-    fn count(&mut self, signed: Signed<Vote>) {
+    /// Counts a vote if it was signed by the node that runs its validator.
+    fn count_vote(&mut self, signed: Signed<Vote>) {
         let Some((signer, vote)) = signed.verified() else { return };
         if self.stakes.node(vote.validator) == Some(signer) && self.finality.keep(signed) {
             self.votes.insert(signed);
         }
     }
 
-    /// Looks what is justified and final now, and follows the best chain.
+    /// Updates the justified and finalized checkpoints, and then applies the fork choice rule.
     fn advance(&mut self, cx: &mut Context<Self>) {
         let before = self.finality.finalized();
         while let Some(link) = self.finality.advance(&self.tree, &self.stakes) {
-            // [casper §2.1] Two majorities of two thirds have a third in common.
-            let (guilty, total) = self.evidence();
-            cx.always(!self.finality.has_rival(link) || 3 * guilty >= total, ACCOUNTABLE);
+            // [casper §2.1] Any two supermajorities share at least a third of the stake.
+            let (slashable, total) = self.evidence();
+            cx.always(!self.finality.has_rival(link) || 3 * slashable >= total, ACCOUNTABLE);
         }
         let after = self.finality.finalized();
         for height in before.height + 1..=after.height {
             let block = self.tree.checkpoint(after.block, height).block.short();
-            cx.agree(ONE_HISTORY, height, block);
+            cx.agree(FINALITY, height, block);
         }
         let justified = self.finality.justified();
         if !self.tree.leads_to(justified, self.tip()) {
-            self.follow(cx, self.tree.longest(justified)); // rule 5
+            self.set_tip(cx, self.tree.longest(justified)); // rule 5
         }
     }
 
-    /// Votes for the last checkpoint that has a block after it, if rule 4 allows it. The other
-    /// validators have probably received this checkpoint, too. If they voted for different blocks,
-    /// no checkpoint would be justified at this height.
+    /// Votes for the latest checkpoint that has a child block, if rule 4 allows it. Waiting for a
+    /// child makes it likely that the other validators have the same checkpoint. A split vote would
+    /// justify nothing at this height.
     fn vote(&mut self, cx: &mut Context<Self>) {
-        let before_the_last = self.chain.iter().rev().nth(1);
-        let link = self.finality.link_to(*before_the_last.unwrap_or(&BlockId::GENESIS), &self.tree);
-        // [casper §2] After a restart, the node may not know yet why its last source was justified.
+        let tip_parent = self.chain.iter().rev().nth(1);
+        let link = self.finality.link_to(*tip_parent.unwrap_or(&BlockId::GENESIS), &self.tree);
+        // [casper §2] After a restart, our justified checkpoint may be older than our last source.
         let is_allowed = self.voted.is_none_or(|last| {
             link.target.height > last.target.height && link.source.height >= last.source.height
         });
@@ -359,17 +362,17 @@ impl ProofOfStake {
         cx.sync(); // rule 7
         for Vote { validator, link } in votes.iter().map(Signed::unverified) {
             let at = ledger::hash(&(validator, link.target.height));
-            cx.agree(ONE_VOTE, at, ledger::hash(link));
+            cx.agree(NO_DOUBLE_VOTE, at, ledger::hash(link));
         }
         self.voted = Some(link);
         for vote in &votes {
-            self.count(*vote);
+            self.count_vote(*vote);
         }
         cx.broadcast(Message::Votes { votes });
         self.advance(cx);
     }
 
-    /// Asserts that these votes are no evidence against their validators.
+    /// Asserts that these votes do not violate a slashing condition.
     fn check_votes(&self, cx: &mut Context<Self>, votes: &[Signed<Vote>]) {
         for vote in votes.iter().map(Signed::unverified) {
             let contradicts = |record: &Record| match record {
@@ -384,15 +387,16 @@ impl ProofOfStake {
 
 const ACCOUNTABLE: &str = "if two checkpoints of one height are justified, at least a third of the \
                            stake has provably voted twice";
-const ONE_HISTORY: &str = "no two conflicting checkpoints are final: block #{value} is final at \
-                           height {subject}";
-const ONE_VOTE: &str = "an honest validator votes once for each height: it votes for link #{value}";
+const FINALITY: &str = "no two conflicting checkpoints are final: block #{value} is final at \
+                        height {subject}";
+const NO_DOUBLE_VOTE: &str =
+    "an honest validator votes once for each height: it votes for link #{value}";
 
-/// The followed chain.
+/// The canonical chain.
 impl ProofOfStake {
-    /// Follows the chain up to this block.
-    fn follow(&mut self, cx: &mut Context<Self>, best: BlockId) {
-        let new = self.tree.back_from(best).take_while(|(id, _)| !self.follows(*id));
+    /// Makes `best` the new tip, abandoning any blocks that are not its ancestors.
+    fn set_tip(&mut self, cx: &mut Context<Self>, best: BlockId) {
+        let new = self.tree.back_from(best).take_while(|(id, _)| !self.is_canonical(*id));
         let mut new: Vec<(BlockId, Block)> =
             new.map(|(id, block)| (id, block.unverified().clone())).collect();
         new.reverse();
@@ -402,13 +406,13 @@ impl ProofOfStake {
             cx.note(format!("a better chain replaces {} {blocks}", replaced.len()));
             cx.sometimes("reorganisation");
         }
-        let mut returned = Vec::new();
+        let mut reverted = Vec::new();
         for id in replaced {
             let block = self.tree.get(id).map(Signed::unverified);
-            returned.extend(block.into_iter().flat_map(|block| block.payments.clone()));
+            reverted.extend(block.into_iter().flat_map(|block| block.payments.clone()));
             self.votes.extend(block.into_iter().flat_map(|block| &block.votes));
         }
-        for payment in &returned {
+        for payment in &reverted {
             self.spent.remove(&payment.coin);
         }
         for (id, block) in new {
@@ -421,41 +425,41 @@ impl ProofOfStake {
             }
             self.chain.push(id);
         }
-        returned.into_iter().for_each(|payment| self.wait(payment));
+        reverted.into_iter().for_each(|payment| self.add_pending(payment));
     }
 
-    /// Puts a payment into the next block, unless its coin is spent.
-    fn wait(&mut self, Payment { coin, to }: Payment) {
+    /// Adds a payment to the mempool, unless its coin has already been spent.
+    fn add_pending(&mut self, Payment { coin, to }: Payment) {
         if !self.spent.contains_key(&coin) {
             self.payments.entry(coin).or_insert(to);
         }
     }
 
-    fn waiting(&self) -> Vec<Payment> {
+    fn pending_payments(&self) -> Vec<Payment> {
         self.payments.iter().map(|(coin, to)| Payment { coin: *coin, to: *to }).collect()
     }
 
-    /// The short number of the last final checkpoint, for pictures of a node.
+    /// Returns the abbreviated hash of the last finalized checkpoint, for diagrams.
     pub const fn last_final(&self) -> u64 {
         self.finality.finalized().block.short()
     }
 
-    /// The stake of all validators against which this node has evidence, and the whole stake.
+    /// Returns the stake that this node can prove is slashable, and the total stake.
     pub fn evidence(&self) -> (u64, u64) {
         (self.stakes.sum(self.finality.evidence().keys()), self.stakes.total())
     }
 
-    /// The last block of the followed chain.
+    /// Returns the last block in the canonical chain.
     pub fn tip(&self) -> BlockId {
         self.chain.last().copied().unwrap_or(BlockId::GENESIS)
     }
 
-    fn follows(&self, block: BlockId) -> bool {
+    fn is_canonical(&self, block: BlockId) -> bool {
         let at = position(self.tree.height(block)).checked_sub(1);
         at.and_then(|at| self.chain.get(at)) == Some(&block)
     }
 
-    /// The final payments: rule 6.
+    /// Returns the payments in finalized blocks (rule 6).
     fn confirmed(&self) -> Vec<Payment> {
         let length = position(self.finality.finalized().height * SPACING);
         let blocks = self.chain[..length].iter().filter_map(|id| self.tree.get(*id));
@@ -463,7 +467,7 @@ impl ProofOfStake {
     }
 }
 
-/// A height as a position in the chain.
+/// Converts a height to a `usize` for indexing into the chain.
 fn position(height: u64) -> usize {
     usize::try_from(height).unwrap_or(usize::MAX)
 }

@@ -1,39 +1,42 @@
-//! Two-phase commit with presumed abort: transactions unknown to the coordinator were aborted.
+//! Two-phase commit with presumed abort: a transaction with no record is assumed to have aborted.
 //!
-//! PROBLEM     A coordinator that must be able to report the outcome of every transaction writes
-//!             each one to its disk, twice, and can never forget one. But no participant will ever
-//!             ask about most of them.
-//! IDEA        Ask every participant for its vote, and commit only if all vote yes
-//!             [gray1978 §5.8.3.3]. Then let a missing record have a meaning: the coordinator
-//!             records only commits, and reports every unknown transaction as aborted
-//!             [mohan1986 §3]. So a crash decides all transactions in progress: they are aborted.
-//! RULES       1. Before a participant votes yes, its operations and the results of its reads are
-//!                on disk, because locks must survive a crash.
-//!             2. A participant that has voted yes neither commits nor aborts on its own. It asks
-//!                [gray1978 §5.8.3.3].
-//!             3. The coordinator commits only if every participant has voted yes. The commit is on
-//!                disk before anyone learns of it.
-//!             4. It reports an unknown transaction as aborted [mohan1986 §3]. While it still
-//!                counts votes, it does not answer.
-//!             5. It remembers a commit until every participant has confirmed it. Only then may it
-//!                forget it [mohan1986 §3].
-//!             6. A participant executes a transaction only once, so it remembers the ones that it
-//!                has committed. Otherwise an old `Prepare` would start the transaction again, and
-//!                the coordinator might still answer "commit".
-//! MESSAGES    Prepare { txn, ops }       to the owners of the keys: can you do this?
-//!             Vote    { txn, done }      back: yes, with the results of the reads; or no
-//!             Decide  { txn, commit }    to all participants: apply it, or forget it
-//!             Confirm { txn }            back: it is done
-//!             Ask     { txn }            to the coordinator: what was decided?
-//! COST        Two round trips; a sync on each participant for its yes, another for the commit, and
-//!             one on the coordinator. The client is answered after the coordinator's sync. An
-//!             abort needs no sync on the coordinator.
-//! CAVEATS     The protocol blocks: while the coordinator is down, participants keep their locks.
-//!             If a transaction meets a lock again and again, its client gets an error and may
-//!             retry later. In the paper, a participant that only reads releases its locks with its
-//!             vote [mohan1986 §3]. This would be wrong here, because some locks are only taken
-//!             during the voting. Committed transactions are remembered forever.
-//! READ NEXT   presumed_commit.rs, the opposite; three_phase_commit.rs, which does not block
+//! To be able to report the outcome of any transaction, a coordinator would have to log each one
+//! twice and remember it forever, even though participants rarely ask.
+//!
+//! As usual, the coordinator collects votes and commits only if all of them are yes
+//! [gray1978 §5.8.3.3]. However, it logs only commits, and reports any unknown transaction as
+//! aborted [mohan1986 §3]. A coordinator crash therefore aborts all its undecided transactions.
+//!
+//! # Rules
+//!
+//! 1. A participant persists its operations before voting yes, so that it can restore their locks
+//!    and read results after a crash.
+//! 2. After voting yes, a participant never commits or aborts on its own. It asks the coordinator
+//!    instead [gray1978 §5.8.3.3].
+//! 3. The coordinator commits only if every participant has voted yes, and persists the commit
+//!    before announcing it.
+//! 4. The coordinator reports an unknown transaction as aborted [mohan1986 §3]. It ignores queries
+//!    about a transaction whose votes it is still collecting.
+//! 5. The coordinator may forget a commit only after every participant has acknowledged it
+//!    [mohan1986 §3].
+//! 6. A participant remembers the transactions that it has committed, so that it executes each only
+//!    once. Otherwise, a delayed `Prepare` would restart a transaction that the coordinator might
+//!    still report as committed.
+//!
+//! # Cost and limitations
+//!
+//! A commit takes two round trips. Each participant syncs its vote and then the commit. The
+//! coordinator syncs once and then responds to the client, and does not sync at all for an abort.
+//!
+//! The protocol is blocking: participants hold their locks while the coordinator is down. If a
+//! transaction keeps running into lock conflicts, its client gets an error and may retry later.
+//! Participants remember committed transactions forever.
+//!
+//! In the paper, a read-only participant releases its locks when it votes [mohan1986 §3]. That
+//! would be unsafe here, because other participants may still be acquiring theirs.
+//!
+//! Next, read `presumed_commit.rs`, which makes the opposite presumption, and
+//! `three_phase_commit.rs`, which does not block.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -45,19 +48,19 @@ use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListA
 use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, story};
 use splitbrain_core::{Wal, ms, us};
 
-/// The rule that all nodes come to the same decision.
-const ONE_DECISION: &str = "one decision: {value:abort|commit}";
+/// The invariant that every node reaches the same decision.
+const ATOMICITY: &str = "one decision: {value:abort|commit}";
 
-/// The time to wait before a message is repeated.
-const RETRY: Duration = ms(100);
-/// The time that a transaction waits after it has met a lock.
-const BACK_OFF: RangeInclusive<Duration> = ms(5)..=ms(50);
-/// The time between the first record and its sync, so that one sync serves many records.
-const GATHER: Duration = us(500);
-/// The number of requests for votes before a transaction is given up.
-const TRIES_MAX: u32 = 8;
+/// How long to wait before retransmitting a message.
+const RETRY_INTERVAL: Duration = ms(100);
+/// How long a transaction backs off after a lock conflict.
+const BACKOFF: RangeInclusive<Duration> = ms(5)..=ms(50);
+/// How long to batch log records so that they can share one disk sync (group commit).
+const BATCH_DELAY: Duration = us(500);
+/// How many times to request votes before giving up on a transaction.
+const ATTEMPTS_MAX: u32 = 8;
 
-/// A participant for its own keys, and the coordinator of its clients' transactions.
+/// A node that acts as a participant for its own keys and coordinates its clients' transactions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PresumedAbort {
     shard: Shard,
@@ -65,17 +68,17 @@ pub struct PresumedAbort {
     committed: BTreeSet<Txn>,
     /// The coordinator's undecided transactions.
     open: BTreeMap<Txn, Open>,
-    /// The coordinator's committed transactions, with the participants that have not confirmed.
+    /// For each commit, the participants that have not acknowledged it to this coordinator.
     unconfirmed: BTreeMap<Txn, BTreeSet<NodeId>>,
-    /// The name of the coordinator's last transaction.
+    /// The ID of the last transaction that this node started.
     last: Txn,
-    /// Messages that may be sent after the next sync.
+    /// Messages that must wait for the next disk sync.
     promises: Vec<(NodeId, Message)>,
     /// Transactions that the coordinator will commit after the next sync.
     decided: BTreeMap<Txn, Open>,
 }
 
-/// A transaction before its decision.
+/// The coordinator's state for an undecided transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Open {
     request: RequestId,
@@ -85,7 +88,7 @@ struct Open {
     yes: BTreeMap<NodeId, Vec<Op>>,
 }
 
-/// A record on disk, of a participant or of a coordinator.
+/// A log record written by a participant or coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
@@ -95,7 +98,7 @@ pub enum Record {
     Finished(Txn, bool),
     /// The coordinator has decided to commit, and must inform these participants.
     Committed(Txn, BTreeSet<NodeId>),
-    /// All participants have confirmed the commit.
+    /// Every participant has acknowledged the commit.
     Forgotten(Txn),
 }
 
@@ -103,49 +106,49 @@ pub enum Record {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Can you execute these operations?
+    /// Asks a participant to prepare its operations and vote.
     Prepare {
         /// The transaction.
         txn: Txn,
-        /// The participant's part of it.
+        /// This participant's share of the work.
         ops: Vec<Op>,
     },
     /// A participant's vote.
     Vote {
         /// The transaction.
         txn: Txn,
-        /// Its operations, with the results of the reads; `None` for a no.
+        /// The operations with their read results for a yes vote, or `None` for a no vote.
         done: Option<Vec<Op>>,
     },
-    /// The decision: apply the transaction, or forget it.
+    /// Announces the decision to a participant.
     Decide {
         /// The transaction.
         txn: Txn,
-        /// Whether to apply it.
+        /// `true` to commit, or `false` to abort.
         commit: bool,
     },
-    /// The commit is done.
+    /// Acknowledges that a participant has persisted the commit.
     Confirm {
         /// The transaction.
         txn: Txn,
     },
-    /// What was decided?
+    /// Asks the coordinator for its decision.
     Ask {
         /// The transaction.
         txn: Txn,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// On the coordinator: some votes are missing.
+    /// The coordinator is still waiting for votes.
     Votes(Txn),
-    /// On the coordinator: some confirmations are missing.
+    /// The coordinator is still waiting for acknowledgements.
     Confirmations(Txn),
-    /// On a participant: the decision is missing.
+    /// A participant is still waiting for the decision.
     Doubt(Txn),
-    /// On every node: sync the collected records.
+    /// Sync the current batch of log records.
     Sync,
 }
 
@@ -153,7 +156,7 @@ impl Node for PresumedAbort {
     type Api = TxnListAppend;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and the records.
+    /// The boot count and the transaction log.
     type Disk = Wal<u64, Record>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -173,10 +176,10 @@ impl Node for PresumedAbort {
             node.replay(record);
         }
         for txn in node.shard.in_doubt() {
-            cx.set_timer(Timer::Doubt(txn), RETRY);
+            cx.set_timer(Timer::Doubt(txn), RETRY_INTERVAL);
         }
         for txn in node.unconfirmed.keys() {
-            cx.set_timer(Timer::Confirmations(*txn), RETRY); // rule 5
+            cx.set_timer(Timer::Confirmations(*txn), RETRY_INTERVAL); // rule 5
         }
         node
     }
@@ -198,13 +201,13 @@ impl Node for PresumedAbort {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Votes(txn) => self.ask_for_votes(cx, txn),
-            Timer::Confirmations(txn) => self.tell(cx, txn),
+            Timer::Votes(txn) => self.request_votes(cx, txn),
+            Timer::Confirmations(txn) => self.send_commit(cx, txn),
             Timer::Doubt(txn) => {
                 if self.shard.prepared(txn).is_some() {
                     // [gray1978 §5.8.3.3] rule 2
                     cx.send(txn.coordinator, Message::Ask { txn });
-                    cx.set_timer(Timer::Doubt(txn), RETRY);
+                    cx.set_timer(Timer::Doubt(txn), RETRY_INTERVAL);
                 }
             }
             Timer::Sync => {
@@ -234,23 +237,23 @@ impl PresumedAbort {
         match record {
             Record::Prepared(txn, ops) => _ = self.shard.prepare(*txn, ops), // rule 1
             Record::Finished(txn, commit) => self.finish(*txn, *commit),
-            Record::Committed(txn, who) => _ = self.unconfirmed.insert(*txn, who.clone()),
+            Record::Committed(txn, nodes) => _ = self.unconfirmed.insert(*txn, nodes.clone()),
             Record::Forgotten(txn) => _ = self.unconfirmed.remove(txn),
         }
     }
 
     /// Sends a message after the next sync.
     #[track_caller]
-    fn promise(&mut self, cx: &mut Context<Self>, to: NodeId, message: Message) {
+    fn send_after_sync(&mut self, cx: &mut Context<Self>, to: NodeId, message: Message) {
         story::queued(to, &message);
-        self.gather(cx);
+        self.schedule_sync(cx);
         self.promises.push((to, message));
     }
 
     /// Starts the timer for the next sync, unless it is already running.
-    fn gather(&self, cx: &mut Context<Self>) {
+    fn schedule_sync(&self, cx: &mut Context<Self>) {
         if self.promises.is_empty() && self.decided.is_empty() {
-            cx.set_timer(Timer::Sync, GATHER);
+            cx.set_timer(Timer::Sync, BATCH_DELAY);
         }
     }
 }
@@ -266,21 +269,21 @@ impl PresumedAbort {
                 return cx.send(txn.coordinator, Message::Vote { txn, done: None });
             }
             cx.disk.append(Record::Prepared(txn, ops.to_vec()));
-            cx.set_timer(Timer::Doubt(txn), RETRY);
+            cx.set_timer(Timer::Doubt(txn), RETRY_INTERVAL);
         }
         let done = self.shard.prepared(txn).cloned();
-        self.promise(cx, txn.coordinator, Message::Vote { txn, done }); // rule 1
+        self.send_after_sync(cx, txn.coordinator, Message::Vote { txn, done }); // rule 1
     }
 
     fn on_decide(&mut self, cx: &mut Context<Self>, txn: Txn, commit: bool) {
         if self.shard.prepared(txn).is_some() {
-            cx.agree(ONE_DECISION, Fingerprint::of(&txn).0, u64::from(commit));
+            cx.agree(ATOMICITY, Fingerprint::of(&txn).0, u64::from(commit));
             self.finish(txn, commit);
             cx.disk.append(Record::Finished(txn, commit));
             cx.cancel_timer(Timer::Doubt(txn));
         }
         if commit {
-            self.promise(cx, txn.coordinator, Message::Confirm { txn }); // rule 5
+            self.send_after_sync(cx, txn.coordinator, Message::Confirm { txn }); // rule 5
         }
     }
 
@@ -297,14 +300,15 @@ impl PresumedAbort {
     fn begin(&mut self, cx: &mut Context<Self>, open: Open) {
         self.last.number += 1;
         self.open.insert(self.last, open);
-        self.ask_for_votes(cx, self.last);
+        self.request_votes(cx, self.last);
     }
 
-    /// Asks the participants that have not voted yes; gives up after several tries.
-    fn ask_for_votes(&mut self, cx: &mut Context<Self>, txn: Txn) {
+    /// Sends `Prepare` to each participant that has not voted yes, or aborts after too many
+    /// attempts.
+    fn request_votes(&mut self, cx: &mut Context<Self>, txn: Txn) {
         let Some(open) = self.open.get_mut(&txn) else { return };
         open.tries += 1;
-        if open.tries > TRIES_MAX {
+        if open.tries > ATTEMPTS_MAX {
             let request = open.request;
             self.abort(cx, txn);
             return cx.reply_error(request, ErrorCode::TEMPORARILY_UNAVAILABLE, "try again later");
@@ -314,13 +318,13 @@ impl PresumedAbort {
                 cx.send(node, Message::Prepare { txn, ops });
             }
         }
-        cx.set_timer(Timer::Votes(txn), RETRY);
+        cx.set_timer(Timer::Votes(txn), RETRY_INTERVAL);
     }
 
     fn on_vote(&mut self, cx: &mut Context<Self>, from: NodeId, txn: Txn, done: Option<Vec<Op>>) {
         let Some(open) = self.open.get_mut(&txn) else { return };
         let Some(done) = done else {
-            return self.try_again(cx, txn);
+            return self.abort_and_retry(cx, txn);
         };
         open.yes.insert(from, done);
         if open.yes.len() < parts(&open.ops, cx.node_count()).len() {
@@ -328,20 +332,20 @@ impl PresumedAbort {
         }
         cx.cancel_timer(Timer::Votes(txn));
         cx.disk.append(Record::Committed(txn, open.yes.keys().copied().collect()));
-        self.gather(cx);
+        self.schedule_sync(cx);
         self.decided.extend(self.open.remove_entry(&txn));
     }
 
-    /// Aborts a transaction after a no, and starts it again under another name.
-    fn try_again(&mut self, cx: &mut Context<Self>, txn: Txn) {
+    /// Aborts a transaction after a no vote, and schedules a retry under a new ID.
+    fn abort_and_retry(&mut self, cx: &mut Context<Self>, txn: Txn) {
         if let Some(open) = self.abort(cx, txn) {
             self.last.number += 1;
             self.open.insert(self.last, Open { yes: BTreeMap::new(), ..open });
-            cx.set_timer(Timer::Votes(self.last), BACK_OFF);
+            cx.set_timer(Timer::Votes(self.last), BACKOFF);
         }
     }
 
-    /// [mohan1986 §3] Rule 4: an abort needs neither a record nor confirmations.
+    /// [mohan1986 §3] Aborts a transaction, which needs no log record or acknowledgements (rule 4).
     #[track_caller]
     fn abort(&mut self, cx: &mut Context<Self>, txn: Txn) -> Option<Open> {
         let open = self.open.remove(&txn)?;
@@ -357,24 +361,24 @@ impl PresumedAbort {
         self.unconfirmed.insert(txn, open.yes.keys().copied().collect());
         let done = whole(&open.ops, open.yes, cx.node_count());
         cx.reply(open.request, Response::TxnOk { txn: done });
-        self.tell(cx, txn);
+        self.send_commit(cx, txn);
     }
 
-    /// Sends the commit to the participants that have not confirmed it.
+    /// Sends the commit to the participants that have not acknowledged it.
     #[track_caller]
-    fn tell(&self, cx: &mut Context<Self>, txn: Txn) {
+    fn send_commit(&self, cx: &mut Context<Self>, txn: Txn) {
         let Some(participants) = self.unconfirmed.get(&txn) else { return };
         for node in participants {
             cx.send(*node, Message::Decide { txn, commit: true });
         }
-        cx.set_timer(Timer::Confirmations(txn), RETRY);
+        cx.set_timer(Timer::Confirmations(txn), RETRY_INTERVAL);
     }
 
     fn on_confirm(&mut self, cx: &mut Context<Self>, from: NodeId, txn: Txn) {
         let Some(participants) = self.unconfirmed.get_mut(&txn) else { return };
         participants.remove(&from);
         if participants.is_empty() {
-            // [mohan1986 §3] rule 5; if a crash loses this record, all are asked to confirm again
+            // [mohan1986 §3] Rule 5. If a crash loses this record, we simply resend the commit.
             self.unconfirmed.remove(&txn);
             cx.disk.append(Record::Forgotten(txn));
             cx.cancel_timer(Timer::Confirmations(txn));

@@ -1,33 +1,34 @@
-//! Two-phase commit with presumed commit: transactions unknown to the coordinator were committed.
+//! Two-phase commit with presumed commit: a forgotten transaction is assumed to have committed.
 //!
-//! PROBLEM     Most transactions are committed. With presumed abort, every participant must confirm
-//!             each of them before its coordinator may forget it.
-//! IDEA        Do the opposite. The coordinator records the start of each transaction, with its
-//!             participants, so it can always tell "unknown" from "undecided". A commit is finished
-//!             as soon as it is on the coordinator's disk, and needs no confirmation. An abort must
-//!             be confirmed [mohan1986 §4].
-//! RULES       1. The list of participants is on the coordinator's disk before it asks them
-//!                [mohan1986 §4]. If it finds no decision after a crash, it decides to abort.
-//!             2. Before a participant votes yes, its changes are on disk. Afterwards it neither
-//!                commits nor aborts on its own: it asks [gray1978 §5.8.3.3].
-//!             3. The coordinator commits only if every participant has voted yes. The commit is on
-//!                disk before anyone learns of it.
-//!             4. It remembers an abort until every participant has confirmed it. It reports an
-//!                unknown transaction as committed [mohan1986 §4].
-//!             5. A participant has an abort on disk before it confirms it, even if it does not
-//!                know the transaction: an old `Prepare` may still arrive, and by then no other
-//!                node will remember the abort.
-//!             6. While a transfer is undecided, no client and no other transfer may read or change
-//!                its accounts.
-//! MESSAGES    Prepare { txn, changes }   to the accounts' nodes: can you do this?
-//!             Vote    { txn, no }        back: yes; or the reason for a no
-//!             Decide  { txn, commit }    to all participants: apply it, or forget it
-//!             Confirm { txn }            back: the abort is done
-//!             Ask     { txn }            to the coordinator: what was decided?
-//! COST        Two syncs on the coordinator, and one on each participant. Three messages for each
-//!             participant; five for an abort.
-//! CAVEATS     It blocks, as presumed_abort.rs does. A participant remembers all names forever.
-//! READ NEXT   three_phase_commit.rs for a protocol that does not block, and its price
+//! Most transactions commit, yet with presumed abort, every participant has to acknowledge each
+//! commit before the coordinator can forget it.
+//!
+//! Presumed commit reverses this. The coordinator logs the start of each transaction along with its
+//! participants, so it can always tell a forgotten transaction from an undecided one. It can forget
+//! a commit as soon as that is on disk, and only aborts need to be acknowledged [mohan1986 §4].
+//!
+//! # Rules
+//!
+//! 1. The coordinator persists the list of participants before requesting votes [mohan1986 §4]. If
+//!    it finds no decision after a crash, it aborts.
+//! 2. A participant persists its changes before voting yes. After that, it never commits or aborts
+//!    on its own, but asks the coordinator [gray1978 §5.8.3.3].
+//! 3. The coordinator commits only if every participant has voted yes, and persists the commit
+//!    before announcing it.
+//! 4. The coordinator remembers an abort until every participant has acknowledged it, and reports
+//!    an unknown transaction as committed [mohan1986 §4].
+//! 5. A participant persists an abort before acknowledging it, even for a transaction that it has
+//!    never seen. A delayed `Prepare` may still arrive after the coordinator has forgotten the
+//!    abort.
+//! 6. While a transfer is undecided, its accounts are locked against reads and other transfers.
+//!
+//! # Cost and limitations
+//!
+//! A commit takes two disk syncs on the coordinator and one on each participant. It needs three
+//! messages per participant, and an abort needs an acknowledgement as well. Like presumed abort,
+//! the protocol is blocking. Participants remember every transaction ID forever.
+//!
+//! Next, read `three_phase_commit.rs` to see what a non-blocking protocol gives up.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -37,21 +38,21 @@ use splitbrain_algorithms::transactions::Txn;
 use splitbrain_core::workload::bank::{Bank, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The rule that all nodes come to the same decision.
-const ONE_DECISION: &str = "one decision: {value:abort|commit}";
+/// The invariant that every node reaches the same decision.
+const ATOMICITY: &str = "one decision: {value:abort|commit}";
 
-/// The time to wait before a message is repeated.
-const RETRY: Duration = ms(100);
-/// The number of requests for votes before a transfer is given up.
-const TRIES_MAX: u32 = 5;
+/// How long to wait before retransmitting a message.
+const RETRY_INTERVAL: Duration = ms(100);
+/// How many times to request votes before giving up on a transfer.
+const ATTEMPTS_MAX: u32 = 5;
 
-/// The amount that is added to each account.
+/// The amount to add to each account.
 pub type Changes = BTreeMap<u64, i64>;
 
-/// A participant for its own accounts, and the coordinator of its clients' transfers.
+/// A node that acts as a participant for its own accounts and coordinates its clients' transfers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PresumedCommit {
-    /// The accounts of this node.
+    /// The balances of the accounts that this node owns.
     balances: BTreeMap<u64, i64>,
     /// The undecided transfers that this participant has voted yes to.
     prepared: BTreeMap<Txn, Changes>,
@@ -59,13 +60,13 @@ pub struct PresumedCommit {
     finished: BTreeSet<Txn>,
     /// The coordinator's undecided transfers.
     open: BTreeMap<Txn, Open>,
-    /// The coordinator's aborted transfers, with the participants that have not confirmed.
+    /// For each abort, the participants that have not acknowledged it to this coordinator.
     aborted: BTreeMap<Txn, BTreeSet<NodeId>>,
-    /// The name of the coordinator's last transfer.
+    /// The ID of the last transfer that this node started.
     last: Txn,
 }
 
-/// A transfer before its decision.
+/// The coordinator's state for an undecided transfer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Open {
     request: RequestId,
@@ -75,15 +76,15 @@ struct Open {
     yes: BTreeSet<NodeId>,
 }
 
-/// A record on disk, of a participant or of a coordinator.
+/// A log record written by a participant or coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
-    /// The coordinator is about to ask these participants.
+    /// The coordinator is about to request votes from these participants.
     Begun(Txn, BTreeSet<NodeId>),
     /// The coordinator has decided to commit.
     Committed(Txn),
-    /// All participants have confirmed the abort.
+    /// Every participant has acknowledged the abort.
     Forgotten(Txn),
     /// The participant has voted yes to these changes.
     Prepared(Txn, Changes),
@@ -95,33 +96,33 @@ pub enum Record {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Can you apply these changes?
+    /// Asks a participant to prepare its changes and vote.
     Prepare {
         /// The transfer.
         txn: Txn,
-        /// The participant's part of it.
+        /// This participant's share of the work.
         changes: Changes,
     },
     /// A participant's vote.
     Vote {
         /// The transfer.
         txn: Txn,
-        /// The reason for a no; `None` for a yes.
+        /// The reason for a no vote, or `None` for a yes vote.
         no: Option<No>,
     },
-    /// The decision: apply the transfer, or forget it.
+    /// Announces the decision to a participant.
     Decide {
         /// The transfer.
         txn: Txn,
-        /// Whether to apply it.
+        /// `true` to commit, or `false` to abort.
         commit: bool,
     },
-    /// The abort is done.
+    /// Acknowledges that a participant has persisted the abort.
     Confirm {
         /// The transfer.
         txn: Txn,
     },
-    /// What was decided?
+    /// Asks the coordinator for its decision.
     Ask {
         /// The transfer.
         txn: Txn,
@@ -138,14 +139,14 @@ pub enum No {
     TooLittle,
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// On the coordinator: some votes are missing.
+    /// The coordinator is still waiting for votes.
     Votes(Txn),
-    /// On the coordinator: some confirmations are missing.
+    /// The coordinator is still waiting for acknowledgements.
     Confirmations(Txn),
-    /// On a participant: the decision is missing.
+    /// A participant is still waiting for the decision.
     Doubt(Txn),
 }
 
@@ -153,7 +154,7 @@ impl Node for PresumedCommit {
     type Api = Bank;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and the records.
+    /// The boot count and the transaction log.
     type Disk = Wal<u64, Record>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -161,7 +162,7 @@ impl Node for PresumedCommit {
         cx.disk.set(boot);
         cx.sync();
         let (me, nodes) = (cx.id(), cx.node_count());
-        let mine = (0..Bank::ACCOUNTS).filter(|account| keeper(*account, nodes) == me);
+        let mine = (0..Bank::ACCOUNTS).filter(|account| owner(*account, nodes) == me);
         let mut node = Self {
             balances: mine.map(|account| (account, Bank::OPENING)).collect(),
             prepared: BTreeMap::new(),
@@ -174,10 +175,10 @@ impl Node for PresumedCommit {
             node.replay(record);
         }
         for txn in node.prepared.keys() {
-            cx.set_timer(Timer::Doubt(*txn), RETRY);
+            cx.set_timer(Timer::Doubt(*txn), RETRY_INTERVAL);
         }
         for txn in node.aborted.keys() {
-            cx.set_timer(Timer::Confirmations(*txn), RETRY); // rule 4
+            cx.set_timer(Timer::Confirmations(*txn), RETRY_INTERVAL); // rule 4
         }
         node
     }
@@ -191,7 +192,7 @@ impl Node for PresumedCommit {
             Request::Transfer { from, to, amount } => {
                 let mut parts: BTreeMap<NodeId, Changes> = BTreeMap::new();
                 for (account, change) in [(from, -amount), (to, amount)] {
-                    let part = parts.entry(keeper(account, cx.node_count())).or_default();
+                    let part = parts.entry(owner(account, cx.node_count())).or_default();
                     *part.entry(account).or_default() += change;
                 }
                 self.begin(cx, Open { request: id, parts, tries: 0, yes: BTreeSet::new() });
@@ -211,13 +212,13 @@ impl Node for PresumedCommit {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Votes(txn) => self.ask_for_votes(cx, txn),
-            Timer::Confirmations(txn) => self.tell_abort(cx, txn),
+            Timer::Votes(txn) => self.request_votes(cx, txn),
+            Timer::Confirmations(txn) => self.send_abort(cx, txn),
             Timer::Doubt(txn) => {
                 if self.prepared.contains_key(&txn) {
                     // [gray1978 §5.8.3.3] rule 2
                     cx.send(txn.coordinator, Message::Ask { txn });
-                    cx.set_timer(Timer::Doubt(txn), RETRY);
+                    cx.set_timer(Timer::Doubt(txn), RETRY_INTERVAL);
                 }
             }
         }
@@ -238,15 +239,15 @@ impl Node for PresumedCommit {
     }
 }
 
-/// The node that keeps an account.
-fn keeper(account: u64, nodes: usize) -> NodeId {
+/// Returns the node that owns an account.
+fn owner(account: u64, nodes: usize) -> NodeId {
     NodeId(u16::try_from(account % nodes as u64).unwrap_or(0))
 }
 
 impl PresumedCommit {
     fn replay(&mut self, record: &Record) {
         match record {
-            Record::Begun(txn, who) => _ = self.aborted.insert(*txn, who.clone()), // rule 1
+            Record::Begun(txn, nodes) => _ = self.aborted.insert(*txn, nodes.clone()), // rule 1
             Record::Committed(txn) | Record::Forgotten(txn) => _ = self.aborted.remove(txn),
             Record::Prepared(txn, changes) => _ = self.prepared.insert(*txn, changes.clone()),
             Record::Finished(txn, commit) => self.finish(*txn, *commit),
@@ -254,12 +255,12 @@ impl PresumedCommit {
     }
 
     fn on_balance(&self, cx: &mut Context<Self>, id: RequestId, account: u64) {
-        let refuse = |cx: &mut Context<Self>, why: String| {
+        let reject = |cx: &mut Context<Self>, why: String| {
             cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, why);
         };
         match self.balances.get(&account) {
-            None => refuse(cx, format!("{} has it", keeper(account, cx.node_count()))),
-            Some(_) if self.is_locked(account) => refuse(cx, "a transfer is undecided".into()),
+            None => reject(cx, format!("{} has it", owner(account, cx.node_count()))),
+            Some(_) if self.is_locked(account) => reject(cx, "a transfer is undecided".into()),
             Some(balance) => cx.reply(id, Response::BalanceOk { balance: *balance }),
         }
     }
@@ -272,14 +273,14 @@ impl PresumedCommit {
         self.prepared.values().any(|changes| changes.contains_key(&account))
     }
 
-    fn refusal(&self, changes: &Changes) -> Option<No> {
+    fn reason_to_reject(&self, changes: &Changes) -> Option<No> {
         if changes.keys().any(|account| self.is_locked(*account)) {
             return Some(No::Locked);
         }
-        let bears = |(account, change): (&u64, &i64)| {
+        let has_funds = |(account, change): (&u64, &i64)| {
             self.balances.get(account).is_some_and(|balance| *change >= -balance)
         };
-        (!changes.iter().all(bears)).then_some(No::TooLittle)
+        (!changes.iter().all(has_funds)).then_some(No::TooLittle)
     }
 
     fn on_prepare(&mut self, cx: &mut Context<Self>, txn: Txn, changes: Changes) {
@@ -287,12 +288,12 @@ impl PresumedCommit {
             return; // rule 5
         }
         if !self.prepared.contains_key(&txn) {
-            if let Some(no) = self.refusal(&changes) {
+            if let Some(no) = self.reason_to_reject(&changes) {
                 return cx.send(txn.coordinator, Message::Vote { txn, no: Some(no) });
             }
             cx.disk.append(Record::Prepared(txn, changes.clone()));
             self.prepared.insert(txn, changes);
-            cx.set_timer(Timer::Doubt(txn), RETRY);
+            cx.set_timer(Timer::Doubt(txn), RETRY_INTERVAL);
         }
         cx.sync(); // rule 2
         cx.send(txn.coordinator, Message::Vote { txn, no: None });
@@ -300,7 +301,7 @@ impl PresumedCommit {
 
     fn on_decide(&mut self, cx: &mut Context<Self>, txn: Txn, commit: bool) {
         if !self.finished.contains(&txn) {
-            cx.agree(ONE_DECISION, Fingerprint::of(&txn).0, u64::from(commit));
+            cx.agree(ATOMICITY, Fingerprint::of(&txn).0, u64::from(commit));
             self.finish(txn, commit);
             cx.disk.append(Record::Finished(txn, commit));
             cx.cancel_timer(Timer::Doubt(txn));
@@ -329,14 +330,15 @@ impl PresumedCommit {
         cx.disk.append(Record::Begun(txn, open.parts.keys().copied().collect()));
         cx.sync(); // [mohan1986 §4] rule 1
         self.open.insert(txn, open);
-        self.ask_for_votes(cx, txn);
+        self.request_votes(cx, txn);
     }
 
-    /// Asks the participants that have not voted yes; gives up after several tries.
-    fn ask_for_votes(&mut self, cx: &mut Context<Self>, txn: Txn) {
+    /// Sends `Prepare` to each participant that has not voted yes, or aborts after too many
+    /// attempts.
+    fn request_votes(&mut self, cx: &mut Context<Self>, txn: Txn) {
         let Some(open) = self.open.get_mut(&txn) else { return };
         open.tries += 1;
-        if open.tries > TRIES_MAX {
+        if open.tries > ATTEMPTS_MAX {
             return self.abort(cx, txn, ErrorCode::TEMPORARILY_UNAVAILABLE, "somebody is silent");
         }
         for (node, changes) in &open.parts {
@@ -344,7 +346,7 @@ impl PresumedCommit {
                 cx.send(*node, Message::Prepare { txn, changes: changes.clone() });
             }
         }
-        cx.set_timer(Timer::Votes(txn), RETRY);
+        cx.set_timer(Timer::Votes(txn), RETRY_INTERVAL);
     }
 
     fn on_vote(&mut self, cx: &mut Context<Self>, from: NodeId, txn: Txn, no: Option<No>) {
@@ -363,7 +365,7 @@ impl PresumedCommit {
         }
     }
 
-    /// Commits a transfer. No confirmation is needed, because nothing must be remembered.
+    /// Commits a transfer and forgets it immediately, without waiting for acknowledgements.
     fn commit(&mut self, cx: &mut Context<Self>, txn: Txn) {
         let Some(open) = self.open.remove(&txn) else { return };
         cx.cancel_timer(Timer::Votes(txn));
@@ -382,23 +384,23 @@ impl PresumedCommit {
         cx.reply_error(open.request, code, why);
         // No record is needed: without a decision on disk, a restarted coordinator also aborts.
         self.aborted.insert(txn, open.parts.into_keys().collect());
-        self.tell_abort(cx, txn);
+        self.send_abort(cx, txn);
     }
 
-    /// Sends the abort to the participants that have not confirmed it.
-    fn tell_abort(&self, cx: &mut Context<Self>, txn: Txn) {
+    /// Sends the abort to the participants that have not acknowledged it.
+    fn send_abort(&self, cx: &mut Context<Self>, txn: Txn) {
         let Some(participants) = self.aborted.get(&txn) else { return };
         for node in participants {
             cx.send(*node, Message::Decide { txn, commit: false });
         }
-        cx.set_timer(Timer::Confirmations(txn), RETRY);
+        cx.set_timer(Timer::Confirmations(txn), RETRY_INTERVAL);
     }
 
     fn on_confirm(&mut self, cx: &mut Context<Self>, from: NodeId, txn: Txn) {
         let Some(participants) = self.aborted.get_mut(&txn) else { return };
         participants.remove(&from);
         if participants.is_empty() {
-            // If a crash loses this record, the abort is sent to all once more.
+            // If a crash loses this record, we simply resend the abort.
             self.aborted.remove(&txn);
             cx.disk.append(Record::Forgotten(txn));
             cx.cancel_timer(Timer::Confirmations(txn));

@@ -1,31 +1,32 @@
-//! Sagas: a sequence of small transactions, each of which can be undone.
+//! Sagas: a sequence of local transactions, with compensations that undo them on failure.
 //!
-//! PROBLEM     A journey needs a seat from one company, a bed from another, and a payment. None of
-//!             the three companies will hold a lock for the others, and the last may refuse.
-//! IDEA        Execute one step after the other, each as a finished transaction. If a company
-//!             refuses, undo the earlier steps by further transactions: their *compensations*
-//!             (García-Molina and Salem 1987). A step that cannot be undone comes last: here it
-//!             adds to a counter, which every client may read.
-//! RULES       1. Either all steps are executed, or all executed steps are compensated, the newest
-//!                first [garcia1987 §4].
-//!             2. The stage of a saga is synced before the first step is requested, and before the
-//!                last one, the point of no return. After a crash the saga is undone or continued.
-//!             3. From the step that cannot be undone, the saga only goes forward [garcia1987 §5].
-//!             4. Every step and compensation is requested until it is confirmed, and executed
-//!                once.
-//!             5. A compensation may overtake its step, which must then not be executed. So a
-//!                company remembers cancelled steps. It also remembers refused ones, and refuses
-//!                them again.
-//! MESSAGES    Order  { saga, work }        coordinator to company or bank: do this
-//!             Answer { saga, work, done }  back: it is done, or it never will be
-//!             Ask    { read }              to the bank: what is the sum?
-//!             Sum    { read, value }       back
-//! COST        A round trip and a sync for each step, and two syncs of the coordinator.
-//! CAVEATS     There is no isolation: between a step and its compensation, others see a taken seat,
-//!             and may be refused because of it. Every compensation must succeed in the end: no
-//!             protocol can guarantee that, only the designer of the compensation. Seats and
-//!             payments are remembered forever.
-//! READ NEXT   presumed_abort.rs for the price of isolation
+//! Booking a trip takes a flight from one company, a room from another, and a payment. None of the
+//! three will hold a lock for the others, and a later booking may be rejected.
+//!
+//! A saga runs its steps in order and commits each one separately. If a step is rejected, it undoes
+//! the earlier ones with *compensating transactions* (García-Molina and Salem 1987). An
+//! irreversible step has to come last. Here, that step adds to a counter that any client can read.
+//!
+//! # Rules
+//!
+//! 1. Either every step completes, or the completed steps are compensated in reverse order
+//!    [garcia1987 §4].
+//! 2. The coordinator syncs its progress before the first step, and again before the last, which is
+//!    the point of no return. After a crash, it either rolls the saga back or resumes it.
+//! 3. Once a saga reaches the irreversible step, it can only move forward [garcia1987 §5].
+//! 4. Steps and compensations are idempotent, and are retried until they are acknowledged.
+//! 5. If a compensation overtakes its step, the step must not run, so each company remembers its
+//!    cancellations. It also remembers the steps that it rejected, and rejects their retries.
+//!
+//! # Cost and limitations
+//!
+//! Each step takes one round trip and one disk sync, and the coordinator syncs twice per saga.
+//!
+//! Sagas provide no isolation. Until a booking is compensated, other sagas see the seat as taken
+//! and may be rejected because of it. Every compensation must eventually succeed, which only the
+//! application can guarantee. Bookings and payments are remembered forever.
+//!
+//! Compare this with `presumed_abort.rs` to see what isolation costs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -35,52 +36,52 @@ use splitbrain_algorithms::transactions::Txn;
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The rule that all nodes assert together.
-const ONE_END: &str = "a saga is counted or cancelled: the saga is {value:counted|cancelled}";
+/// The invariant that no saga is both completed and cancelled.
+const ATOMICITY: &str = "a saga is counted or cancelled: the saga is {value:counted|cancelled}";
 
-/// The time to wait before an order is repeated.
-const RETRY: Duration = ms(100);
-/// The node that keeps the counter.
+/// How long to wait before retrying a request.
+const RETRY_INTERVAL: Duration = ms(100);
+/// The node that stores the counter.
 const BANK: NodeId = NodeId(0);
-/// The number of companies from which a saga needs a seat before it may add to the counter.
+/// How many companies a saga must book a seat with before it can add to the counter.
 const COMPANIES: u16 = 2;
 
-/// A node: a company, and the coordinator of its clients' sagas. Node n1 is also the bank.
+/// A node that acts as a company and coordinates its clients' sagas. Node n1 is also the bank.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Saga {
     /// The sagas that have a seat here.
     seats: BTreeSet<Txn>,
     /// The sagas that must never get a seat here.
     cancelled: BTreeSet<Txn>,
-    /// The amounts that were counted here, by saga.
+    /// The amount that each saga has added to the counter.
     counted: BTreeMap<Txn, i64>,
     /// The coordinator's unfinished sagas.
     open: BTreeMap<Txn, Open>,
-    /// The clients that wait for the sum.
+    /// Client reads that are waiting for the bank's response.
     reads: BTreeMap<Txn, RequestId>,
-    /// The name of the coordinator's last saga or read.
+    /// The ID of the last saga or read that this node started.
     last: Txn,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Open {
-    /// The client, unless the coordinator has crashed since the request.
+    /// The client request, or `None` if the coordinator has restarted since receiving it.
     request: Option<RequestId>,
     delta: i64,
     stage: Stage,
 }
 
-/// The stage of a saga: the work that is requested now.
+/// The step that a saga is currently waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
-    /// A seat from this company.
+    /// Booking a seat with this company.
     Booking(u16),
-    /// The addition at the bank. From here the saga cannot go back.
+    /// Adding to the bank's counter. The saga can no longer be rolled back.
     Counting,
-    /// The cancellation at this company, and then at those before it.
+    /// Cancelling the booking with this company, before moving on to the earlier ones.
     Cancelling(u16),
-    /// No more work.
+    /// The saga has completed or been rolled back.
     Ended,
 }
 
@@ -90,19 +91,19 @@ pub enum Stage {
 pub enum Work {
     /// Reserve a seat.
     Book,
-    /// The compensation: cancel the seat.
+    /// Cancel the reservation, which compensates for `Book`.
     Cancel,
     /// Add this amount.
     Count(i64),
 }
 
-/// A record on disk, of a company or of a coordinator.
+/// A log record written by a participant or coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
-    /// This work was done here.
+    /// This node executed a step.
     Done(Txn, Work),
-    /// The coordinator's saga, with its amount, has reached this stage.
+    /// A saga that adds the given amount has reached this stage.
     Reached(Txn, i64, Stage),
 }
 
@@ -110,43 +111,42 @@ pub enum Record {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Do this work.
+    /// Asks a company or the bank to execute a step.
     Order {
         /// The saga.
         saga: Txn,
-        /// The work.
+        /// The step to execute.
         work: Work,
     },
-    /// The work is done, or never will be.
+    /// Reports that a step has either succeeded or been permanently rejected.
     Answer {
         /// The saga.
         saga: Txn,
-        /// The work from the order.
+        /// The step that was requested.
         work: Work,
-        /// Whether it is done.
+        /// Whether the step succeeded.
         done: bool,
     },
-    /// What is the sum?
+    /// Asks the bank for the counter's value.
     Ask {
-        /// The name of the read, for the answer. Names are unique, so an old answer is never taken
-        /// for a new one.
+        /// A unique ID, which ensures that a stale response is never matched to a newer read.
         read: Txn,
     },
-    /// This is the sum.
+    /// The bank's response to `Ask`.
     Sum {
-        /// The name of the read.
+        /// The ID of the read.
         read: Txn,
         /// The sum.
         value: i64,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// An order was not answered: repeat it.
+    /// Retry a step that has had no response.
     Order(Txn),
-    /// A read was not answered: repeat it.
+    /// Retry a read that has had no response.
     Sum(Txn),
 }
 
@@ -154,7 +154,7 @@ impl Node for Saga {
     type Api = PnCounter;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and the records.
+    /// The boot count and the transaction log.
     type Disk = Wal<u64, Record>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -171,7 +171,7 @@ impl Node for Saga {
         };
         for record in cx.disk.log().to_vec() {
             match record {
-                Record::Done(saga, work) => node.work(saga, work),
+                Record::Done(saga, work) => node.apply(saga, work),
                 Record::Reached(saga, _, Stage::Ended) => _ = node.open.remove(&saga),
                 Record::Reached(saga, delta, stage) => {
                     node.open.insert(saga, Open { request: None, delta, stage });
@@ -179,7 +179,7 @@ impl Node for Saga {
             }
         }
         for saga in node.open.keys().copied().collect::<Vec<_>>() {
-            node.go_on(cx, saga);
+            node.recover(cx, saga);
         }
         node
     }
@@ -189,12 +189,12 @@ impl Node for Saga {
         match request {
             Request::Read => {
                 self.reads.insert(self.last, id);
-                self.ask(cx, self.last);
+                self.request_sum(cx, self.last);
             }
             Request::Add { delta } => {
                 let open = Open { request: Some(id), delta, stage: Stage::Ended };
                 self.open.insert(self.last, open);
-                self.reach(cx, self.last, Stage::Booking(0));
+                self.advance(cx, self.last, Stage::Booking(0));
             }
         }
     }
@@ -218,8 +218,8 @@ impl Node for Saga {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Order(saga) => self.order(cx, saga), // rule 4
-            Timer::Sum(read) => self.ask(cx, read),
+            Timer::Order(saga) => self.request_step(cx, saga), // rule 4
+            Timer::Sum(read) => self.request_sum(cx, read),
         }
     }
 
@@ -236,21 +236,22 @@ impl Node for Saga {
 
 /// The coordinator.
 impl Saga {
-    fn ask(&self, cx: &mut Context<Self>, read: Txn) {
+    fn request_sum(&self, cx: &mut Context<Self>, read: Txn) {
         cx.send(BANK, Message::Ask { read });
-        cx.set_timer(Timer::Sum(read), RETRY);
+        cx.set_timer(Timer::Sum(read), RETRY_INTERVAL);
     }
 
-    /// Continues a saga after a crash: back if possible, otherwise forward.
-    fn go_on(&mut self, cx: &mut Context<Self>, saga: Txn) {
+    /// Recovers a saga after a crash, by rolling it back if possible and resuming it otherwise.
+    fn recover(&mut self, cx: &mut Context<Self>, saga: Txn) {
         match self.open.get(&saga).map(|open| open.stage) {
-            // [garcia1987 §4] Rule 1. Any company may have got an order, or may still get one.
-            Some(Stage::Booking(_)) => self.reach(cx, saga, Stage::Cancelling(COMPANIES - 1)),
-            _ => self.order(cx, saga), // [garcia1987 §5] rule 3
+            // [garcia1987 §4] Rule 1. Any company may have a booking, or one may still be in
+            // flight.
+            Some(Stage::Booking(_)) => self.advance(cx, saga, Stage::Cancelling(COMPANIES - 1)),
+            _ => self.request_step(cx, saga), // [garcia1987 §5] rule 3
         }
     }
 
-    fn reach(&mut self, cx: &mut Context<Self>, saga: Txn, stage: Stage) {
+    fn advance(&mut self, cx: &mut Context<Self>, saga: Txn, stage: Stage) {
         let Some(open) = self.open.get_mut(&saga) else { return };
         open.stage = stage;
         cx.disk.append(Record::Reached(saga, open.delta, stage));
@@ -261,20 +262,20 @@ impl Saga {
             self.open.remove(&saga);
             cx.cancel_timer(Timer::Order(saga));
         } else {
-            self.order(cx, saga);
+            self.request_step(cx, saga);
         }
     }
 
-    /// Orders the work of the current stage, and repeats the order until it is confirmed.
+    /// Requests the current step and schedules a retry.
     #[track_caller]
-    fn order(&self, cx: &mut Context<Self>, saga: Txn) {
-        if let Some((to, work)) = self.next(cx, saga) {
+    fn request_step(&self, cx: &mut Context<Self>, saga: Txn) {
+        if let Some((to, work)) = self.current_step(cx, saga) {
             cx.send(to, Message::Order { saga, work });
-            cx.set_timer(Timer::Order(saga), RETRY);
+            cx.set_timer(Timer::Order(saga), RETRY_INTERVAL);
         }
     }
 
-    fn next(&self, cx: &Context<Self>, saga: Txn) -> Option<(NodeId, Work)> {
+    fn current_step(&self, cx: &Context<Self>, saga: Txn) -> Option<(NodeId, Work)> {
         let company = |number: u16| {
             let nodes = u16::try_from(cx.node_count()).unwrap_or(u16::MAX);
             NodeId((saga.coordinator.0 + number) % nodes)
@@ -296,8 +297,8 @@ impl Saga {
         work: Work,
         done: bool,
     ) {
-        if self.next(cx, saga) != Some((from, work)) {
-            return; // rule 4: this work was already confirmed
+        if self.current_step(cx, saga) != Some((from, work)) {
+            return; // rule 4: this step was already acknowledged
         }
         let Some(Open { request, stage, .. }) = self.open.get(&saga).cloned() else { return };
         let next = match (stage, done) {
@@ -311,7 +312,7 @@ impl Saga {
             }
             _ => Stage::Ended,
         };
-        self.reach(cx, saga, next);
+        self.advance(cx, saga, next);
         match (stage, done, request) {
             (Stage::Counting, _, Some(id)) => cx.reply(id, Response::AddOk),
             (Stage::Booking(_), false, Some(id)) => {
@@ -322,7 +323,7 @@ impl Saga {
     }
 }
 
-/// A company, and the bank.
+/// The participants: the companies and the bank.
 impl Saga {
     fn on_order(&mut self, cx: &mut Context<Self>, from: NodeId, saga: Txn, work: Work) {
         let known = match work {
@@ -331,19 +332,19 @@ impl Saga {
             Work::Count(_) => self.counted.contains_key(&saga),
         };
         if !known {
-            // Any company may have a reason to refuse. Here, chance decides.
-            let refuses = work == Work::Book && cx.choose(8) == 0;
-            let work = if refuses { Work::Cancel } else { work };
-            self.work(saga, work);
+            // A real company might be sold out. We model that by rejecting bookings at random.
+            let rejected = work == Work::Book && cx.choose(8) == 0;
+            let work = if rejected { Work::Cancel } else { work };
+            self.apply(saga, work);
             cx.disk.append(Record::Done(saga, work));
         }
         cx.sync(); // rule 4
-        self.check(cx, saga, work);
+        self.assert_atomicity(cx, saga, work);
         let done = work != Work::Book || self.seats.contains(&saga);
         cx.send(from, Message::Answer { saga, work, done });
     }
 
-    fn work(&mut self, saga: Txn, work: Work) {
+    fn apply(&mut self, saga: Txn, work: Work) {
         match work {
             Work::Book => _ = self.seats.insert(saga),
             Work::Cancel => {
@@ -354,12 +355,12 @@ impl Saga {
         }
     }
 
-    /// Asserts rule 1, as far as one node can see it.
-    fn check(&self, cx: &mut Context<Self>, saga: Txn, work: Work) {
+    /// Asserts the parts of rule 1 that a single node can observe.
+    fn assert_atomicity(&self, cx: &mut Context<Self>, saga: Txn, work: Work) {
         let gone = self.cancelled.contains(&saga);
         cx.always(!(gone && self.seats.contains(&saga)), "no seat for a saga that was cancelled");
         if gone || matches!(work, Work::Count(_)) {
-            cx.agree(ONE_END, Fingerprint::of(&saga).0, u64::from(gone));
+            cx.agree(ATOMICITY, Fingerprint::of(&saga).0, u64::from(gone));
         }
     }
 }

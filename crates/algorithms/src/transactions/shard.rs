@@ -1,16 +1,21 @@
-//! A shard: the lists of one node, and the prepared transactions that may still change them.
+//! A shard: one node's lists, and the prepared transactions that hold locks on them.
 //!
-//! PROBLEM     Between its yes and the decision, a participant must be able to commit and to abort,
-//!             and no other transaction may interfere.
-//! IDEA        Prepared operations are stored separately, and lock the lists that they use. Several
-//!             transactions may read a list at the same time, but a transaction that appends needs
-//!             it alone. All locks are held until the decision, so transactions look as if they ran
-//!             one after another (two-phase *locking* [bernstein1987 §3]).
-//! RULES       1. An operation on a locked list is refused at once, so there are no deadlocks.
-//!             2. A transaction's reads include its own appends.
-//! CAVEATS     Readers must hold their locks until the decision, too. Otherwise a transaction could
-//!             read one shard before another transaction, and the next shard after it.
-//! READ NEXT   presumed_abort.rs, which commits transactions over several shards
+//! Between voting yes and learning the decision, a participant must remain able to either commit or
+//! abort, so no other transaction may interfere.
+//!
+//! Prepared operations are stored separately from the committed data. A read takes a shared lock on
+//! its list, and an append takes an exclusive lock. Every lock is held until the decision, which
+//! makes transactions serializable. This is two-phase *locking* [bernstein1987 §3].
+//!
+//! # Rules
+//!
+//! 1. An operation that conflicts with a lock is rejected immediately, so there are no deadlocks.
+//! 2. A transaction reads its own appends.
+//!
+//! Even read locks must be held until the decision. Otherwise, a transaction could read one shard
+//! before another transaction commits, and a second shard afterwards.
+//!
+//! Next, read `presumed_abort.rs`, which commits transactions across shards.
 
 use std::collections::BTreeMap;
 
@@ -19,35 +24,35 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::txn_list_append::Op;
 use splitbrain_core::{NodeId, Shapes};
 
-/// The unique name of a transaction.
+/// A unique transaction ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Txn {
     /// The coordinator of the transaction.
     pub coordinator: NodeId,
-    /// The coordinator's boot.
+    /// The coordinator's boot count.
     pub boot: u64,
-    /// The number of the transaction in that boot.
+    /// The transaction's sequence number within that boot.
     pub number: u64,
 }
 
 impl Txn {
-    /// Its name as open work, such as `transaction 7 of n2 (boot 1)`.
+    /// Returns a label for reports of unfinished work, such as `transaction 7 of n2 (boot 1)`.
     pub fn name(&self) -> String {
         format!("transaction {} of {} (boot {})", self.number, self.coordinator, self.boot)
     }
 }
 
-/// The lists of one node.
+/// The lists that one node owns.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Shard {
     lists: BTreeMap<u64, Vec<u64>>,
-    /// The undecided transactions: their operations here, with the results of the reads.
+    /// Each undecided transaction's operations on this shard, with their read results.
     prepared: BTreeMap<Txn, Vec<Op>>,
 }
 
 impl Shard {
-    /// Prepares a transaction, and locks its lists. Returns the operations with the results of the
-    /// reads, or `None` if another transaction has a lock.
+    /// Prepares a transaction and locks its lists. Returns the operations with their read results,
+    /// or `None` if another transaction holds a conflicting lock.
     pub fn prepare(&mut self, txn: Txn, ops: &[Op]) -> Option<Vec<Op>> {
         let others = self.prepared.iter().filter(|(other, _)| **other != txn);
         if others.flat_map(|(_, held)| held).any(|held| ops.iter().any(|op| conflict(held, op))) {
@@ -64,10 +69,10 @@ impl Shard {
         Some(done)
     }
 
-    /// A list, with the elements that the transaction itself has appended so far.
+    /// Reads a list, including the elements that this transaction has appended so far.
     fn read(&self, key: u64, done: &[Op]) -> Option<Vec<u64>> {
         let own = done.iter().filter_map(|op| match op {
-            Op::Append { key: its, element } if *its == key => Some(*element),
+            Op::Append { key: target, element } if *target == key => Some(*element),
             _ => None,
         });
         let list: Vec<u64> =
@@ -94,7 +99,7 @@ impl Shard {
         }
     }
 
-    /// Names the lists, and the number of prepared transactions, for pictures.
+    /// Adds the lists and the number of prepared transactions to a diagram.
     pub fn show_shapes(&self, shapes: &mut Shapes) {
         let rows = self.lists.iter().map(|(key, list)| (key_name(*key), format!("{list:?}")));
         shapes.table("lists", rows);
@@ -102,13 +107,13 @@ impl Shard {
     }
 }
 
-/// Whether two operations of different transactions exclude each other.
+/// Whether two operations from different transactions need conflicting locks.
 fn conflict(one: &Op, other: &Op) -> bool {
     let read = |op: &Op| matches!(op, Op::Read { .. });
     key(one) == key(other) && !(read(one) && read(other))
 }
 
-/// The operations of a transaction, by the node that must execute them.
+/// Groups a transaction's operations by the node that must execute them.
 pub fn parts(ops: &[Op], nodes: usize) -> BTreeMap<NodeId, Vec<Op>> {
     let mut parts: BTreeMap<NodeId, Vec<Op>> = BTreeMap::new();
     for op in ops {
@@ -117,14 +122,14 @@ pub fn parts(ops: &[Op], nodes: usize) -> BTreeMap<NodeId, Vec<Op>> {
     parts
 }
 
-/// Joins the executed parts again, in the order of the whole transaction.
+/// Reassembles the results from each node in the transaction's original order.
 pub fn whole(ops: &[Op], parts: BTreeMap<NodeId, Vec<Op>>, nodes: usize) -> Vec<Op> {
     let mut parts: BTreeMap<_, _> =
         parts.into_iter().map(|(node, part)| (node, part.into_iter())).collect();
     ops.iter().filter_map(|op| parts.get_mut(&owner(op, nodes))?.next()).collect()
 }
 
-/// The node that owns the list of an operation.
+/// Returns the node that owns an operation's key.
 fn owner(op: &Op, nodes: usize) -> NodeId {
     NodeId(u16::try_from(key(op) % nodes as u64).unwrap_or(0))
 }

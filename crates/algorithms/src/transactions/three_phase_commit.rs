@@ -1,33 +1,37 @@
-//! Three-phase commit: no node waits for a dead one. BROKEN as soon as a silent node is not dead.
+//! Three-phase commit: non-blocking, but **broken** whenever an unresponsive node is still running.
 //!
-//! PROBLEM     In two-phase commit, a participant that has voted yes must wait for the coordinator,
-//!             and keeps its locks in the meantime. The surviving nodes cannot decide among
-//!             themselves: a node that is gone may have committed, or may have voted no.
-//! IDEA        Add a phase in between (Skeen 1981). When all have voted yes, the coordinator first
-//!             tells them so. They commit only when all know it. So no node is in doubt while
-//!             another has committed, and the survivors can finish alone. If one of them knows that
-//!             all have voted yes, they commit. Otherwise no node has committed, and they abort.
-//! RULES       1. No node commits before all live nodes know that all have voted yes
-//!                [bernstein1987 §7.5].
-//!             2. If the coordinator is silent, the first remaining participant replaces it, asks
-//!                the others for their states, and decides [bernstein1987 §7.5]. If a node already
-//!                has a decision, this one stands. Otherwise, if a node knows that all have voted
-//!                yes, the new leading node tells all, and then commits. Otherwise it aborts.
-//!             3. A crashed node without a decision takes no part in deciding: the others may have
-//!                decided without it, so it asks them. If all have crashed, all their states count.
-//! MESSAGES    Prepare { txn, ops, participants }, Vote { txn, done }    can you do this?
-//!             PreCommit { txn }, Ready { txn }                          all have voted yes
-//!             Decide { txn, commit }                                    apply it, or forget it
-//!             Ask { txn }, State { txn, known, crashed }                what is your state?
-//! WRONG       *Silence is not death.* Cut the network between the second phase and the third. On
-//!             one side a node knows that all have voted yes, and that side commits. On the other
-//!             side none knows it, and they abort. Both follow the rules. Even without a partition,
-//!             a pause, a slow disk or a lost message at the wrong moment is enough. The protocol
-//!             is right only if all messages arrive in time, and crashes are the only faults.
-//! THE CURE    No timeout is right. Let a majority decide, and let the other nodes wait: put the
-//!             coordinator's decision into a replicated log (multi_paxos.rs, viewstamped.rs,
-//!             raft.rs).
-//! READ NEXT   presumed_abort.rs, which blocks, and is used in practice
+//! In two-phase commit, a participant that has voted yes holds its locks until the coordinator
+//! decides. The surviving nodes cannot decide among themselves, because a failed node may have
+//! either committed or voted no.
+//!
+//! Three-phase commit adds a *pre-commit* phase (Skeen 1981). The coordinator first tells every
+//! participant that the vote was unanimous, and commits only once they all know. No live node is
+//! then uncertain while another has committed, so the survivors can finish on their own. If any of
+//! them has pre-committed, they commit. Otherwise, no node can have committed, and they abort.
+//!
+//! # Rules
+//!
+//! 1. No node commits until every live node has pre-committed [bernstein1987 §7.5].
+//! 2. If the coordinator times out, the first surviving participant takes over and collects the
+//!    others' states [bernstein1987 §7.5]. If any node has a decision, that decision stands.
+//!    Otherwise, if any node has pre-committed, the new coordinator pre-commits the rest and then
+//!    commits. If none has, it aborts.
+//! 3. A node that restarts without a decision does not help to make one. It asks the others, which
+//!    may have decided without it. Its state counts only if every participant has crashed.
+//!
+//! # Why it is broken
+//!
+//! A timeout does not prove that a node has crashed. Suppose that the network is partitioned during
+//! the pre-commit phase. One side has a pre-committed node and commits, while the other has none
+//! and aborts, even though both follow the rules. A badly timed pause, slow disk or lost message
+//! has the same effect. The protocol is correct only if every message arrives on time and crashes
+//! are the only faults.
+//!
+//! No choice of timeout fixes this. The solution is to let a majority decide while the minority
+//! waits, by storing the coordinator's decision in a replicated log (see `multi_paxos.rs`,
+//! `viewstamped.rs` and `raft.rs`).
+//!
+//! Compare this with `presumed_abort.rs`, which blocks but is used in practice.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -37,51 +41,51 @@ use splitbrain_algorithms::transactions::{Shard, Txn, parts, whole};
 use splitbrain_core::workload::txn_list_append::{Op, Request, Response, TxnListAppend};
 use splitbrain_core::{Context, ErrorCode, Fingerprint, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The rule that all nodes come to the same decision.
-const ONE_DECISION: &str = "one decision: {value:abort|commit}";
+/// The invariant that every node reaches the same decision.
+const ATOMICITY: &str = "one decision: {value:abort|commit}";
 
-/// A node that does not answer within this time is taken for dead.
-const PATIENCE: Duration = ms(300);
-/// The silence of the leading node after which the first participant takes over; the second waits
-/// twice as long, and so on. A live leading node needs less for each phase.
-const SILENCE: Duration = ms(1_000);
+/// A node that does not respond within this time is presumed dead.
+const RESPONSE_TIMEOUT: Duration = ms(300);
+/// How long the first participant waits for the coordinator before taking over. The second waits
+/// twice as long, and so on. A live coordinator finishes each phase in less time.
+const TAKEOVER_TIMEOUT: Duration = ms(1_000);
 
-/// A participant for its own keys, and the coordinator of its clients' transactions.
+/// A node that acts as a participant for its own keys and coordinates its clients' transactions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ThreePhaseCommit {
     shard: Shard,
-    /// The transactions with this node's yes and without a decision, as far as it knows.
+    /// Transactions that this node has voted yes to, but whose decision it does not know.
     doubts: BTreeMap<Txn, Doubt>,
-    /// The decisions: whether each transaction was committed.
+    /// Whether each decided transaction committed.
     decided: BTreeMap<Txn, bool>,
-    /// The transactions that this node leads.
+    /// The transactions that this node is coordinating.
     leads: BTreeMap<Txn, Lead>,
-    /// The name of the coordinator's last transaction.
+    /// The ID of the last transaction that this node started.
     last: Txn,
 }
 
-/// A participant's knowledge of an undecided transaction.
+/// A participant's state for an undecided transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Doubt {
     participants: BTreeSet<NodeId>,
     known: Known,
-    /// Whether the participant has crashed since.
+    /// Whether the participant has crashed since it voted.
     crashed: bool,
 }
 
-/// A participant's knowledge of a transaction.
+/// What a participant knows about a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Known {
-    /// It has voted yes itself.
+    /// Uncertain: the participant knows only that it voted yes itself.
     Own,
-    /// All participants have voted yes.
+    /// Announces that every participant has voted yes.
     All,
-    /// The decision: whether to commit.
+    /// Decided: `true` for a commit, or `false` for an abort.
     End(bool),
 }
 
-/// A transaction, on the node that leads it.
+/// The coordinator's state for a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Lead {
     ops: Vec<Op>,
@@ -91,14 +95,14 @@ struct Lead {
     phase: Phase,
 }
 
-/// The current question to the participants, and their answers.
+/// The coordinator's current phase, with the responses received so far.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Phase {
-    /// Can you do this? With the operations of the participants that have voted yes.
+    /// Collecting votes. Holds the results from each participant that voted yes.
     Voting(BTreeMap<NodeId, Vec<Op>>),
-    /// What is your state? With the answers, and whether each node has crashed.
+    /// Running the termination protocol. Holds each node's state and whether it has crashed.
     Asking(BTreeMap<NodeId, (Known, bool)>),
-    /// All have voted yes. With the nodes that know it.
+    /// Pre-committing. Holds the nodes that have acknowledged it.
     Telling(BTreeSet<NodeId>),
 }
 
@@ -106,9 +110,9 @@ enum Phase {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
-    /// The participant has voted yes. With its operations, and all participants.
+    /// The participant voted yes. Holds its operations and the full set of participants.
     Prepared(Txn, Vec<Op>, BTreeSet<NodeId>),
-    /// The participant knows more about the transaction.
+    /// The participant pre-committed or learned the decision.
     Learned(Txn, Known),
 }
 
@@ -116,11 +120,11 @@ pub enum Record {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Can you execute these operations?
+    /// Asks a participant to prepare its operations and vote.
     Prepare {
         /// The transaction.
         txn: Txn,
-        /// The participant's part of it.
+        /// This participant's share of the work.
         ops: Vec<Op>,
         /// All participants.
         participants: BTreeSet<NodeId>,
@@ -129,48 +133,48 @@ pub enum Message {
     Vote {
         /// The transaction.
         txn: Txn,
-        /// Its operations, with the results of the reads; `None` for a no.
+        /// The operations with their read results for a yes vote, or `None` for a no vote.
         done: Option<Vec<Op>>,
     },
-    /// All participants have voted yes.
+    /// Announces that every participant has voted yes.
     PreCommit {
         /// The transaction.
         txn: Txn,
     },
-    /// I know now that all have voted yes.
+    /// Acknowledges a `PreCommit`.
     Ready {
         /// The transaction.
         txn: Txn,
     },
-    /// The decision: apply the transaction, or forget it.
+    /// Announces the decision to a participant.
     Decide {
         /// The transaction.
         txn: Txn,
-        /// Whether to apply it.
+        /// `true` to commit, or `false` to abort.
         commit: bool,
     },
-    /// What is your state?
+    /// Requests a participant's state during the termination protocol.
     Ask {
         /// The transaction.
         txn: Txn,
     },
-    /// This is my state.
+    /// A participant's response to `Ask`.
     State {
         /// The transaction.
         txn: Txn,
-        /// The sender's knowledge of the transaction.
+        /// What the sender knows about the transaction.
         known: Known,
-        /// Whether the sender has crashed since it said yes.
+        /// Whether the sender has crashed since it voted yes.
         crashed: bool,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// On the leading node: some answers are missing.
+    /// The coordinator timed out waiting for responses.
     Answers(Txn),
-    /// On a participant: the leading node is silent.
+    /// A participant timed out waiting for the coordinator.
     Silence(Txn),
 }
 
@@ -178,7 +182,7 @@ impl Node for ThreePhaseCommit {
     type Api = TxnListAppend;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and the records.
+    /// The boot count and the transaction log.
     type Disk = Wal<u64, Record>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -197,7 +201,7 @@ impl Node for ThreePhaseCommit {
         }
         for (txn, doubt) in &mut node.doubts {
             doubt.crashed = true; // rule 3
-            cx.set_timer(Timer::Silence(*txn), PATIENCE);
+            cx.set_timer(Timer::Silence(*txn), RESPONSE_TIMEOUT);
         }
         node
     }
@@ -208,7 +212,7 @@ impl Node for ThreePhaseCommit {
         let participants = parts(&ops, cx.node_count()).into_keys().collect();
         let phase = Phase::Voting(BTreeMap::new());
         self.leads.insert(self.last, Lead { ops, participants, request: Some(id), phase });
-        self.ask(cx, self.last);
+        self.send_requests(cx, self.last);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -224,17 +228,17 @@ impl Node for ThreePhaseCommit {
                     self.decide(cx, txn, false);
                 }
             }
-            Message::Vote { txn, done: Some(done) } => self.on_answer(cx, txn, |phase| {
+            Message::Vote { txn, done: Some(done) } => self.on_response(cx, txn, |phase| {
                 let Phase::Voting(yes) = phase else { return 0 };
                 yes.insert(from, done);
                 yes.len()
             }),
-            Message::Ready { txn } => self.on_answer(cx, txn, |phase| {
+            Message::Ready { txn } => self.on_response(cx, txn, |phase| {
                 let Phase::Telling(ready) = phase else { return 0 };
                 ready.insert(from);
                 ready.len()
             }),
-            Message::State { txn, known, crashed } => self.on_answer(cx, txn, |phase| {
+            Message::State { txn, known, crashed } => self.on_response(cx, txn, |phase| {
                 let Phase::Asking(states) = phase else { return 0 };
                 states.insert(from, (known, crashed));
                 states.len()
@@ -244,7 +248,7 @@ impl Node for ThreePhaseCommit {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Answers(txn) => self.conclude(cx, txn),
+            Timer::Answers(txn) => self.end_phase(cx, txn),
             Timer::Silence(txn) => self.take_over(cx, txn),
         }
     }
@@ -267,9 +271,9 @@ impl ThreePhaseCommit {
         let decided = self.decided.contains_key(&txn);
         if self.shard.prepared(txn).is_none() && !decided && self.shard.prepare(txn, ops).is_some()
         {
-            self.remember(cx, Record::Prepared(txn, ops.to_vec(), participants));
+            self.persist(cx, Record::Prepared(txn, ops.to_vec(), participants));
         }
-        self.be_patient(cx, txn);
+        self.reset_takeover_timer(cx, txn);
         cx.send(from, Message::Vote { txn, done: self.shard.prepared(txn).cloned() });
     }
 
@@ -278,14 +282,14 @@ impl ThreePhaseCommit {
             return; // rule 3
         }
         self.learn(cx, txn, Known::All);
-        self.be_patient(cx, txn);
+        self.reset_takeover_timer(cx, txn);
         cx.send(from, Message::Ready { txn });
     }
 
     fn on_ask(&mut self, cx: &mut Context<Self>, from: NodeId, txn: Txn) {
         if !self.doubts.contains_key(&txn) && !self.decided.contains_key(&txn) {
-            // A node that has not voted yes will not do so later: the transaction is aborted.
-            self.remember(cx, Record::Learned(txn, Known::End(false)));
+            // This node has not voted yes, so it aborts to ensure that it never will.
+            self.persist(cx, Record::Learned(txn, Known::End(false)));
         }
         let end = (Known::End(self.decided.get(&txn) == Some(&true)), false);
         let doubt = self.doubts.get(&txn).map(|doubt| (doubt.known, doubt.crashed));
@@ -293,13 +297,13 @@ impl ThreePhaseCommit {
         cx.send(from, Message::State { txn, known, crashed });
     }
 
-    /// Restarts the timeout for the leading node, which has just sent something.
-    fn be_patient(&self, cx: &mut Context<Self>, txn: Txn) {
+    /// Restarts the timer after which this participant takes over as coordinator.
+    fn reset_takeover_timer(&self, cx: &mut Context<Self>, txn: Txn) {
         if let Some(doubt) = self.doubts.get(&txn) {
             let before = doubt.participants.range(..cx.id()).count();
-            let turn = u32::try_from(before + 1).unwrap_or(u32::MAX);
-            let patience = if doubt.crashed { PATIENCE } else { SILENCE * turn };
-            cx.set_timer(Timer::Silence(txn), patience);
+            let rank = u32::try_from(before + 1).unwrap_or(u32::MAX);
+            let timeout = if doubt.crashed { RESPONSE_TIMEOUT } else { TAKEOVER_TIMEOUT * rank };
+            cx.set_timer(Timer::Silence(txn), timeout);
         }
     }
 
@@ -307,16 +311,16 @@ impl ThreePhaseCommit {
     fn learn(&mut self, cx: &mut Context<Self>, txn: Txn, known: Known) {
         if self.doubts.get(&txn).is_some_and(|doubt| doubt.known < known) {
             if let Known::End(commit) = known {
-                cx.agree(ONE_DECISION, Fingerprint::of(&txn).0, u64::from(commit));
+                cx.agree(ATOMICITY, Fingerprint::of(&txn).0, u64::from(commit));
                 cx.cancel_timer(Timer::Silence(txn));
             }
-            self.remember(cx, Record::Learned(txn, known));
+            self.persist(cx, Record::Learned(txn, known));
         }
     }
 
-    /// Saves a record. When this returns, others may learn of it.
+    /// Applies and persists a record. Once this returns, it is safe to tell other nodes.
     #[track_caller]
-    fn remember(&mut self, cx: &mut Context<Self>, record: Record) {
+    fn persist(&mut self, cx: &mut Context<Self>, record: Record) {
         self.replay(&record);
         cx.disk.append(record);
         cx.sync();
@@ -343,23 +347,23 @@ impl ThreePhaseCommit {
     }
 }
 
-/// The leading node: the coordinator, or a participant that replaces it.
+/// The coordinator, or a participant that has taken over from it.
 impl ThreePhaseCommit {
-    /// [bernstein1987 §7.5] Rule 2: takes over, because no node leads any more.
+    /// [bernstein1987 §7.5] Takes over from an unresponsive coordinator (rule 2).
     fn take_over(&mut self, cx: &mut Context<Self>, txn: Txn) {
         let Some(doubt) = self.doubts.get(&txn) else { return };
-        self.be_patient(cx, txn);
+        self.reset_takeover_timer(cx, txn);
         if self.leads.contains_key(&txn) {
             return;
         }
         let (participants, phase) = (doubt.participants.clone(), Phase::Asking(BTreeMap::new()));
         let (ops, request) = (Vec::new(), None);
         self.leads.insert(txn, Lead { ops, participants, request, phase });
-        self.ask(cx, txn);
+        self.send_requests(cx, txn);
     }
 
-    /// Sends the question of the current phase to all participants.
-    fn ask(&self, cx: &mut Context<Self>, txn: Txn) {
+    /// Sends the current phase's request to every participant.
+    fn send_requests(&self, cx: &mut Context<Self>, txn: Txn) {
         let Some(lead) = self.leads.get(&txn) else { return };
         let mut parts = parts(&lead.ops, cx.node_count());
         for node in &lead.participants {
@@ -374,30 +378,30 @@ impl ThreePhaseCommit {
                 },
             );
         }
-        cx.set_timer(Timer::Answers(txn), PATIENCE);
+        cx.set_timer(Timer::Answers(txn), RESPONSE_TIMEOUT);
     }
 
-    /// Adds an answer, and ends the phase when all have answered.
-    fn on_answer(
+    /// Records a response, and ends the phase once every participant has responded.
+    fn on_response(
         &mut self,
         cx: &mut Context<Self>,
         txn: Txn,
-        take: impl FnOnce(&mut Phase) -> usize,
+        record: impl FnOnce(&mut Phase) -> usize,
     ) {
         let Some(lead) = self.leads.get_mut(&txn) else { return };
-        if take(&mut lead.phase) == lead.participants.len() {
-            self.conclude(cx, txn);
+        if record(&mut lead.phase) == lead.participants.len() {
+            self.end_phase(cx, txn);
         }
     }
 
-    /// Ends the phase: nodes that have not answered are taken for dead.
-    fn conclude(&mut self, cx: &mut Context<Self>, txn: Txn) {
+    /// Ends the current phase. Any node that has not responded is presumed dead.
+    fn end_phase(&mut self, cx: &mut Context<Self>, txn: Txn) {
         let Some(lead) = self.leads.get(&txn) else { return };
         match &lead.phase {
             Phase::Voting(yes) if yes.len() < lead.participants.len() => {
                 self.decide(cx, txn, false);
             }
-            Phase::Voting(_) => self.tell(cx, txn),
+            Phase::Voting(_) => self.pre_commit(cx, txn),
             // [bernstein1987 §7.5] rule 1
             Phase::Telling(ready) if !ready.is_empty() => self.decide(cx, txn, true),
             Phase::Telling(_) => _ = self.leads.remove(&txn), // they will decide without this node
@@ -409,33 +413,33 @@ impl ThreePhaseCommit {
         }
     }
 
-    /// [bernstein1987 §7.5] Rule 2: decides by the states of the participants that have answered.
-    /// The `bool` of each state shows whether the participant has crashed since its vote.
+    /// [bernstein1987 §7.5] Applies the termination rule (rule 2) to the reported states. Each
+    /// state is paired with whether that participant has crashed since it voted.
     fn terminate(&mut self, cx: &mut Context<Self>, txn: Txn, all: bool, states: &[(Known, bool)]) {
         let crashed = self.doubts.get(&txn).is_none_or(|doubt| doubt.crashed);
-        let lives = |(_, crashed): &(Known, bool)| !crashed;
-        let knows = |(known, _): &(Known, bool)| *known == Known::All;
+        let stayed_up = |(_, crashed): &(Known, bool)| !crashed;
+        let pre_committed = |(known, _): &(Known, bool)| *known == Known::All;
         if let Some((Known::End(commit), _)) = states.iter().max().copied() {
             self.decide(cx, txn, commit);
-        } else if all && !states.iter().any(lives) {
-            self.decide(cx, txn, states.iter().any(knows)); // rule 3: no other can have decided
+        } else if all && !states.iter().any(stayed_up) {
+            self.decide(cx, txn, states.iter().any(pre_committed)); // rule 3: no decision exists
         } else if crashed {
             self.leads.remove(&txn); // rule 3: this node will ask again
-        } else if states.iter().any(|state| lives(state) && knows(state)) {
-            self.tell(cx, txn);
+        } else if states.iter().any(|state| stayed_up(state) && pre_committed(state)) {
+            self.pre_commit(cx, txn);
         } else {
             self.decide(cx, txn, false);
         }
     }
 
-    /// Begins the added phase: tells all participants that all have voted yes.
-    fn tell(&mut self, cx: &mut Context<Self>, txn: Txn) {
+    /// Starts the pre-commit phase, which tells every participant that the vote was unanimous.
+    fn pre_commit(&mut self, cx: &mut Context<Self>, txn: Txn) {
         let Some(lead) = self.leads.get_mut(&txn) else { return };
         if let Phase::Voting(yes) = &mut lead.phase {
             lead.ops = whole(&lead.ops, std::mem::take(yes), cx.node_count());
         }
         lead.phase = Phase::Telling(BTreeSet::new());
-        self.ask(cx, txn);
+        self.send_requests(cx, txn);
     }
 
     #[track_caller]

@@ -1,92 +1,93 @@
-//! The machine: it executes transactions, and the programs that they call.
+//! The virtual machine that executes transactions and the contracts that they call.
 //!
-//! PROBLEM     Nobody can find out whether a program ends (Turing 1936). An endless loop would stop
-//!             all nodes, because all of them execute it.
-//! IDEA        Each instruction uses gas, and the program ends when there is none left.
+//! There is no general way to tell whether a program halts (Turing 1936), and an infinite loop
+//! would stall every node. Each instruction therefore consumes *gas*, and a program is aborted when
+//! its gas runs out.
+//!
+//! These are the instructions, with the values that they pop and push on either side of the arrow:
 //!
 //! ```text
-//! 7                   puts 7 on the stack; `thief` puts the account of this contract there
-//! drop                removes the topmost number
-//! add sub mul         a b → the result, which wraps around if it is too large or negative
-//! less equal          a b → 1 if a is less than b, or equal; otherwise 0
+//! 7                   pushes 7; `thief` pushes the thief contract's account
+//! drop                pops the top value
+//! add sub mul         a b → the result, which wraps on overflow or underflow
+//! less equal          a b → 1 if a < b or a = b respectively, otherwise 0
 //! not                 a → 1 if a is zero, otherwise 0
-//! hash                a b → a number for this pair
-//! input               n → the word n of the input, or 0
-//! caller value gas    → who has called, with how many coins, and how much gas is left
-//! load                key → the value in the storage of this contract, or 0
+//! hash                a b → the hash of the pair
+//! input               n → word n of the input, or 0
+//! caller value gas    → the calling account, the coins sent, or the remaining gas
+//! load                key → the value in this contract's storage, or 0
 //! store               key value →
-//! call                value input account → 1 if the call has succeeded, otherwise 0
-//! name:               a place in the program
-//! goto name           continues there
-//! if name             a → continues there if a is not zero
-//! stop revert         ends the call; `revert` also takes back what it has changed
+//! call                value input account → 1 if the call succeeded, otherwise 0
+//! name:               defines a label
+//! goto name           jumps to the label
+//! if name             a → jumps to the label if a is not zero
+//! stop revert         ends the call; `revert` also rolls back its changes
 //! ```
 //!
-//! CAVEATS     Ethereum's machine has more instructions, memory besides the stack, and prices that
-//!             follow from measurements.
+//! The Ethereum Virtual Machine has more instructions, memory as well as a stack, and gas costs
+//! that are based on measurements.
 
 use splitbrain_core::Fingerprint;
 use splitbrain_core::workload::contracts::{Contracts, Outcome, Transaction};
 
 use crate::contracts::{Accounts, listing, program};
 
-/// The gas that every transaction costs.
-const TRANSACTION: u64 = 10;
-/// The gas for an instruction that reads or writes the storage.
-const STORAGE: u64 = 10;
-/// The gas for a call to another contract.
-const CALL: u64 = 30;
+/// The base gas cost of a transaction.
+const BASE_GAS: u64 = 10;
+/// The gas cost of reading or writing storage.
+const STORAGE_GAS: u64 = 10;
+/// The gas cost of calling another contract.
+const CALL_GAS: u64 = 30;
 
-/// A call of an account, by a person or by a contract.
+/// A call from a person or contract to an account.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Call<'a> {
     /// The account that calls and pays.
     pub from: u64,
     /// The account that is called and paid.
     pub to: u64,
-    /// The coins.
+    /// The number of coins to transfer.
     pub value: u64,
     /// The input for the program.
     pub input: &'a [u64],
 }
 
-/// The reason why a call has changed nothing.
+/// The reason that a call was rolled back.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Halt {
-    /// The program has refused the call, or cannot continue.
+    /// The program rejected the call or hit an error.
     Reverted,
-    /// The gas is used up.
+    /// The call ran out of gas.
     OutOfGas,
 }
 
-/// Executes a transaction. Returns how it ended, and the gas that it has used.
+/// Executes a transaction, and returns its outcome and the gas used.
 ///
-/// `show` gets each payment of a contract, when it begins. A failure may take it back.
+/// Calls `show` whenever a contract starts a payment, even if that payment is later reverted.
 pub fn execute(
     accounts: &mut Accounts,
-    it: &Transaction,
+    txn: &Transaction,
     show: &mut dyn FnMut(Call<'_>),
 ) -> (Outcome, u64) {
-    let cost = it.gas.checked_add(it.value);
-    let can_pay = cost.is_some_and(|cost| cost <= accounts.coins(it.from));
-    if !(can_pay && Contracts::can_sign(it.from)) {
+    let cost = txn.gas.checked_add(txn.value);
+    let can_pay = cost.is_some_and(|cost| cost <= accounts.coins(txn.from));
+    if !(can_pay && Contracts::can_sign(txn.from)) {
         return (Outcome::Refused, 0);
     }
-    let mut gas = it.gas;
-    accounts.pay(it.from, Contracts::FEES, gas); // [wood2014 §5] rule 3
-    let to_call = Call { from: it.from, to: it.to, value: it.value, input: &it.input };
-    let result =
-        spend(&mut gas, TRANSACTION).and_then(|()| call(accounts, to_call, &mut gas, show));
-    accounts.pay(Contracts::FEES, it.from, gas);
+    let mut gas = txn.gas;
+    accounts.pay(txn.from, Contracts::FEES, gas); // [wood2014 §5] rule 3
+    let to_call = Call { from: txn.from, to: txn.to, value: txn.value, input: &txn.input };
+    let result = spend(&mut gas, BASE_GAS).and_then(|()| call(accounts, to_call, &mut gas, show));
+    accounts.pay(Contracts::FEES, txn.from, gas);
     let outcome = match result {
         Ok(()) => Outcome::Done,
         Err(Halt::Reverted) => Outcome::Reverted,
         Err(Halt::OutOfGas) => Outcome::OutOfGas,
     };
-    (outcome, it.gas - gas)
+    (outcome, txn.gas - gas)
 }
 
-/// Uses gas. If there is too little, all of it is lost.
+/// Charges gas. If there is not enough, the remainder is forfeited.
 const fn spend(gas: &mut u64, price: u64) -> Result<(), Halt> {
     match gas.checked_sub(price) {
         Some(left) => {
@@ -100,7 +101,7 @@ const fn spend(gas: &mut u64, price: u64) -> Result<(), Halt> {
     }
 }
 
-/// Pays an account, and executes its program.
+/// Transfers coins to an account and runs its program, rolling both back on failure.
 fn call(
     accounts: &mut Accounts,
     call: Call<'_>,
@@ -135,7 +136,7 @@ fn run(
             "stop" => return Ok(()),
             "revert" => return Err(Halt::Reverted),
             "if" if stack.pop()? == 0 => next += 1,
-            "goto" | "if" => next = place(&program, next)?,
+            "goto" | "if" => next = jump_target(&program, next)?,
             "caller" => stack.push(call.from),
             "value" => stack.push(call.value),
             "gas" => stack.push(*gas),
@@ -170,17 +171,17 @@ fn run(
 
 fn price(instruction: &str) -> u64 {
     match instruction {
-        "load" | "store" => STORAGE,
-        "call" => CALL,
+        "load" | "store" => STORAGE_GAS,
+        "call" => CALL_GAS,
         _ => 1,
     }
 }
 
-/// The place in the program that the instruction at `at` names.
-fn place(program: &[&str], at: usize) -> Result<usize, Halt> {
+/// Returns the index of the label that the operand at `at` refers to.
+fn jump_target(program: &[&str], at: usize) -> Result<usize, Halt> {
     let name = program.get(at).ok_or(Halt::Reverted)?;
-    let is_there = |it: &&str| it.strip_suffix(':') == Some(name);
-    program.iter().position(is_there).ok_or(Halt::Reverted)
+    let is_label = |word: &&str| word.strip_suffix(':') == Some(name);
+    program.iter().position(is_label).ok_or(Halt::Reverted)
 }
 
 #[derive(Default)]
@@ -195,7 +196,7 @@ impl Stack {
         self.0.pop().ok_or(Halt::Reverted)
     }
 
-    /// Removes two numbers. The second one was the topmost.
+    /// Pops two values and returns them in the order in which they were pushed.
     fn pop_two(&mut self) -> Result<[u64; 2], Halt> {
         let last = self.pop()?;
         Ok([self.pop()?, last])
@@ -204,7 +205,7 @@ impl Stack {
     /// Executes an instruction that needs only the stack.
     fn compute(&mut self, instruction: &str) -> Result<(), Halt> {
         let number = match instruction {
-            place if place.ends_with(':') => return Ok(()),
+            label if label.ends_with(':') => return Ok(()),
             "drop" => return self.pop().map(|_| ()),
             "thief" => Contracts::THIEF,
             "not" => u64::from(self.pop()? == 0),
