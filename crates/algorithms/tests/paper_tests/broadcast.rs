@@ -30,7 +30,7 @@ fn middle() -> Stage<flooding::Flooding> {
 }
 
 #[test]
-fn flooding_rule_1_acknowledges_what_is_on_disk() {
+fn flooding_rule_1_persists_before_acknowledging() {
     let mut stage = middle();
     synced_first(&stage.request(Request::Broadcast { message: 7 }));
     synced_first(&stage.message(0, tell([8])));
@@ -40,14 +40,14 @@ fn flooding_rule_1_acknowledges_what_is_on_disk() {
 }
 
 #[test]
-fn flooding_rule_2_passes_on_what_is_new_and_not_back() {
+fn flooding_rule_2_forwards_only_new_values() {
     let mut stage = middle();
     assert_eq!(sent(&stage.message(0, tell([7]))), [(2, tell([7])), (0, heard([7]))]);
     assert_eq!(sent(&stage.message(0, tell([7]))), [(0, heard([7]))]);
 }
 
 #[test]
-fn flooding_tells_again_until_all_have_heard() {
+fn flooding_retransmits_until_acknowledged() {
     let mut stage = middle();
     stage.request(Request::Broadcast { message: 7 });
     stage.request(Request::Broadcast { message: 8 });
@@ -59,7 +59,7 @@ fn flooding_tells_again_until_all_have_heard() {
 }
 
 #[test]
-fn flooding_rule_3_a_restarted_node_owes_everything_to_everyone() {
+fn flooding_rule_3_resends_everything_after_restart() {
     let mut stage = middle();
     stage.request(Request::Broadcast { message: 7 });
     stage.message(0, heard([7]));
@@ -69,7 +69,7 @@ fn flooding_rule_3_a_restarted_node_owes_everything_to_everyone() {
 }
 
 #[test]
-fn flooding_rule_4_who_tells_knows() {
+fn flooding_rule_4_does_not_resend_to_sender() {
     let mut stage = middle();
     stage.request(Request::Broadcast { message: 7 });
     stage.message(0, tell([7]));
@@ -77,7 +77,7 @@ fn flooding_rule_4_who_tells_knows() {
 }
 
 #[test]
-fn gossip_rule_1_acknowledges_what_is_on_disk() {
+fn gossip_rule_1_persists_before_acknowledging() {
     let mut stage = Stage::<gossip::Gossip>::boot(0, 3);
     synced_first(&stage.request(Request::Broadcast { message: 7 }));
     let read = stage.reboot().request(Request::Read);
@@ -85,7 +85,7 @@ fn gossip_rule_1_acknowledges_what_is_on_disk() {
 }
 
 #[test]
-fn gossip_rule_2_every_peer_has_its_turn() {
+fn gossip_rule_2_contacts_peers_round_robin() {
     let mut stage = Stage::<gossip::Gossip>::boot(1, 4);
     let mut turns = Vec::new();
     for _ in 0..6 {
@@ -96,7 +96,7 @@ fn gossip_rule_2_every_peer_has_its_turn() {
 
 /// [demers1987 §1.3] ResolveDifference, push-pull.
 #[test]
-fn gossip_s1_3_after_one_exchange_both_know_all() {
+fn gossip_s1_3_converges_after_one_exchange() {
     let mut left = Stage::<gossip::Gossip>::boot(0, 2);
     let mut right = Stage::<gossip::Gossip>::boot(1, 2);
     left.request(Request::Broadcast { message: 1 });

@@ -1,4 +1,4 @@
-//! The machine of the smart contracts, and the ledger around it.
+//! The smart contract virtual machine and its ledger.
 
 use splitbrain_algorithms::contracts::{Accounts, Message, Replica, State, Timer, execute};
 use splitbrain_algorithms::raft::{self, Configuration, Index, InstallSnapshot, LogId, Term};
@@ -17,7 +17,7 @@ fn transaction(from: u64, to: u64, value: u64, input: &[u64]) -> Transaction {
 
 /// Executes transactions one after another. Returns how each of them ended.
 fn run(accounts: &mut Accounts, all: &[Transaction]) -> Vec<Outcome> {
-    all.iter().map(|it| execute(accounts, it, &mut |_| {}).0).collect()
+    all.iter().map(|txn| execute(accounts, txn, &mut |_| {}).0).collect()
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn s5_an_endless_loop_ends_and_pays_all_of_its_gas() {
     assert_eq!(run(&mut accounts, &[poor]), [Outcome::Refused]);
 }
 
-/// Whatever the amount of gas is, a call does all that it should do, or nothing.
+/// A call is atomic regardless of its gas limit.
 #[test]
 fn s8_a_call_that_fails_changes_nothing() {
     let mut before = Accounts::default();
@@ -66,7 +66,7 @@ fn s8_a_call_that_fails_changes_nothing() {
 }
 
 #[test]
-fn s8_a_refused_call_costs_only_its_gas() {
+fn s8_reverted_call_costs_only_its_gas() {
     let mut accounts = Accounts::default();
     let all = [
         transaction(1, ESCROW, 0, &[2]),
@@ -78,7 +78,7 @@ fn s8_a_refused_call_costs_only_its_gas() {
     assert_eq!(accounts.load(Contracts::TOKEN, 1), Contracts::TOKENS);
 }
 
-/// The token refuses the coins, and the thief goes on and pays them back.
+/// The token contract rejects the coins, so the thief continues and refunds them.
 #[test]
 fn s8_only_the_inner_call_is_undone() {
     let mut accounts = Accounts::default();
@@ -88,9 +88,9 @@ fn s8_only_the_inner_call_is_undone() {
     assert_eq!((accounts.coins(Contracts::TOKEN), accounts.coins(Contracts::THIEF)), (0, 0));
 }
 
-/// The old escrow pays before it writes that the deposit is gone.
+/// The old escrow pays before it clears the deposit.
 #[test]
-fn s8_a_paid_contract_can_call_the_one_that_pays() {
+fn s8_only_the_old_escrow_is_vulnerable_to_reentrancy() {
     let rob = |escrow| {
         let mut accounts = Accounts::default();
         let all =
@@ -104,28 +104,28 @@ fn s8_a_paid_contract_can_call_the_one_that_pays() {
 }
 
 #[test]
-fn s4_1_equal_states_have_equal_digests_also_after_a_snapshot() {
+fn s4_1_snapshot_preserves_state_and_digest() {
     let mut state = State::default();
     for index in 0..200 {
         let request = Contracts::generate(Draw::new(Key::new(7), index));
-        let contracts::Request::Transact(it) = request else { continue };
-        let (before, receipt) = (state.digest(), state.apply(&it, &mut |_| {}));
+        let contracts::Request::Transact(txn) = request else { continue };
+        let (before, receipt) = (state.digest(), state.apply(&txn, &mut |_| {}));
         assert_eq!(before == state.digest(), receipt.outcome == Outcome::Refused);
         let mut restored = State::from_bytes(&state.to_bytes());
         assert_eq!((&restored, restored.digest()), (&state, state.digest()));
-        assert_eq!(restored.apply(&it, &mut |_| {}), receipt, "it is executed once");
+        assert_eq!(restored.apply(&txn, &mut |_| {}), receipt, "it is executed once");
         assert_eq!(restored, state);
     }
 }
 
 /// The node has missed the entry, so it never executes the transaction itself.
 #[test]
-fn a_client_is_answered_although_only_a_snapshot_has_its_transaction() {
-    let it = transaction(1, 2, 5, &[]);
+fn responds_to_transaction_received_in_a_snapshot() {
+    let txn = transaction(1, 2, 5, &[]);
     let mut node = Stage::<Replica>::boot(0, 3);
-    assert!(replies(&node.request(contracts::Request::Transact(it.clone()))).is_empty());
+    assert!(replies(&node.request(contracts::Request::Transact(txn.clone()))).is_empty());
     let mut state = State::default();
-    let receipt = state.apply(&it, &mut |_| {});
+    let receipt = state.apply(&txn, &mut |_| {});
     let snapshot = InstallSnapshot {
         term: Term(1),
         leader_id: NodeId(1),
@@ -141,9 +141,9 @@ fn a_client_is_answered_although_only_a_snapshot_has_its_transaction() {
     assert_eq!(answers, [Ok(contracts::Response::TransactOk { outcome, gas })]);
 }
 
-/// The judge knows only the promises of the contracts, and this machine only their programs.
+/// The checker knows only the contracts' specifications, and the machine only their code.
 #[test]
-fn s2_the_machine_keeps_the_promises_that_the_judge_checks() {
+fn s2_execution_satisfies_the_checker() {
     use splitbrain_core::{History, Operation, Outcome as End, ProcessId, Validity};
     use splitbrain_judges::Judge;
     let people = [1, 2, 3, 4, 9, 0, Contracts::TOKEN, ESCROW, Contracts::OLD_ESCROW];
@@ -174,10 +174,10 @@ fn s2_the_machine_keeps_the_promises_that_the_judge_checks() {
             }
             _ => vec![pick(&people)],
         };
-        let it = Transaction { id, from, to, value, gas, input };
-        let receipt = state.apply(&it, &mut |_| {});
+        let txn = Transaction { id, from, to, value, gas, input };
+        let receipt = state.apply(&txn, &mut |_| {});
         let (outcome, gas) = (receipt.outcome, receipt.gas);
-        done(contracts::Request::Transact(it), contracts::Response::TransactOk { outcome, gas });
+        done(contracts::Request::Transact(txn), contracts::Response::TransactOk { outcome, gas });
         if id % 10 == 0 {
             let (receipts, holdings) = (state.receipts.clone(), state.holdings());
             let digest = state.digest();

@@ -1,4 +1,4 @@
-//! The lattice laws, on reachable states, and the guarantees of each type.
+//! Checks the lattice laws on reachable states, and each CRDT's own guarantees.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -25,7 +25,7 @@ fn joined<T: Join>(one: &T, other: &T) -> T {
 
 /// Drives three replicas with random changes and joins. Returns every state on the way, and the
 /// final states after all three have been joined.
-fn reach<T: Join + Default>(
+fn reachable_states<T: Join + Default>(
     seed: u64,
     change: impl Fn(&mut T, NodeId, &mut Rng),
 ) -> (Vec<T>, Vec<T>) {
@@ -52,10 +52,10 @@ fn reach<T: Join + Default>(
 }
 
 /// Joins are associative, commutative and idempotent, give an upper bound, and converge.
-fn laws<T: Join + Default + Debug>(change: impl Fn(&mut T, NodeId, &mut Rng)) {
+fn check_laws<T: Join + Default + Debug>(change: impl Fn(&mut T, NodeId, &mut Rng)) {
     for seed in 0..12 {
-        let (reached, met) = reach(seed, &change);
-        assert!(met.windows(2).all(|pair| pair[0] == pair[1]), "seed {seed}: {met:?}");
+        let (reached, merged) = reachable_states(seed, &change);
+        assert!(merged.windows(2).all(|pair| pair[0] == pair[1]), "seed {seed}: {merged:?}");
         for one in &reached {
             assert_eq!(&joined(one, one), one, "idempotent");
             for other in &reached {
@@ -78,17 +78,17 @@ fn element(rng: &mut Rng) -> u64 {
 /// [shapiro2011 §2.3]
 #[test]
 fn s3_2_1_lww_register_is_a_lattice() {
-    laws(|register: &mut LwwRegister<u64>, node, rng| register.set(node, rng.below(100)));
+    check_laws(|register: &mut LwwRegister<u64>, node, rng| register.set(node, rng.below(100)));
 }
 
 #[test]
 fn s3_3_1_g_set_is_a_lattice() {
-    laws(|set: &mut GSet<u64>, _, rng| set.insert(rng.below(50)));
+    check_laws(|set: &mut GSet<u64>, _, rng| set.insert(rng.below(50)));
 }
 
 #[test]
 fn s3_3_2_2p_set_is_a_lattice() {
-    laws(|set: &mut TwoPhaseSet<u64>, _, rng| match rng.below(2) {
+    check_laws(|set: &mut TwoPhaseSet<u64>, _, rng| match rng.below(2) {
         0 => set.insert(element(rng)),
         _ => set.remove(&element(rng)),
     });
@@ -96,7 +96,7 @@ fn s3_3_2_2p_set_is_a_lattice() {
 
 #[test]
 fn s3_3_5_or_set_is_a_lattice() {
-    laws(|set: &mut OrSet<u64>, node, rng| match rng.below(3) {
+    check_laws(|set: &mut OrSet<u64>, node, rng| match rng.below(3) {
         0 => set.remove(&element(rng)),
         _ => set.put(node, element(rng), ()),
     });
@@ -104,7 +104,7 @@ fn s3_3_5_or_set_is_a_lattice() {
 
 #[test]
 fn or_map_is_a_lattice() {
-    laws(|map: &mut OrMap<u64, u64>, node, rng| match rng.below(3) {
+    check_laws(|map: &mut OrMap<u64, u64>, node, rng| match rng.below(3) {
         0 => map.remove(&element(rng)),
         _ => map.put(node, element(rng), rng.below(100)),
     });
@@ -112,13 +112,13 @@ fn or_map_is_a_lattice() {
 
 #[test]
 fn s3_2_2_mv_register_is_a_lattice() {
-    laws(|register: &mut MvRegister<u64>, node, rng| register.put(node, (), rng.below(100)));
+    check_laws(|register: &mut MvRegister<u64>, node, rng| register.put(node, (), rng.below(100)));
 }
 
 /// [shapiro2011 §4.2]
 #[test]
 fn rga_is_a_lattice() {
-    laws(|text: &mut Text, node, rng| {
+    check_laws(|text: &mut Text, node, rng| {
         let at = place(rng, 6);
         match rng.below(3) {
             0 => text.delete(at),
@@ -127,15 +127,15 @@ fn rga_is_a_lattice() {
     });
 }
 
-/// Of concurrent writes, one stays, the same on all replicas. A cause never replaces its effect.
+/// Every replica picks the same concurrent write, and a write never loses to one that it has seen.
 #[test]
-fn s3_2_1_one_write_stays_and_no_cause_of_it() {
+fn s3_2_1_last_writer_wins_respects_causality() {
     let mut one = LwwRegister::default();
     one.set(NodeId(1), "old");
     let mut other = one.clone();
     one.set(NodeId(0), "mine");
     other.set(NodeId(2), "yours");
-    assert_eq!(joined(&one, &other).get(), Some(&"yours"), "the same time, the larger node");
+    assert_eq!(joined(&one, &other).get(), Some(&"yours"), "the higher node ID breaks a tie");
     one.join(&other);
     one.set(NodeId(0), "both");
     assert_eq!(joined(&other, &one).get(), Some(&"both"));
@@ -143,7 +143,7 @@ fn s3_2_1_one_write_stays_and_no_cause_of_it() {
 
 /// The register has all writes that no later write has replaced, and no others.
 #[test]
-fn s3_2_2_concurrent_writes_are_all_there() {
+fn s3_2_2_keeps_all_concurrent_writes() {
     let mut one = MvRegister::default();
     one.put(NodeId(0), (), 1);
     let mut other = one.clone();
@@ -156,10 +156,10 @@ fn s3_2_2_concurrent_writes_are_all_there() {
     assert_eq!(other.get(&()).copied().collect::<Vec<_>>(), [5]);
 }
 
-/// [shapiro2011 §3.3.5] If an element is added and removed at the same time, the add wins. If the
-/// remove has seen the add, the remove wins. An old replica brings no element back.
+/// [shapiro2011 §3.3.5] An add wins over a concurrent remove, but not over one that has observed
+/// it. A stale replica never resurrects an element.
 #[test]
-fn s3_3_5_a_remove_touches_what_it_has_observed() {
+fn s3_3_5_remove_affects_only_observed_adds() {
     let mut one = OrSet::default();
     one.put(NodeId(0), 7, ());
     let old = one.clone();
@@ -173,10 +173,10 @@ fn s3_3_5_a_remove_touches_what_it_has_observed() {
     assert_eq!(joined(&old, &one).keys(), [&7], "and it can be added again");
 }
 
-/// Compares an OR-Set with the definition by tombstones: every add has a name, and a remove lists
-/// the names that it has observed.
+/// Compares the OR-Set with a tombstone-based model, in which every add has a unique tag and a
+/// remove records the tags that it has observed.
 #[test]
-fn s3_3_5_or_set_is_the_one_with_tombstones() {
+fn s3_3_5_or_set_matches_tombstone_model() {
     #[derive(Clone, Default, PartialEq, Eq, Debug)]
     struct Pair {
         set: OrSet<u64>,
@@ -190,28 +190,28 @@ fn s3_3_5_or_set_is_the_one_with_tombstones() {
             self.removed.extend(&other.removed);
         }
     }
-    let take_out = |pair: &mut Pair, element: u64| {
+    let remove = |pair: &mut Pair, element: u64| {
         let observed = pair.added.iter().filter(|(held, _)| *held == element).copied();
         let observed: Vec<_> = observed.collect();
         pair.removed.extend(observed);
     };
-    laws(|pair: &mut Pair, node, rng| {
+    check_laws(|pair: &mut Pair, node, rng| {
         let element = element(rng);
-        take_out(pair, element);
+        remove(pair, element);
         if rng.below(2) == 0 {
             pair.set.remove(&element);
         } else {
             pair.set.put(node, element, ());
             pair.added.insert((element, rng.next_u64()));
         }
-        let there: BTreeSet<u64> =
+        let present: BTreeSet<u64> =
             pair.added.difference(&pair.removed).map(|(element, _)| *element).collect();
-        assert_eq!(pair.set.keys(), there.iter().collect::<Vec<_>>());
+        assert_eq!(pair.set.keys(), present.iter().collect::<Vec<_>>());
     });
 }
 
 #[test]
-fn rga_keeps_what_each_has_written_together() {
+fn rga_does_not_interleave_concurrent_words() {
     let mut one = Text::default();
     one.write(NodeId(0), 0, "ad");
     let mut other = one.clone();
@@ -223,9 +223,9 @@ fn rga_keeps_what_each_has_written_together() {
     assert_eq!((one.to_string(), other.to_string()), ("xyzbcd".into(), "xyzbcd".into()));
 }
 
-/// A text with a single writer equals the text that was typed, wherever the writer typed.
+/// With a single writer, RGA behaves like an ordinary string.
 #[test]
-fn rga_of_one_writer_is_a_plain_text() {
+fn rga_with_one_writer_matches_a_string() {
     let mut rng = Rng::new(9);
     let (mut text, mut plain) = (Text::default(), Vec::new());
     for turn in 0..300_u32 {
@@ -245,7 +245,7 @@ fn rga_of_one_writer_is_a_plain_text() {
 }
 
 #[test]
-fn or_set_rules_1_and_2_what_a_node_did_is_on_its_disk() {
+fn or_set_rules_1_and_2_persists_local_updates() {
     let mut node = Stage::<OrSetNode>::boot(0, 2);
     synced_first(&node.request(g_set::Request::Add { element: 7 }));
     let (_, state) = sent(&node.timer(or_set::Timer::Round)).remove(0);
@@ -256,7 +256,7 @@ fn or_set_rules_1_and_2_what_a_node_did_is_on_its_disk() {
 }
 
 #[test]
-fn or_set_rule_3_an_edit_elsewhere_loses_nothing() {
+fn or_set_rule_3_concurrent_edits_keep_the_element() {
     let (mut one, mut other) = (Stage::<Node>::boot(0, 2), Stage::<Node>::boot(1, 2));
     one.request(g_set::Request::Add { element: 7 });
     for _ in 0..3 {
@@ -285,12 +285,12 @@ const fn confirm(boot: u64, upto: u64) -> delta_counter::Message {
 
 const ROUND: delta_counter::Timer = delta_counter::Timer::Round;
 
-/// [almeida2018 §4] Confirmed changes are not sent again; unconfirmed ones are.
+/// [almeida2018 §4] Only unacknowledged deltas are retransmitted.
 #[test]
-fn s4_delta_intervals_are_what_is_not_confirmed() {
+fn s4_delta_interval_holds_unacknowledged_changes() {
     let mut node = Stage::<DeltaCounter>::boot(0, 2);
     synced_first(&node.request(pn_counter::Request::Add { delta: 4 }));
-    assert_eq!(sent(&node.timer(ROUND)), [(1, delta(1, 1, [(0, 4)]))], "all: nothing is known");
+    assert_eq!(sent(&node.timer(ROUND)), [(1, delta(1, 1, [(0, 4)]))], "the full state");
     node.message(1, confirm(1, 1));
     assert_eq!(sent(&node.timer(ROUND)), []);
     node.request(pn_counter::Request::Add { delta: 1 });
@@ -301,7 +301,7 @@ fn s4_delta_intervals_are_what_is_not_confirmed() {
 }
 
 #[test]
-fn s4_another_life_knows_no_confirmations() {
+fn s4_ignores_acknowledgements_from_before_restart() {
     let mut node = Stage::<DeltaCounter>::boot(0, 2);
     node.request(pn_counter::Request::Add { delta: 4 });
     let mut node = node.reboot();
@@ -312,7 +312,7 @@ fn s4_another_life_knows_no_confirmations() {
 }
 
 #[test]
-fn s4_what_is_confirmed_survives_a_crash() {
+fn s4_acknowledged_deltas_survive_a_crash() {
     let mut node = Stage::<DeltaCounter>::boot(0, 2);
     let effects = node.message(1, delta(1, 1, [(1, 9)]));
     synced_first(&effects);

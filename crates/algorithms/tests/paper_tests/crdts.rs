@@ -1,11 +1,11 @@
-//! G-Set, G-Counter and PN-Counter: the answers of a replica, and the laws of the merge.
+//! G-Set, G-Counter and PN-Counter: read results and merge laws.
 
 use std::fmt::Debug;
 
 use splitbrain_algorithms::{g_counter, g_set, pn_counter};
 use splitbrain_core::Node;
 use splitbrain_core::workload::{
-    g_counter as counting, g_set as collecting, pn_counter as counting_both,
+    g_counter as counter_api, g_set as set_api, pn_counter as pn_counter_api,
 };
 
 use crate::stage::{Stage, replies, sent, synced_first};
@@ -13,42 +13,42 @@ use crate::stage::{Stage, replies, sent, synced_first};
 type Request<N> = splitbrain_core::Request<N>;
 type Response<N> = splitbrain_core::Response<N>;
 
-/// The requests and the expected answer for the tests of a state-based CRDT.
+/// The requests and expected response for testing a state-based CRDT.
 struct Crdt<N: Node> {
-    /// An update that depends on the number.
+    /// Builds the nth update.
     update: fn(u16) -> Request<N>,
     read: Request<N>,
     round: N::Timer,
-    /// The answer to a read after the updates 1, 2 and 3 on one node each.
+    /// The expected read result after three nodes have applied updates 1, 2 and 3 respectively.
     sum: Response<N>,
 }
 
 fn g_set() -> Crdt<g_set::GSet> {
     Crdt {
-        update: |number| collecting::Request::Add { element: u64::from(number) },
-        read: collecting::Request::Read,
+        update: |number| set_api::Request::Add { element: u64::from(number) },
+        read: set_api::Request::Read,
         round: g_set::Timer::Round,
-        sum: collecting::Response::ReadOk { value: vec![1, 2, 3] },
+        sum: set_api::Response::ReadOk { value: vec![1, 2, 3] },
     }
 }
 
 fn g_counter() -> Crdt<g_counter::GCounter> {
     Crdt {
-        update: |number| counting::Request::Add { delta: u64::from(number) },
-        read: counting::Request::Read,
+        update: |number| counter_api::Request::Add { delta: u64::from(number) },
+        read: counter_api::Request::Read,
         round: g_counter::Timer::Round,
-        sum: counting::Response::ReadOk { value: 6 },
+        sum: counter_api::Response::ReadOk { value: 6 },
     }
 }
 
 fn pn_counter() -> Crdt<pn_counter::PnCounter> {
     Crdt {
-        update: |number| counting_both::Request::Add {
+        update: |number| pn_counter_api::Request::Add {
             delta: if number == 2 { -5 } else { i64::from(number) },
         },
-        read: counting_both::Request::Read,
+        read: pn_counter_api::Request::Read,
         round: pn_counter::Timer::Round,
-        sum: counting_both::Response::ReadOk { value: -1 },
+        sum: pn_counter_api::Response::ReadOk { value: -1 },
     }
 }
 
@@ -97,7 +97,7 @@ fn own_updates_survive<N: Node>(crdt: &Crdt<N>) {
     assert_eq!(read(crdt, &mut crashed), crdt.sum);
 }
 
-fn every_peer_has_its_turn<N: Node>(crdt: &Crdt<N>) {
+fn gossips_round_robin<N: Node>(crdt: &Crdt<N>) {
     let mut stage = Stage::<N>::boot(0, 4);
     let turns: Vec<u16> =
         (0..6).flat_map(|_| sent(&stage.timer(crdt.round.clone()))).map(|(to, _)| to).collect();
@@ -119,10 +119,10 @@ fn s3_1_and_s3_3_1_own_updates_survive_a_crash() {
 }
 
 #[test]
-fn s2_every_peer_has_its_turn() {
-    every_peer_has_its_turn(&g_set());
-    every_peer_has_its_turn(&g_counter());
-    every_peer_has_its_turn(&pn_counter());
+fn s2_gossips_round_robin() {
+    gossips_round_robin(&g_set());
+    gossips_round_robin(&g_counter());
+    gossips_round_robin(&pn_counter());
 }
 
 /// [shapiro2011 §3.1.2] An older state of a slot changes nothing.
@@ -132,12 +132,12 @@ fn s3_1_2_older_slots_are_ignored() {
     let mut reader = Stage::<g_counter::GCounter>::boot(1, 2);
     let mut states = Vec::new();
     for _ in 0..2 {
-        writer.request(counting::Request::Add { delta: 4 });
+        writer.request(counter_api::Request::Add { delta: 4 });
         states.extend(sent(&writer.timer(g_counter::Timer::Round)));
     }
     for (_, state) in states.into_iter().rev() {
         reader.message(0, state);
-        assert_eq!(read(&g_counter(), &mut reader), counting::Response::ReadOk { value: 8 });
+        assert_eq!(read(&g_counter(), &mut reader), counter_api::Response::ReadOk { value: 8 });
     }
 }
 
@@ -146,11 +146,11 @@ fn counters_saturate_instead_of_wrapping() {
     let mut up = Stage::<g_counter::GCounter>::boot(0, 1);
     let mut down = Stage::<pn_counter::PnCounter>::boot(0, 1);
     for _ in 0..2 {
-        up.request(counting::Request::Add { delta: u64::MAX });
-        down.request(counting_both::Request::Add { delta: i64::MIN });
+        up.request(counter_api::Request::Add { delta: u64::MAX });
+        down.request(pn_counter_api::Request::Add { delta: i64::MIN });
     }
-    down.request(counting_both::Request::Add { delta: i64::MIN });
-    assert_eq!(read(&g_counter(), &mut up), counting::Response::ReadOk { value: u64::MAX });
-    let least = counting_both::Response::ReadOk { value: i64::MIN };
+    down.request(pn_counter_api::Request::Add { delta: i64::MIN });
+    assert_eq!(read(&g_counter(), &mut up), counter_api::Response::ReadOk { value: u64::MAX });
+    let least = pn_counter_api::Response::ReadOk { value: i64::MIN };
     assert_eq!(read(&pn_counter(), &mut down), least);
 }

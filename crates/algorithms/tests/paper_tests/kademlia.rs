@@ -1,4 +1,4 @@
-//! Distances, buckets, look-ups, and answers that cannot be true.
+//! Kademlia: XOR distance, k-buckets, lookups and forged responses.
 
 use splitbrain_algorithms::kademlia::{COPIES, Contact, Kademlia, Message, Timer};
 use splitbrain_core::workload::dht::{Request, Response, hash};
@@ -9,11 +9,11 @@ use crate::stage::{Stage, replies, sent};
 const COUNT: u16 = 200;
 
 /// The first node, after all others have sent it a message, in the order of their numbers.
-fn known_to_all() -> Stage<Kademlia> {
-    after_all_wrote_to(0)
+fn populated_node() -> Stage<Kademlia> {
+    contacted_by_all(0)
 }
 
-fn after_all_wrote_to(me: u16) -> Stage<Kademlia> {
+fn contacted_by_all(me: u16) -> Stage<Kademlia> {
     let mut stage = Stage::<Kademlia>::boot(me, COUNT);
     for node in (0..COUNT).filter(|node| *node != me) {
         stage.message(node, Message::Find { key: 0 });
@@ -41,7 +41,7 @@ fn by_distance(key: u32) -> Vec<Contact> {
 #[test]
 fn s3_every_node_knows_a_closer_one_unless_it_is_the_closest() {
     for me in 0..10 {
-        let stage = after_all_wrote_to(me);
+        let stage = contacted_by_all(me);
         for key in (0..50).map(hash) {
             let distance = |node: u16| Contact::of(NodeId(node)).id ^ key;
             let known = stage.node.contacts().map(|contact| contact.id ^ key).min();
@@ -53,8 +53,8 @@ fn s3_every_node_knows_a_closer_one_unless_it_is_the_closest() {
 }
 
 #[test]
-fn s2_2_a_bucket_keeps_the_contacts_that_it_has() {
-    let stage = known_to_all();
+fn s2_2_full_bucket_keeps_existing_contacts() {
+    let stage = populated_node();
     let me = Contact::of(NodeId(0));
     let half = |contact: &Contact| (contact.id ^ me.id).leading_zeros() == 0;
     let kept: Vec<Contact> = stage.node.contacts().filter(half).collect();
@@ -65,8 +65,8 @@ fn s2_2_a_bucket_keeps_the_contacts_that_it_has() {
 }
 
 #[test]
-fn s4_1_a_silent_contact_is_replaced_by_a_new_one() {
-    let mut stage = known_to_all();
+fn s4_1_unresponsive_contact_is_replaced() {
+    let mut stage = populated_node();
     let key = Contact::of(NodeId(0)).id ^ (1 << 31); // in the other half
     let asked = asked(&sent(&stage.request(Request::Find { key })), key);
     let knows = |stage: &Stage<Kademlia>, node: u16| {
@@ -87,15 +87,15 @@ fn s4_1_a_silent_contact_is_replaced_by_a_new_one() {
 }
 
 #[test]
-fn s2_3_a_look_up_goes_on_until_the_closest_nodes_have_answered() {
-    let mut stage = known_to_all();
+fn s2_3_lookup_continues_until_closest_nodes_respond() {
+    let mut stage = populated_node();
     let key = hash(7);
     let closest = &by_distance(key)[..COPIES];
     let mut asked = asked(&sent(&stage.request(Request::Find { key })), key);
     let mut answers = Vec::new();
     let mut all = asked.clone();
     while answers.is_empty() {
-        let node = asked.pop().expect("somebody is asked until the client has an answer");
+        let node = asked.pop().expect("an unfinished lookup has a query in flight");
         let effects = stage.message(node, found(key, None, closest));
         answers = replies(&effects);
         let next = self::asked(&sent(&effects), key);
@@ -108,7 +108,7 @@ fn s2_3_a_look_up_goes_on_until_the_closest_nodes_have_answered() {
 
 #[test]
 fn s2_3_a_value_is_stored_when_enough_nodes_have_it() {
-    let mut stage = known_to_all();
+    let mut stage = populated_node();
     let key = hash(7);
     let closest = &by_distance(key)[..COPIES];
     let mut asked = asked(&sent(&stage.request(Request::Store { value: 7 })), key);
@@ -128,11 +128,11 @@ fn s2_3_a_value_is_stored_when_enough_nodes_have_it() {
 }
 
 #[test]
-fn a_client_that_asks_for_a_value_while_it_is_stored_gets_it() {
-    let mut stage = known_to_all();
+fn read_during_a_store_returns_the_value() {
+    let mut stage = populated_node();
     let key = hash(7);
-    // One node is closer than all that the first look-up hears of.
-    let (unheard, closest) = (&by_distance(key)[..1], &by_distance(key)[1..=COPIES]);
+    // The first lookup does not discover the closest node in time.
+    let (undiscovered, closest) = (&by_distance(key)[..1], &by_distance(key)[1..=COPIES]);
     let mut asked = asked(&sent(&stage.request(Request::Store { value: 7 })), key);
     let late = asked.remove(0);
     assert!(!closest.iter().any(|contact| contact.node.0 == late));
@@ -142,7 +142,7 @@ fn a_client_that_asks_for_a_value_while_it_is_stored_gets_it() {
         asked.extend(self::asked(&effects, key));
         stored.extend(effects.into_iter().filter(|(_, it)| matches!(it, Message::Store { .. })));
     }
-    stage.message(late, found(key, None, unheard));
+    stage.message(late, found(key, None, undiscovered));
     assert_eq!(replies(&stage.request(Request::Find { key })), []);
     let mut confirm = |(node, _): &(u16, Message)| stage.message(*node, Message::Stored { key });
     let answers: Vec<_> = stored.iter().flat_map(|it| replies(&confirm(it))).collect();
@@ -150,8 +150,8 @@ fn a_client_that_asks_for_a_value_while_it_is_stored_gets_it() {
 }
 
 #[test]
-fn s2_5_a_value_is_stored_again_unless_somebody_else_has_done_it() {
-    let mut stage = known_to_all();
+fn s2_5_republishes_unless_another_node_just_did() {
+    let mut stage = populated_node();
     // This node is the closest one to the key.
     let me = Contact::of(NodeId(0)).id;
     let is_mine = |key: u32| by_distance(key)[0].id ^ key > me ^ key;
@@ -170,10 +170,10 @@ fn s2_5_a_value_is_stored_again_unless_somebody_else_has_done_it() {
 }
 
 #[test]
-fn lies_are_found_out() {
+fn forged_values_and_ids_are_rejected() {
     let key = hash(7);
     for nth in 0..2 {
-        let mut stage = known_to_all();
+        let mut stage = populated_node();
         let asked = asked(&sent(&stage.request(Request::Find { key })), key);
         let liar = Stage::<Kademlia>::boot(asked[0], COUNT);
         let lie = liar.node.lies(&found(key, None, &[])).swap_remove(nth);

@@ -1,4 +1,4 @@
-//! Read, change and write back, without interference.
+//! Read-modify-write cycles protected by leases and fencing tokens.
 
 use std::collections::BTreeMap;
 
@@ -10,36 +10,36 @@ use crate::stage::{Stage, replies, sent, synced_first};
 
 const WRITE: Request = Request::Write { key: 0, value: 7 };
 
-const fn asked(millis: u64) -> Time {
+const fn time(millis: u64) -> Time {
     Time::from_nanos(millis * 1_000_000)
 }
 
 fn acquire(millis: u64) -> Message {
-    Message::Acquire { asked: asked(millis) }
+    Message::Acquire { asked: time(millis) }
 }
 
 fn granted(token: u64, millis: u64) -> Message {
-    Message::Granted { token, asked: asked(millis) }
+    Message::Granted { token, asked: time(millis) }
 }
 
 fn values(value: u64) -> BTreeMap<u64, u64> {
     BTreeMap::from([(0, value)])
 }
 
-fn later(node: &mut Stage<LockedStore>, millis: u64) {
-    node.cx.wind(asked(millis), asked(millis));
+fn advance_to(node: &mut Stage<LockedStore>, millis: u64) {
+    node.cx.wind(time(millis), time(millis));
 }
 
 /// [gray1989 §2] A lease is a lock that expires.
 #[test]
-fn s2_the_lock_is_lent_to_one_at_a_time() {
+fn s2_lock_has_one_holder_at_a_time() {
     let mut lock = Stage::<LockedStore>::boot(0, 5);
     let effects = lock.message(2, acquire(0));
     synced_first(&effects);
     assert_eq!(sent(&effects), [(2, granted(1, 0))]);
     assert_eq!(sent(&lock.message(2, acquire(0))), [(2, granted(1, 0))], "it asks again");
     assert_eq!(sent(&lock.message(3, acquire(0))), []);
-    later(&mut lock, 150);
+    advance_to(&mut lock, 150);
     assert_eq!(sent(&lock.message(3, acquire(149))), [(3, granted(2, 149))]);
     lock.message(3, Message::Release { token: 2 });
     let mut lock = lock.reboot();
@@ -47,17 +47,17 @@ fn s2_the_lock_is_lent_to_one_at_a_time() {
 }
 
 #[test]
-fn lock_rule_2_the_holder_counts_from_when_it_asked() {
+fn lock_rule_2_holder_measures_lease_from_its_request() {
     let mut holder = Stage::<LockedStore>::boot(2, 5);
     assert_eq!(sent(&holder.request(WRITE)), [(0, acquire(0))]);
     assert_eq!(sent(&holder.message(0, granted(1, 0))), [(1, Message::Load { token: 1 })]);
-    later(&mut holder, 150);
+    advance_to(&mut holder, 150);
     let late = sent(&holder.message(1, Message::Loaded { token: 1, values: values(1) }));
     assert_eq!(late, [(0, Message::Release { token: 1 }), (0, acquire(150))]);
 }
 
 #[test]
-fn lock_rule_3_the_store_refuses_what_is_late_after_a_crash_too() {
+fn lock_rule_3_store_rejects_stale_tokens_after_a_crash() {
     let mut store = Stage::<LockedStore>::boot(1, 5);
     store.message(2, Message::Load { token: 1 });
     synced_first(&store.message(3, Message::Load { token: 2 }));
@@ -72,8 +72,8 @@ fn lock_rule_3_the_store_refuses_what_is_late_after_a_crash_too() {
 }
 
 #[test]
-fn lock_rule_4_who_is_refused_does_not_know_whether_it_had_written() {
-    for (answer, told) in [
+fn lock_rule_4_rejected_write_has_unknown_outcome() {
+    for (answer, expected) in [
         (Message::Saved { token: 1 }, Ok(Response::WriteOk)),
         (Message::Refused { token: 1 }, Err(ErrorCode::TIMEOUT.0)),
     ] {
@@ -83,7 +83,7 @@ fn lock_rule_4_who_is_refused_does_not_know_whether_it_had_written() {
         let saved = sent(&holder.message(1, Message::Loaded { token: 1, values: values(1) }));
         assert_eq!(saved, [(1, Message::Save { token: 1, values: values(7) })]);
         assert_eq!(sent(&holder.timer(Timer::Retry)), saved, "it is sent again");
-        assert_eq!(replies(&holder.message(1, answer)), [told]);
+        assert_eq!(replies(&holder.message(1, answer)), [expected]);
     }
     assert!(!ErrorCode::TIMEOUT.is_definite());
 }

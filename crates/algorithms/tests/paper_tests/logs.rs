@@ -11,10 +11,10 @@ use splitbrain_core::workload::{txn_list_append as lists, txn_rw_register as reg
 
 use crate::stage::{Stage, replies, sent, synced_first};
 
-/// A log of the first of three nodes, and a log of the second.
+/// A log that n1 owns in a three-node cluster. `THEIRS` belongs to n2.
 const MINE: LogName = LogName(0);
 const THEIRS: LogName = LogName(1);
-/// A call of another node.
+/// A request ID from another node.
 const CALL: log::Call = log::Call { boot: 1, number: 1 };
 
 fn append(message: u64) -> log::Message {
@@ -26,7 +26,7 @@ fn send(key: LogName, msg: u64) -> Request {
 }
 
 #[test]
-fn owner_rules_1_and_2_the_owner_alone_gives_offsets_and_tells_them_when_they_are_on_disk() {
+fn owner_rules_1_and_2_assigns_and_persists_offsets() {
     let mut node = Stage::<PartitionedLog>::boot(0, 3);
     let effects = node.request(send(MINE, 7));
     synced_first(&effects);
@@ -37,7 +37,7 @@ fn owner_rules_1_and_2_the_owner_alone_gives_offsets_and_tells_them_when_they_ar
 }
 
 #[test]
-fn owner_rule_3_who_asks_again_gets_the_same_answer_after_a_crash_too() {
+fn owner_rule_3_deduplicates_retries_across_restarts() {
     let mut node = Stage::<PartitionedLog>::boot(0, 3);
     let first = sent(&node.message(2, append(7)));
     let again = sent(&node.message(2, append(7)));
@@ -50,7 +50,7 @@ fn owner_rule_3_who_asks_again_gets_the_same_answer_after_a_crash_too() {
 }
 
 #[test]
-fn owner_rule_4_calls_are_not_named_the_same_again() {
+fn owner_rule_4_request_ids_are_never_reused() {
     let name = |messages: &[(u16, log::Message)]| match messages {
         [(_, log::Message::Ask { call, .. })] => *call,
         other => panic!("one owner is asked: {other:?}"),
@@ -74,19 +74,19 @@ fn owner_rule_5_a_poll_waits_for_every_owner() {
     };
     let reply = Reply::Shown(vec![Record(3, 9)]);
     let answer = log::Message::Answer { call, log: THEIRS, reply };
-    let told = replies(&node.message(1, answer.clone()));
+    let responses = replies(&node.message(1, answer.clone()));
     let msgs = BTreeMap::from([(MINE, vec![Record(0, 7)]), (THEIRS, vec![Record(3, 9)])]);
-    assert_eq!(told, [Ok(Response::PollOk { msgs })]);
-    assert_eq!(replies(&node.message(1, answer)), [], "the second answer finds nothing");
+    assert_eq!(responses, [Ok(Response::PollOk { msgs })]);
+    assert_eq!(replies(&node.message(1, answer)), [], "a duplicate response is ignored");
 }
 
 #[test]
-fn owner_rule_6_a_committed_offset_never_goes_back() {
+fn owner_rule_6_committed_offset_never_decreases() {
     let mut node = Stage::<PartitionedLog>::boot(0, 3);
     for offset in [5, 3] {
         let offsets = BTreeMap::from([(MINE, offset)]);
-        let told = replies(&node.request(Request::CommitOffsets { offsets }));
-        assert_eq!(told, [Ok(Response::CommitOffsetsOk)]);
+        let responses = replies(&node.request(Request::CommitOffsets { offsets }));
+        assert_eq!(responses, [Ok(Response::CommitOffsetsOk)]);
     }
     let listed = node.reboot().request(Request::ListCommittedOffsets { keys: vec![MINE] });
     let offsets = BTreeMap::from([(MINE, 5)]);
@@ -102,7 +102,7 @@ const fn element(element: u64) -> lists::Op {
 }
 
 #[test]
-fn the_sequencer_runs_each_transaction_once_and_knows_it_after_a_crash() {
+fn sequencer_deduplicates_transactions_across_restarts() {
     let run = |call, txn| sequencer::Message::Run { call, txn };
     let call = |number| sequencer::Call { boot: 1, number };
     let done = |call, txn| [(2, sequencer::Message::Done { call, txn })];
@@ -127,25 +127,25 @@ fn a_gateway_asks_the_sequencer_for_reads_too() {
     assert!(matches!(sent(&effects)[..], [(0, sequencer::Message::Run { .. })]));
 }
 
-fn written(value: u64) -> registers::Request {
+fn write_txn(value: u64) -> registers::Request {
     registers::Request::Txn { txn: vec![registers::Op::Write { key: 0, value }] }
 }
 
-fn shown(node: &mut Stage<ReadCommitted>) -> Option<u64> {
+fn read_value(node: &mut Stage<ReadCommitted>) -> Option<u64> {
     let txn = vec![registers::Op::Read { key: 0, value: None }];
-    let told = replies(&node.request(registers::Request::Txn { txn }));
-    let Ok(registers::Response::TxnOk { txn }) = &told[0] else { panic!("it is answered") };
+    let responses = replies(&node.request(registers::Request::Txn { txn }));
+    let Ok(registers::Response::TxnOk { txn }) = &responses[0] else { panic!("it is answered") };
     let [registers::Op::Read { value, .. }] = txn[..] else { panic!("it is a read") };
     value
 }
 
-fn heard(counter: u64, node: u16, value: u64) -> committed::Message {
+fn merge(counter: u64, node: u16, value: u64) -> committed::Message {
     let stamp = Stamp { counter, node: NodeId(node) };
     committed::Message::Merge { values: BTreeMap::from([(0, Version { stamp, value })]) }
 }
 
 #[test]
-fn committed_rule_1_a_transaction_leaves_its_last_value() {
+fn committed_rule_1_publishes_only_final_values() {
     let mut node = Stage::<ReadCommitted>::boot(0, 3);
     let write = |value| registers::Op::Write { key: 0, value };
     let read = |value| registers::Op::Read { key: 0, value };
@@ -154,30 +154,34 @@ fn committed_rule_1_a_transaction_leaves_its_last_value() {
     synced_first(&effects);
     let txn = vec![write(1), read(Some(1)), write(2)];
     assert_eq!(replies(&effects), [Ok(registers::Response::TxnOk { txn })]);
-    assert_eq!(shown(&mut node), Some(2));
+    assert_eq!(read_value(&mut node), Some(2));
 }
 
 #[test]
-fn committed_rules_2_and_3_later_stamps_are_larger_and_win() {
+fn committed_rules_2_and_3_highest_timestamp_wins() {
     let mut node = Stage::<ReadCommitted>::boot(0, 3);
-    node.message(1, heard(5, 1, 50));
-    node.request(written(7));
+    node.message(1, merge(5, 1, 50));
+    node.request(write_txn(7));
     for (counter, sender, value) in [(5, 2, 51), (6, 0, 52), (1, 2, 10)] {
-        node.message(sender, heard(counter, sender, value));
-        assert_eq!(shown(&mut node), Some(7), "{counter} of {sender} is not larger than 6 of 0");
+        node.message(sender, merge(counter, sender, value));
+        assert_eq!(
+            read_value(&mut node),
+            Some(7),
+            "{counter} of {sender} is not larger than 6 of 0"
+        );
     }
-    node.message(2, heard(6, 2, 60));
-    assert_eq!(shown(&mut node), Some(60), "of equal counters the larger node's");
+    node.message(2, merge(6, 2, 60));
+    assert_eq!(read_value(&mut node), Some(60), "the higher node ID breaks a tie");
 }
 
 #[test]
 fn committed_rule_4_values_and_stamps_survive_a_crash() {
     let mut node = Stage::<ReadCommitted>::boot(0, 3);
-    node.message(1, heard(5, 1, 50));
-    node.request(written(7));
+    node.message(1, merge(5, 1, 50));
+    node.request(write_txn(7));
     let mut node = node.reboot();
-    assert_eq!(shown(&mut node), Some(7));
-    node.request(written(8));
-    node.message(2, heard(6, 2, 60));
-    assert_eq!(shown(&mut node), Some(8), "it has stamp 7, not 1");
+    assert_eq!(read_value(&mut node), Some(7));
+    node.request(write_txn(8));
+    node.message(2, merge(6, 2, 60));
+    assert_eq!(read_value(&mut node), Some(8), "it has stamp 7, not 1");
 }

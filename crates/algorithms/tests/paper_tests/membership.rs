@@ -13,10 +13,9 @@ const fn at(millis: u64) -> Time {
     Time::from_nanos(millis * 1_000_000)
 }
 
-/// [hayashibara2004 §4] The suspicion grows with the silence, without a bound, and ends with a
-/// heartbeat.
+/// [hayashibara2004 §4] Suspicion grows without bound until a heartbeat resets it.
 #[test]
-fn phi_grows_with_the_silence_and_falls_with_a_heartbeat() {
+fn phi_grows_until_the_next_heartbeat() {
     let mut rng = Rng::new(1);
     let (mut detector, mut now) = (PhiAccrual::new(Time::ZERO, ms(100)), Time::ZERO);
     for _ in 0..300 {
@@ -32,9 +31,9 @@ fn phi_grows_with_the_silence_and_falls_with_a_heartbeat() {
     assert!((85..=115).contains(&detector.mean().as_millis()), "{:?}", detector.mean());
 }
 
-/// [hayashibara2004 §4] The same silence means more if heartbeats usually come more often.
+/// [hayashibara2004 §4] The same delay is more suspicious if heartbeats are usually more frequent.
 #[test]
-fn phi_is_about_what_is_usual() {
+fn phi_adapts_to_the_heartbeat_interval() {
     let phi = |period: u64| {
         let mut detector = PhiAccrual::new(Time::ZERO, ms(1_000));
         (1..=200).for_each(|beat| detector.heard(at(beat * period)));
@@ -45,13 +44,13 @@ fn phi_is_about_what_is_usual() {
 }
 
 #[test]
-fn phi_rule_4_a_crash_is_no_interval() {
+fn phi_rule_4_outage_is_not_sampled() {
     let mut detector = PhiAccrual::new(Time::ZERO, ms(100));
     (1..=50).for_each(|beat| detector.heard(at(beat * 100)));
     detector.heard(at(60_000));
     assert_eq!(detector.mean(), ms(100));
     detector.heard(at(60_300));
-    assert!(detector.mean() > ms(100), "a slow one is");
+    assert!(detector.mean() > ms(100), "a late heartbeat is sampled");
 }
 
 const fn claim(incarnation: u64, state: State) -> Claim {
@@ -93,9 +92,9 @@ fn swim_s4_2_the_order_of_claims() {
     }
 }
 
-/// [das2002 §4.2] A member that learns of its suspicion objects, in its next incarnation.
+/// [das2002 §4.2] A member refutes a suspicion by incrementing its incarnation.
 #[test]
-fn swim_s4_2_objects_in_a_new_incarnation() {
+fn swim_s4_2_refutes_suspicion_with_new_incarnation() {
     let mut node = Stage::<Swim>::boot(0, 3);
     assert_eq!(ping(&mut node)[&NodeId(0)], claim(1, State::Alive));
     let effects = node.message(1, rumour(0, claim(4, State::Suspected)));
@@ -121,7 +120,7 @@ fn swim_s3_1_others_probe_before_anyone_is_suspected() {
 
 /// [das2002 §3.1] A helper probes the member and passes the answer on, so there is no suspicion.
 #[test]
-fn swim_s3_1_an_answer_by_another_way_counts() {
+fn swim_s3_1_indirect_ack_prevents_suspicion() {
     let mut helper = Stage::<Swim>::boot(2, 4);
     let body = Body::Probe { member: NodeId(1) };
     let asked = sent(&helper.message(0, Message { claims: BTreeMap::new(), body }));
@@ -137,14 +136,14 @@ fn swim_s3_1_an_answer_by_another_way_counts() {
     assert_eq!(believed(&mut node).state, State::Alive);
 }
 
-/// [das2002 §4.2] A suspected member is declared dead, unless it has objected.
+/// [das2002 §4.2] A suspected member is declared dead unless it refutes the suspicion.
 #[test]
-fn swim_s4_2_a_suspicion_runs_out() {
+fn swim_s4_2_unrefuted_suspicion_times_out() {
     let mut node = Stage::<Swim>::boot(0, 3);
     node.message(2, rumour(1, claim(1, State::Suspected)));
     node.message(2, rumour(1, claim(2, State::Alive)));
     node.timer(Timer::Suspicion(NodeId(1), 1));
-    assert_eq!(believed(&mut node), claim(2, State::Alive), "it objected");
+    assert_eq!(believed(&mut node), claim(2, State::Alive), "the suspicion was refuted");
     node.message(2, rumour(1, claim(2, State::Suspected)));
     node.timer(Timer::Suspicion(NodeId(1), 2));
     assert_eq!(believed(&mut node), claim(2, State::Dead));
@@ -154,7 +153,7 @@ fn swim_s4_2_a_suspicion_runs_out() {
 
 /// [das2002 §4.3] Every member gets its turn in each round.
 #[test]
-fn swim_s4_3_every_member_has_its_turn() {
+fn swim_s4_3_probes_every_member_in_each_pass() {
     let mut node = Stage::<Swim>::boot(0, 5);
     for _ in 0..10 {
         let turn = |_| sent(&node.timer(Timer::Period)).remove(0).0;
@@ -163,7 +162,7 @@ fn swim_s4_3_every_member_has_its_turn() {
 }
 
 #[test]
-fn swim_exchanges_what_was_handed_in() {
+fn swim_exchanges_client_values() {
     let (mut one, mut other) = (Stage::<Swim>::boot(0, 2), Stage::<Swim>::boot(1, 2));
     synced_first(&one.request(Request::Broadcast { message: 7 }));
     other.request(Request::Broadcast { message: 8 });

@@ -1,4 +1,4 @@
-//! Casper: which checkpoints are justified and final, and who has broken a rule.
+//! Casper: justification, finalization and slashing conditions.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use splitbrain_core::{Choices, Context, Effect, NodeId, Time, Wal};
 
 use crate::stage::{Stage, replies, sent, synced_first};
 
-/// The key of a node. Only a context has it.
+/// Returns a node's signing key, which is only available through its context.
 fn key(node: NodeId) -> Key {
     let choices = Choices::Random(splitbrain_core::Key::new(1), 0);
     Key::of(&Context::<ProofOfStake>::boot(node, 4, Wal::default(), choices))
@@ -55,8 +55,8 @@ fn votes(nodes: &[u16], source: Checkpoint, target: Checkpoint) -> Vec<Signed<Vo
     nodes.iter().flat_map(of).collect()
 }
 
-/// What follows from some votes, if everybody knows all blocks.
-fn judged(chains: &[&[Signed<Block>]], votes: Vec<Signed<Vote>>) -> Finality {
+/// Counts the votes on a node that knows every block.
+fn tally(chains: &[&[Signed<Block>]], votes: Vec<Signed<Vote>>) -> Finality {
     let (mut tree, mut finality) = (Tree::default(), Finality::default());
     for block in chains.iter().copied().flatten() {
         tree.insert(id(block), block.clone());
@@ -80,7 +80,7 @@ fn at<T>(
 }
 
 /// The node receives blocks in this slot.
-fn hear(
+fn deliver(
     slot: u64,
     stage: &mut Stage<ProofOfStake>,
     blocks: &[Signed<Block>],
@@ -97,7 +97,7 @@ fn read(stage: &mut Stage<ProofOfStake>) -> Vec<Payment> {
 
 /// n4 has six of nine validators, and a fifth of the stake.
 #[test]
-fn s2_two_thirds_of_the_stake_count_and_not_of_the_validators() {
+fn s2_supermajority_counts_stake_instead_of_validators() {
     let stakes = Stakes::new(4);
     let count = |node: u16| stakes.of(NodeId(node)).count();
     assert_eq!([0, 1, 2, 3].map(count), [1, 1, 1, 6]);
@@ -110,9 +110,9 @@ fn s2_two_thirds_of_the_stake_count_and_not_of_the_validators() {
     assert!(enough(&[1, 2, 3]));
 }
 
-/// In every cluster of 3f + 1 nodes, f liars have less than a third, whoever they are.
+/// In a cluster of 3f + 1 nodes, any f nodes hold less than a third of the stake.
 #[test]
-fn s2_the_liars_of_a_run_have_less_than_a_third_of_the_stake() {
+fn s2_byzantine_nodes_hold_less_than_a_third_of_the_stake() {
     for liars in 1..=20 {
         let stakes = Stakes::new(3 * liars + 1);
         let stake = |node| stakes.sum(stakes.of(node).collect::<Vec<_>>().iter());
@@ -129,8 +129,8 @@ fn s2_a_checkpoint_is_final_when_the_next_one_is_justified_from_it() {
     let [root, one, two, three, ..] = checkpoints(&blocks)[..] else { panic!("too short") };
     let after = |links: &[(Checkpoint, Checkpoint)]| {
         let votes = links.iter().flat_map(|(source, target)| votes(&[0, 1, 2], *source, *target));
-        let judged = judged(&[&blocks], votes.collect());
-        (judged.justified().height, judged.finalized().height)
+        let tally = tally(&[&blocks], votes.collect());
+        (tally.justified().height, tally.finalized().height)
     };
     assert_eq!(after(&[(root, one)]), (1, 0), "justified only");
     assert_eq!(after(&[(root, one), (one, two)]), (2, 1));
@@ -140,27 +140,27 @@ fn s2_a_checkpoint_is_final_when_the_next_one_is_justified_from_it() {
 }
 
 #[test]
-fn s2_two_votes_for_one_height_are_evidence_and_so_are_surrounding_ones() {
+fn s2_double_and_surround_votes_are_slashable() {
     let blocks = chain(BlockId::GENESIS, 1, 5 * SPACING, &[]);
     let other = chain(BlockId::GENESIS, 2, 5 * SPACING, &[]);
     let (a, b) = (checkpoints(&blocks), checkpoints(&other));
-    let guilty = |one: (Checkpoint, Checkpoint), two: (Checkpoint, Checkpoint)| {
+    let slashable = |one: (Checkpoint, Checkpoint), two: (Checkpoint, Checkpoint)| {
         let both = [votes(&[1], one.0, one.1), votes(&[1], two.0, two.1)].concat();
-        !judged(&[&blocks, &other], both).evidence().is_empty()
+        !tally(&[&blocks, &other], both).evidence().is_empty()
     };
-    assert!(guilty((a[0], a[2]), (b[0], b[2])), "two votes for height 2");
-    assert!(guilty((a[0], a[2]), (a[1], a[2])), "also in one chain");
-    assert!(guilty((a[2], a[3]), (b[1], b[4])), "the second one surrounds the first");
-    assert!(guilty((b[1], b[4]), (a[2], a[3])), "and the other way round");
-    assert!(!guilty((a[0], a[2]), (a[0], a[3])), "a later target is allowed");
-    assert!(!guilty((a[0], a[1]), (a[1], a[2])));
-    assert!(!guilty((a[0], a[1]), (a[0], a[1])), "the same vote again");
+    assert!(slashable((a[0], a[2]), (b[0], b[2])), "two votes for height 2");
+    assert!(slashable((a[0], a[2]), (a[1], a[2])), "also in one chain");
+    assert!(slashable((a[2], a[3]), (b[1], b[4])), "the second one surrounds the first");
+    assert!(slashable((b[1], b[4]), (a[2], a[3])), "and the other way round");
+    assert!(!slashable((a[0], a[2]), (a[0], a[3])), "a later target is allowed");
+    assert!(!slashable((a[0], a[1]), (a[1], a[2])));
+    assert!(!slashable((a[0], a[1]), (a[0], a[1])), "the same vote again");
 }
 
 /// [casper §2.1] Accountable safety: two contradicting checkpoints are final, and the evidence
 /// names at least a third of the stake.
 #[test]
-fn s2_1_whoever_makes_two_histories_final_is_known() {
+fn s2_1_conflicting_finality_identifies_faulty_validators() {
     let (one, other) = (
         chain(BlockId::GENESIS, 1, 2 * SPACING, &[]),
         chain(BlockId::GENESIS, 2, 2 * SPACING, &[]),
@@ -170,9 +170,9 @@ fn s2_1_whoever_makes_two_histories_final_is_known() {
         [votes(nodes, of[0], of[1]), votes(nodes, of[1], of[2])].concat()
     };
     let (left, right) = (vote(&[0, 2, 3], &a), vote(&[1, 2, 3], &b));
-    assert_eq!(judged(&[&one], left.clone()).finalized(), a[1]);
-    assert_eq!(judged(&[&other], right.clone()).finalized(), b[1]);
-    let all = judged(&[&one, &other], [left, right].concat());
+    assert_eq!(tally(&[&one], left.clone()).finalized(), a[1]);
+    assert_eq!(tally(&[&other], right.clone()).finalized(), b[1]);
+    let all = tally(&[&one, &other], [left, right].concat());
     assert_eq!(all.finalized(), a[1], "a final checkpoint is never left [casper §4.1]");
     let stakes = Stakes::new(4);
     assert!(3 * stakes.sum(all.evidence().keys()) >= stakes.total(), "{:?}", all.evidence());
@@ -181,12 +181,12 @@ fn s2_1_whoever_makes_two_histories_final_is_known() {
 }
 
 #[test]
-fn s2_2_the_highest_justified_checkpoint_counts_and_not_the_longest_chain() {
+fn s2_2_highest_justified_checkpoint_beats_longest_chain() {
     let mut node = Stage::<ProofOfStake>::boot(0, 4);
     let short = chain(BlockId::GENESIS, 1, SPACING, &[]);
     let long = chain(BlockId::GENESIS, 2, 3 * SPACING + 1, &[]);
-    hear(40, &mut node, &long);
-    hear(40, &mut node, &short);
+    deliver(40, &mut node, &long);
+    deliver(40, &mut node, &short);
     assert_eq!(node.node.tip(), id(&long[long.len() - 1]), "nothing is justified yet");
     let target = checkpoints(&short)[1];
     node.message(1, Message::Votes { votes: votes(&[1, 2, 3], Checkpoint::ROOT, target) });
@@ -196,13 +196,13 @@ fn s2_2_the_highest_justified_checkpoint_counts_and_not_the_longest_chain() {
 #[test]
 fn s2_a_restarted_validator_does_not_vote_again() {
     let mut node = Stage::<ProofOfStake>::boot(0, 4);
-    hear(39, &mut node, &chain(BlockId::GENESIS, 1, SPACING + 1, &[]));
+    deliver(39, &mut node, &chain(BlockId::GENESIS, 1, SPACING + 1, &[]));
     let effects = at(39, &mut node, |node| node.timer(Timer::Slot));
     assert!(matches!(&sent(&effects)[..], [(_, Message::Votes { .. }), ..]), "{effects:?}");
     synced_first(&effects);
     let mut node = node.reboot();
     let longer = chain(BlockId::GENESIS, 2, SPACING + 2, &[]);
-    hear(39, &mut node, &longer);
+    deliver(39, &mut node, &longer);
     assert_eq!(node.node.tip(), id(&longer[longer.len() - 1]), "it follows the longer chain");
     let effects = at(39, &mut node, |node| node.timer(Timer::Slot));
     let is_vote = |(_, message): &(u16, Message)| matches!(message, Message::Votes { .. });
@@ -210,11 +210,11 @@ fn s2_a_restarted_validator_does_not_vote_again() {
 }
 
 #[test]
-fn s4_1_a_payment_counts_when_its_block_is_final() {
+fn s4_1_payment_is_confirmed_once_finalized() {
     let mut node = Stage::<ProofOfStake>::boot(0, 4);
     let blocks = chain(BlockId::GENESIS, 1, 2 * SPACING, &[Payment { coin: 1, to: 7 }]);
     let of = checkpoints(&blocks);
-    hear(40, &mut node, &blocks);
+    deliver(40, &mut node, &blocks);
     node.message(1, Message::Votes { votes: votes(&[1, 2, 3], of[0], of[1]) });
     assert_eq!(read(&mut node), [], "it is justified only");
     node.message(1, Message::Votes { votes: votes(&[1, 2, 3], of[1], of[2]) });
@@ -222,7 +222,7 @@ fn s4_1_a_payment_counts_when_its_block_is_final() {
 }
 
 #[test]
-fn s2_only_the_validator_of_a_slot_adds_a_block_and_not_before_it() {
+fn s2_only_the_proposer_adds_a_block_and_only_in_its_slot() {
     let mut node = Stage::<ProofOfStake>::boot(0, 4);
     let (first, later) = (
         chain(BlockId::GENESIS, 1, 1, &[]).remove(0),
@@ -233,10 +233,10 @@ fn s2_only_the_validator_of_a_slot_adds_a_block_and_not_before_it() {
     let block = first.unverified().clone();
     let wrong = key(NodeId((owner.0 + 1) % 4)).sign(block.clone());
     for bad in [wrong, Signed::forged(owner, block), later] {
-        hear(4, &mut node, &[bad]);
+        deliver(4, &mut node, &[bad]);
         assert_eq!(node.node.tip(), BlockId::GENESIS);
     }
-    hear(4, &mut node, std::slice::from_ref(&first));
+    deliver(4, &mut node, std::slice::from_ref(&first));
     assert_eq!(node.node.tip(), id(&first));
     let mine = (5..).find(|slot| stakes.node(stakes.proposer(*slot)) == Some(NodeId(0)));
     let mine = mine.expect("n1 has stake");

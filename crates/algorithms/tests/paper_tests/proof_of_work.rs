@@ -1,4 +1,4 @@
-//! The chain with the most work, and the payments in it.
+//! Proof of work: fork choice, reorgs and confirmations.
 
 use splitbrain_algorithms::proof_of_work::{Block, CONFIRMATIONS, Message, ProofOfWork, Timer};
 use splitbrain_core::NodeId;
@@ -44,7 +44,7 @@ fn mined(stage: &mut Stage<ProofOfWork>) -> Vec<Payment> {
 
 /// [nakamoto2008 §4] The longest chain has the most work in it.
 #[test]
-fn s5_the_longest_chain_counts_and_of_two_equal_ones_the_first() {
+fn s5_longest_chain_wins_and_first_seen_breaks_ties() {
     let mut node = Stage::<ProofOfWork>::boot(0, 3);
     node.message(1, Message::Blocks { blocks: chain(1, 0, 2, &[]) });
     node.message(2, Message::Blocks { blocks: chain(2, 0, 2, &[]) });
@@ -52,7 +52,7 @@ fn s5_the_longest_chain_counts_and_of_two_equal_ones_the_first() {
     node.message(2, Message::Blocks { blocks: chain(2, 0, 3, &[]) });
     assert_eq!(miners(&node), [2, 2, 2]);
     node.timer(Timer::Mine);
-    assert_eq!(miners(&node), [2, 2, 2, 0], "it mines after the last block");
+    assert_eq!(miners(&node), [2, 2, 2, 0], "the node mines on the tip");
     assert_eq!(miners(&node.reboot()), [2, 2, 2, 0], "all of it is on disk");
 }
 
@@ -87,7 +87,7 @@ fn s2_a_chain_spends_each_coin_once() {
 }
 
 #[test]
-fn s5_payments_of_replaced_blocks_wait_for_a_new_one() {
+fn s5_reorg_returns_payments_to_mempool() {
     let mut node = Stage::<ProofOfWork>::boot(0, 3);
     node.message(1, Message::Pay { payments: vec![pay(1, 7), pay(2, 8), pay(3, 9)] });
     assert_eq!(mined(&mut node), [pay(1, 7), pay(2, 8), pay(3, 9)]);
@@ -97,7 +97,7 @@ fn s5_payments_of_replaced_blocks_wait_for_a_new_one() {
 }
 
 #[test]
-fn s11_a_payment_counts_when_enough_blocks_follow() {
+fn s11_payment_is_confirmed_at_sufficient_depth() {
     let mut node = Stage::<ProofOfWork>::boot(0, 3);
     synced_first(&node.request(Request::Pay(pay(1, 7))));
     for blocks in 1..=CONFIRMATIONS {

@@ -5,10 +5,10 @@ use splitbrain_algorithms::transactions::{Saga, Txn};
 use splitbrain_core::ErrorCode;
 use splitbrain_core::workload::pn_counter;
 
-use super::named;
+use super::txn_id;
 use crate::stage::{Stage, replies, sent, synced_first};
 
-const SAGA: Txn = named(1, 1);
+const SAGA: Txn = txn_id(1, 1);
 
 const fn order(work: Work) -> Message {
     Message::Order { saga: SAGA, work }
@@ -18,7 +18,7 @@ const fn answer(work: Work, done: bool) -> Message {
     Message::Answer { saga: SAGA, work, done }
 }
 
-/// n2 as a coordinator: it has a seat from itself, and has asked n3 for another.
+/// Returns n2 as a coordinator that has booked a seat locally and is waiting for one from n3.
 fn half_booked() -> Stage<Saga> {
     let mut node = Stage::boot(1, 4);
     let effects = node.request(pn_counter::Request::Add { delta: 3 });
@@ -31,7 +31,7 @@ fn half_booked() -> Stage<Saga> {
 
 /// [garcia1987 §4] All executed steps are compensated, the newest first.
 #[test]
-fn rule_1_who_refuses_sends_all_back() {
+fn rule_1_rejection_compensates_earlier_steps() {
     let mut node = half_booked();
     let effects = node.message(2, answer(Work::Book, false));
     assert_eq!(sent(&effects), [(1, order(Work::Cancel))]);
@@ -41,9 +41,9 @@ fn rule_1_who_refuses_sends_all_back() {
     assert_eq!(sent(&node.timer(Timer::Order(SAGA))), []);
 }
 
-/// [garcia1987 §4] After a crash the saga goes back, including the step that was in progress.
+/// [garcia1987 §4] After a crash, the saga rolls back, including the step that was in progress.
 #[test]
-fn rule_2_after_a_crash_it_goes_back() {
+fn rule_2_rolls_back_after_a_crash() {
     let mut node = half_booked().reboot();
     assert_eq!(sent(&node.timer(Timer::Order(SAGA))), [(2, order(Work::Cancel))]);
     assert_eq!(sent(&node.message(2, answer(Work::Cancel, true))), [(1, order(Work::Cancel))]);
@@ -51,7 +51,7 @@ fn rule_2_after_a_crash_it_goes_back() {
 
 /// [garcia1987 §5] After the step that cannot be undone, the saga only goes forward.
 #[test]
-fn rule_3_what_cannot_be_taken_back_is_finished() {
+fn rule_3_irreversible_step_is_resumed_after_a_crash() {
     let mut node = half_booked();
     let counts = order(Work::Count(3));
     assert_eq!(sent(&node.message(2, answer(Work::Book, true))), [(0, counts.clone())]);
@@ -68,13 +68,13 @@ fn rule_5_a_compensation_may_overtake_its_step() {
 }
 
 #[test]
-fn rule_4_the_bank_counts_once() {
+fn rule_4_bank_deduplicates_retries() {
     let mut node = Stage::<Saga>::boot(0, 4);
     for _ in 0..2 {
         let effects = node.message(1, order(Work::Count(3)));
         assert_eq!(sent(&effects), [(1, answer(Work::Count(3), true))]);
         node = node.reboot();
     }
-    let sum = Message::Sum { read: named(2, 1), value: 3 };
-    assert_eq!(sent(&node.message(2, Message::Ask { read: named(2, 1) })), [(2, sum)]);
+    let sum = Message::Sum { read: txn_id(2, 1), value: 3 };
+    assert_eq!(sent(&node.message(2, Message::Ask { read: txn_id(2, 1) })), [(2, sum)]);
 }

@@ -9,7 +9,7 @@ use splitbrain_core::{Effect, FaultKind, NodeId};
 use splitbrain_judges::Judge as _;
 use splitbrain_sim::{Config, Detail, Hosted, Judging, Recipe, Subject as _, run};
 
-use super::{append, named};
+use super::{append, txn_id};
 use crate::stage::{Stage, replies, sent, synced_first};
 
 fn everyone() -> BTreeSet<NodeId> {
@@ -19,23 +19,24 @@ fn everyone() -> BTreeSet<NodeId> {
 fn prepared(id: u16) -> Stage<ThreePhaseCommit> {
     let mut node = Stage::boot(id, 3);
     let (ops, participants) = (vec![append(u64::from(id), 5)], everyone());
-    synced_first(&node.message(0, Message::Prepare { txn: named(0, 1), ops, participants }));
+    synced_first(&node.message(0, Message::Prepare { txn: txn_id(0, 1), ops, participants }));
     node
 }
 
 const fn state(known: Known) -> Message {
-    Message::State { txn: named(0, 1), known, crashed: false }
+    Message::State { txn: txn_id(0, 1), known, crashed: false }
 }
 
-/// [bernstein1987 §7.5] The added phase.
+/// [bernstein1987 §7.5] The pre-commit phase.
 #[test]
-fn rule_1_all_know_before_anyone_commits() {
+fn rule_1_pre_commit_precedes_commit() {
     let mut node = Stage::<ThreePhaseCommit>::boot(0, 3);
     node.request(Request::Txn { txn: vec![append(1, 5), append(2, 6)] });
-    let name = named(0, 1);
+    let name = txn_id(0, 1);
     node.message(1, Message::Vote { txn: name, done: Some(vec![append(1, 5)]) });
-    let told = sent(&node.message(2, Message::Vote { txn: name, done: Some(vec![append(2, 6)]) }));
-    assert_eq!(told, [1, 2].map(|to| (to, Message::PreCommit { txn: name })));
+    let messages =
+        sent(&node.message(2, Message::Vote { txn: name, done: Some(vec![append(2, 6)]) }));
+    assert_eq!(messages, [1, 2].map(|to| (to, Message::PreCommit { txn: name })));
     assert_eq!(sent(&node.message(1, Message::Ready { txn: name })), []);
     let effects = node.message(2, Message::Ready { txn: name });
     let decided = Message::Decide { txn: name, commit: true };
@@ -43,9 +44,9 @@ fn rule_1_all_know_before_anyone_commits() {
     assert_eq!(replies(&effects).len(), 1);
 }
 
-/// A participant's decision when the coordinator is silent, by its knowledge and that of another.
+/// Runs the termination protocol on a participant, given its own state and that of its peer.
 fn decides(own: Known, other: Option<Known>) -> Vec<(u16, Message)> {
-    let (mut node, name) = (prepared(1), named(0, 1));
+    let (mut node, name) = (prepared(1), txn_id(0, 1));
     if own == Known::All {
         node.message(0, Message::PreCommit { txn: name });
     }
@@ -62,30 +63,30 @@ fn decides(own: Known, other: Option<Known>) -> Vec<(u16, Message)> {
 #[test]
 fn rule_2_the_survivors_decide() {
     let to_both = |message: Message| [1, 2].map(|to| (to, message.clone()));
-    let decide = |commit| Message::Decide { txn: named(0, 1), commit };
-    let tell = Message::PreCommit { txn: named(0, 1) };
+    let decide = |commit| Message::Decide { txn: txn_id(0, 1), commit };
+    let pre_commit = Message::PreCommit { txn: txn_id(0, 1) };
     assert_eq!(decides(Known::Own, Some(Known::Own)), to_both(decide(false)));
-    assert_eq!(decides(Known::Own, Some(Known::All)), to_both(tell.clone()));
+    assert_eq!(decides(Known::Own, Some(Known::All)), to_both(pre_commit.clone()));
     assert_eq!(decides(Known::Own, Some(Known::End(true))), to_both(decide(true)));
-    assert_eq!(decides(Known::Own, None), to_both(decide(false)), "who is silent is dead");
-    assert_eq!(decides(Known::All, None), to_both(tell));
+    assert_eq!(decides(Known::Own, None), to_both(decide(false)), "a timeout counts as a crash");
+    assert_eq!(decides(Known::All, None), to_both(pre_commit));
 }
 
 #[test]
-fn rule_3_who_has_crashed_has_no_say() {
-    let (mut node, name) = (prepared(1).reboot(), named(0, 1));
+fn rule_3_restarted_participant_does_not_decide() {
+    let (mut node, name) = (prepared(1).reboot(), txn_id(0, 1));
     assert_eq!(sent(&node.message(0, Message::PreCommit { txn: name })), []);
-    let tells = Message::State { txn: name, known: Known::Own, crashed: true };
-    assert_eq!(sent(&node.message(2, Message::Ask { txn: name })), [(2, tells)]);
+    let uncertain = Message::State { txn: name, known: Known::Own, crashed: true };
+    assert_eq!(sent(&node.message(2, Message::Ask { txn: name })), [(2, uncertain)]);
     node.message(2, Message::Decide { txn: name, commit: true });
-    let knows = Message::State { txn: name, known: Known::End(true), crashed: false };
-    assert_eq!(sent(&node.message(2, Message::Ask { txn: name })), [(2, knows)]);
+    let committed = Message::State { txn: name, known: Known::End(true), crashed: false };
+    assert_eq!(sent(&node.message(2, Message::Ask { txn: name })), [(2, committed)]);
 }
 
 /// Three nodes, and a partition between n3 and the others.
 struct Cluster {
     nodes: Vec<Stage<ThreePhaseCommit>>,
-    /// The partition begins when a message for which this is true is sent.
+    /// The partition starts at the first message that satisfies this predicate.
     cut_at: fn(&Message) -> bool,
     cut: bool,
 }
@@ -124,7 +125,7 @@ impl Cluster {
         let txn = vec![append(1, 5), append(2, 6)];
         let effects = self.nodes[0].request(Request::Txn { txn });
         self.deliver(0, &effects);
-        let name = named(0, 1);
+        let name = txn_id(0, 1);
         for (node, timer) in
             [(0, Timer::Answers(name)), (2, Timer::Silence(name)), (2, Timer::Answers(name))]
         {
@@ -134,23 +135,23 @@ impl Cluster {
     }
 }
 
-/// [bernstein1987 §7.5] The well-known run: the network is cut when the coordinator says that all
-/// have voted yes. n2 gets this message, and commits with n1; n3 does not, and aborts alone.
+/// [bernstein1987 §7.5] The classic counterexample: a partition during the pre-commit phase. Node
+/// n2 receives `PreCommit` and commits with n1, while n3 misses it and aborts.
 #[test]
-fn a_cut_between_two_phases_breaks_it() {
+fn partition_during_pre_commit_breaks_atomicity() {
     let mut cluster = Cluster::new(|message| matches!(message, Message::PreCommit { .. }));
-    let ends = [true, false].map(|commit| (0, state(Known::End(commit))));
-    assert_eq!(cluster.run(), ends, "half of it was done");
+    let outcomes = [true, false].map(|commit| (0, state(Known::End(commit))));
+    assert_eq!(cluster.run(), outcomes, "only one participant committed");
 }
 
 #[test]
-fn without_a_cut_all_end_alike() {
-    let ends = [true, true].map(|commit| (0, state(Known::End(commit))));
-    assert_eq!(Cluster::new(|_| false).run(), ends);
+fn all_nodes_commit_without_a_partition() {
+    let outcomes = [true, true].map(|commit| (0, state(Known::End(commit))));
+    assert_eq!(Cluster::new(|_| false).run(), outcomes);
 }
 
-/// Three-phase commit is broken by design, but only if a node can be silent without being dead. On
-/// a network that keeps its time bounds, it survives all crashes of a minority.
+/// Three-phase commit fails only if a live node can be unresponsive. With bounded network delays,
+/// it tolerates the crash of any minority.
 #[test]
 fn crashes_alone_do_no_harm() {
     let judging =
