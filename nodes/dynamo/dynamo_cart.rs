@@ -1,7 +1,7 @@
-//! Dynamo behind a shop whose clients add and remove items.
+//! A shopping cart stored in Dynamo.
 //!
-//! IDEA        Both requests read the cart, change it, and write a version [decandia2007 §4.4].
-//! READ NEXT   dynamo.rs, the store
+//! Adding or removing an item reads the cart, modifies it and writes a new version
+//! [decandia2007 §4.4]. The store itself is in `dynamo.rs`.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use splitbrain_algorithms::time::dotted::Dot;
 use splitbrain_algorithms::time::vector::VectorClock;
 use splitbrain_replicas::versioned_cart::{Found, Request, Response, Version, VersionedCart};
 
-/// A replica of the cart, and the coordinator of its clients' requests.
+/// A cart replica, which also coordinates the requests that it receives from clients.
 pub(crate) type DynamoCart = Replica<VersionedCart>;
 
 impl Shop for VersionedCart {

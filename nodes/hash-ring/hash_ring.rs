@@ -1,18 +1,20 @@
-//! Consistent hashing: servers and keys have places on a ring of hashes.
+//! Consistent hashing, which places servers and keys on a hash ring.
 //!
-//! PROBLEM     Keys are spread over servers. When a server joins or leaves, few of them should
-//!             move.
-//! IDEA        Each server has points on a ring. A key belongs to the server with the next point
-//!             after the key's hash. So a server that joins takes over only the arcs before its
-//!             own points.
-//! RULES       1. n1 is the router, and holds no keys. It does one thing at a time.
-//!             2. After a change of the members, each server gives up the keys that are no longer
-//!                its own. The router serves nobody until their new owners have them.
-//! MESSAGES    Ask { request }     router to the key's owner; the answer is Answer
-//!             Members { all }     router to all servers; the answer is Release
-//!             Take { values }     router to the new owner of these keys; the answer is Taken
-//! CAVEATS     A model of the placement alone: it survives no crash, and no lost message.
-//! READ NEXT   course/resharding/README.md, which moves keys while clients work and nodes fail
+//! When keys are spread across servers, adding or removing a server should move as few of them as
+//! possible. Each server has one or more points on a ring, and a key belongs to the server with the
+//! first point after the key's hash. A new server therefore takes over only the arcs that lead up
+//! to its own points.
+//!
+//! # Rules
+//!
+//! 1. n1 is the router. It stores no keys and handles one request at a time.
+//! 2. After a membership change, each server releases the keys that it no longer owns. The router
+//!    serves no requests until those keys have reached their new owners.
+//!
+//! # Limitations
+//!
+//! This node only models key placement, and does not tolerate crashes or message loss. See
+//! `course/resharding/README.md` for moving keys while clients are active and nodes fail.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -22,41 +24,41 @@ use splitbrain_core::workload::{key_name, lin_kv};
 use splitbrain_core::{Context, ErrorCode, Key, Node, NodeId, RequestId, Shapes};
 
 const ROUTER: NodeId = NodeId(0);
-/// The number of servers that are members from the start. The others can join.
-const FIRST_MEMBERS: usize = 3;
+/// The number of servers in the initial ring. The others can join later.
+const INITIAL_MEMBERS: usize = 3;
 
 type Values = BTreeMap<u64, u64>;
 type Cx = Context<HashRing>;
 
-/// The router, or a server.
+/// A node that acts as either the router or a storage server.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct HashRing {
     me: NodeId,
     members: BTreeSet<NodeId>,
-    /// The number of points that each server has on the ring: its virtual nodes.
+    /// The number of points (virtual nodes) that each server has on the ring.
     points: u64,
-    /// On a server: its keys.
+    /// The data stored on this server.
     values: Values,
-    /// On the router: the requests without an answer. It works on the first.
+    /// The router's pending requests. The first one is in progress.
     queue: VecDeque<(RequestId, Request)>,
-    /// On the router: the number of answers that a change of the members still needs.
+    /// The number of replies that the router still needs to complete a membership change.
     awaited: usize,
 }
 
 /// A message between the router and a server.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// Execute this request.
+    /// Forwards a request from the router to the key's owner.
     Ask { request: lin_kv::Request },
-    /// Its result.
+    /// The reply to `Ask`.
     Answer { result: Result<lin_kv::Response, ErrorCode> },
-    /// These servers are the members now.
+    /// Announces the new membership to every server.
     Members { all: BTreeSet<NodeId> },
-    /// These keys are no longer mine.
+    /// The reply to `Members`, with the keys that the sender no longer owns.
     Release { values: Values },
-    /// These keys are yours now.
+    /// Hands released keys to their new owner.
     Take { values: Values },
-    /// I have them.
+    /// Acknowledges `Take`.
     Taken,
 }
 
@@ -70,7 +72,7 @@ impl Node for HashRing {
         let servers = (1..).map(NodeId).take(cx.node_count() - 1);
         Self {
             me: cx.id(),
-            members: servers.take(FIRST_MEMBERS).collect(),
+            members: servers.take(INITIAL_MEMBERS).collect(),
             points: cx.parameter("points", 1).max(1),
             values: Values::new(),
             queue: VecDeque::new(),
@@ -84,7 +86,7 @@ impl Node for HashRing {
         }
         self.queue.push_back((id, request));
         if self.queue.len() == 1 {
-            self.begin(cx);
+            self.start_request(cx);
         }
     }
 
@@ -93,7 +95,7 @@ impl Node for HashRing {
             Message::Ask { request } => {
                 cx.send(from, Message::Answer { result: self.execute(&request) });
             }
-            Message::Answer { result } => self.end(cx, result.map(Response::Store)),
+            Message::Answer { result } => self.finish_request(cx, result.map(Response::Store)),
             Message::Members { all } => {
                 self.members = all;
                 let held = std::mem::take(&mut self.values).into_iter();
@@ -106,7 +108,7 @@ impl Node for HashRing {
                 self.values.extend(values);
                 cx.send(from, Message::Taken);
             }
-            Message::Taken => self.on_answer_to_change(cx),
+            Message::Taken => self.on_rebalance_ack(cx),
         }
     }
 
@@ -124,10 +126,10 @@ impl Node for HashRing {
 
 /// The ring.
 impl HashRing {
-    /// The server with the next point after the hash of the key, going round the ring.
+    /// Returns the server with the first point after the key's hash, wrapping around the ring.
     fn owner(&self, key: u64) -> NodeId {
-        let way_to = |point: u64| point.wrapping_sub(hash(key));
-        let nearest = |server: &NodeId| self.points_of(*server).map(way_to).min();
+        let distance_to = |point: u64| point.wrapping_sub(hash(key));
+        let nearest = |server: &NodeId| self.points_of(*server).map(distance_to).min();
         self.members.iter().copied().min_by_key(nearest).expect("one member always stays")
     }
 
@@ -136,7 +138,7 @@ impl HashRing {
     }
 }
 
-/// Keeps the points of the servers apart from the hashes of the keys.
+/// Makes server positions independent of key hashes.
 const SALT: u64 = 1543;
 
 fn hash(key: u64) -> u64 {
@@ -145,8 +147,8 @@ fn hash(key: u64) -> u64 {
 
 /// The router.
 impl HashRing {
-    /// Begins the first request of the queue.
-    fn begin(&mut self, cx: &mut Cx) {
+    /// Starts the request at the front of the queue.
+    fn start_request(&mut self, cx: &mut Cx) {
         match self.queue.front().map(|(_, request)| request.clone()) {
             Some(Request::Store(request)) => {
                 cx.send(self.owner(request.key()), Message::Ask { request });
@@ -159,7 +161,7 @@ impl HashRing {
                 self.members.remove(&node);
                 self.announce(cx);
             }
-            Some(_) => self.end(cx, Err(ErrorCode::PRECONDITION_FAILED)),
+            Some(_) => self.finish_request(cx, Err(ErrorCode::PRECONDITION_FAILED)),
             None => {}
         }
     }
@@ -170,33 +172,36 @@ impl HashRing {
     }
 
     fn on_release(&mut self, cx: &mut Cx, values: Values) {
-        let mut shares: BTreeMap<NodeId, Values> = BTreeMap::new();
+        let mut by_owner: BTreeMap<NodeId, Values> = BTreeMap::new();
         for (key, value) in values {
-            shares.entry(self.owner(key)).or_default().insert(key, value);
+            by_owner.entry(self.owner(key)).or_default().insert(key, value);
         }
-        self.awaited += shares.len();
-        for (owner, values) in shares {
+        self.awaited += by_owner.len();
+        for (owner, values) in by_owner {
             cx.send(owner, Message::Take { values });
         }
-        self.on_answer_to_change(cx);
+        self.on_rebalance_ack(cx);
     }
 
-    fn on_answer_to_change(&mut self, cx: &mut Cx) {
+    fn on_rebalance_ack(&mut self, cx: &mut Cx) {
         self.awaited = self.awaited.saturating_sub(1);
         if self.awaited == 0 {
             let has_joined = matches!(self.queue.front(), Some((_, Request::Join { .. })));
-            self.end(cx, Ok(if has_joined { Response::JoinOk } else { Response::LeaveOk }));
+            self.finish_request(
+                cx,
+                Ok(if has_joined { Response::JoinOk } else { Response::LeaveOk }),
+            );
         }
     }
 
-    /// Answers the first request of the queue, and begins the next.
-    fn end(&mut self, cx: &mut Cx, result: Result<Response, ErrorCode>) {
+    /// Replies to the current request and starts the next one.
+    fn finish_request(&mut self, cx: &mut Cx, result: Result<Response, ErrorCode>) {
         match (self.queue.pop_front(), result) {
             (Some((id, _)), Ok(response)) => cx.reply(id, response),
             (Some((id, _)), Err(code)) => cx.reply_error(id, code, code.to_string()),
             (None, _) => {}
         }
-        self.begin(cx);
+        self.start_request(cx);
     }
 }
 

@@ -1,8 +1,8 @@
-//! A node of the table in a few characters, for scenarios.
+//! Compact Kademlia node summaries for scenario diagrams.
 
 use splitbrain_algorithms::kademlia::Kademlia;
 
-/// The values that it stores.
+/// Formats the values stored on a node.
 pub(crate) fn values(table: &Kademlia) -> String {
     let values: Vec<String> = table.values().map(|value| value.to_string()).collect();
     if values.is_empty() { "·".into() } else { values.join(" ") }

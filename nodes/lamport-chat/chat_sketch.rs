@@ -1,8 +1,8 @@
-//! A node of the chat in a few characters, for scenarios.
+//! Compact chat node summaries for scenario diagrams.
 
 use splitbrain_algorithms::time::conversation::LamportChat;
 
-/// Its Lamport clock.
+/// Formats a node's Lamport clock.
 pub(crate) fn clock(chat: &LamportChat) -> String {
     chat.process().now().to_string()
 }

@@ -1,12 +1,13 @@
-//! OR-Set: a shopping cart whose clients add and remove items at any node.
+//! A shopping cart built on an observed-remove set (OR-Set).
 //!
-//! IDEA        Replicate the set of crdt/dotted.rs. A remove affects only the adds that its node
-//!             has observed [shapiro2011 §3.3.5].
-//! RULES       1. The set is on disk before an answer leaves. So no dot is used twice, and a
-//!                restarted node has still observed what it has shown.
-//!             2. Every peer gets its turn to receive the state, forever.
-//! MESSAGES    Merge { state }   to the peer whose turn it is: my whole set
-//! READ NEXT   crdt/dotted.rs
+//! Clients can add and remove items at any node. The nodes replicate the set from `crdt/dotted.rs`,
+//! in which a remove cancels only the adds that its node has observed [shapiro2011 §3.3.5].
+//!
+//! # Rules
+//!
+//! 1. A node persists the set before it responds. This ensures that dots are never reused, and that
+//!    a restarted node remembers everything it has shown to clients.
+//! 2. A node keeps sending its full state to its peers in round-robin order.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -18,14 +19,14 @@ use splitbrain_algorithms::crdt::or_set::Timer;
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 use splitbrain_replicas::cart::{Addition, Cart, Request, Response};
 
-/// The time between two merges. A range, so that the nodes do not all act at once.
-const PERIOD: RangeInclusive<Duration> = ms(80)..=ms(120);
+/// The gossip interval, randomized so that nodes do not all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(80)..=ms(120);
 
 /// A replica of the cart.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OrSetCart {
     set: OrSet<Addition>,
-    /// The peer that was last sent the set.
+    /// The peer that this node most recently gossiped to.
     last: NodeId,
 }
 
@@ -33,7 +34,7 @@ pub(crate) struct OrSetCart {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub(crate) enum Message {
-    /// Join this set.
+    /// The sender's full set, for the receiver to merge into its own.
     Merge { state: OrSet<Addition> },
 }
 
@@ -41,11 +42,11 @@ impl Node for OrSetCart {
     type Api = Cart;
     type Message = Message;
     type Timer = Timer;
-    /// The set at this node's last answer.
+    /// The set as of this node's most recent response.
     type Disk = Wal<OrSet<Addition>, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { set: cx.disk.get().clone(), last: cx.id() }
     }
 
@@ -82,7 +83,7 @@ impl Node for OrSetCart {
             self.last = peer; // rule 2
             cx.send(peer, Message::Merge { state: self.set.clone() });
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {

@@ -1,8 +1,9 @@
-//! A validator in a few characters, for scenarios.
+//! Compact validator summaries for scenario diagrams.
 
 use splitbrain_algorithms::proof_of_stake::ProofOfStake;
 
-/// Its last final checkpoint, and the share of the stake against which it has evidence.
+/// Formats a validator's last finalized checkpoint and the share of stake that it can prove has
+/// misbehaved.
 pub(crate) fn finality(validator: &ProofOfStake) -> String {
     let (guilty, total) = validator.evidence();
     format!("{}: {guilty}/{total}", validator.last_final())

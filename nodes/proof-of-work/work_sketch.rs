@@ -1,8 +1,8 @@
-//! A miner in a few characters, for scenarios.
+//! Compact miner summaries for scenario diagrams.
 
 use splitbrain_algorithms::proof_of_work::ProofOfWork;
 
-/// The miners of a chain's blocks; `3×8` stands for eight blocks of n3.
+/// Lists the miner of each block in the chain. `3×8` means eight consecutive blocks mined by n3.
 pub(crate) fn miners(node: &ProofOfWork) -> String {
     let miners: Vec<u16> = node.miners().map(|miner| miner.0 + 1).collect();
     let runs = miners.chunk_by(|one, other| one == other).map(|run| match run.len() {

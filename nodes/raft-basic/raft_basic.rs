@@ -1,18 +1,23 @@
-//! Raft as in Figure 2 of its paper, and nothing else: a key-value store to learn from.
+//! A minimal Raft key-value store that implements only Figure 2 of the paper.
 //!
-//! PROBLEM     All nodes must execute the same commands in the same order, although some crash.
-//! IDEA        A majority elects a leader, and the leader copies its log to all nodes.
-//! RULES       1. A node that sees a newer term adopts it, and becomes a follower.
-//!             2. A node has one vote per term, for a log that is not behind its own.
-//!             3. A follower takes entries only if it has the entry before them.
-//!             4. An entry of the leader's term that a majority has is committed, with all entries
-//!                before it.
-//!             5. The term, the vote and the log are on disk before a message tells of them.
-//! MESSAGES    RequestVote    candidate to all; the answer is Vote
-//!             AppendEntries  leader to all, a heartbeat if it is empty; the answer is Appended
-//! CAVEATS     Only the leader serves clients, and reads go through the log. The log grows without
-//!             end, and the members never change.
-//! READ NEXT   crates/algorithms/src/raft.rs, which has what production needs
+//! Every node must apply the same commands in the same order, even if some nodes crash. In Raft, a
+//! majority elects a leader, which then replicates its log to the other nodes.
+//!
+//! # Rules
+//!
+//! 1. A node that sees a higher term adopts it and becomes a follower.
+//! 2. A node votes at most once per term, and only for a candidate whose log is at least as
+//!    up-to-date as its own.
+//! 3. A follower accepts new entries only if its log contains the entry that precedes them.
+//! 4. An entry from the leader's current term is committed once a majority has stored it. This also
+//!    commits all earlier entries.
+//! 5. A node persists its term, vote and log before sending any message that depends on them.
+//!
+//! # Limitations
+//!
+//! Only the leader serves clients, and reads go through the log. There is no log compaction, and
+//! membership is fixed. See `crates/algorithms/src/raft.rs` for an implementation with the features
+//! needed in production.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,26 +27,26 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-const HEARTBEAT: Duration = ms(100);
-/// A follower waits for a leader between once and twice this time.
-const ELECTION: Duration = ms(300);
+const HEARTBEAT_INTERVAL: Duration = ms(100);
+/// The minimum election timeout. Each timeout is chosen at random, up to twice this value.
+const ELECTION_TIMEOUT: Duration = ms(300);
 
-/// A server. Its log is that of its disk; the first entry has the index 1.
+/// A Raft server. Its log is stored in `cx.disk`, and log indexes start at 1.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct RaftBasic {
     term: u64,
     voted_for: Option<NodeId>,
     role: Role,
-    /// The votes for this node in its last election, and how many it needs.
+    /// The votes received in this node's latest election. It needs `majority` votes to win.
     votes: BTreeSet<NodeId>,
     majority: usize,
-    /// The last entry that is known to be committed. `values` is the result of the log up to it.
+    /// The highest index known to be committed. All entries up to it have been applied to `values`.
     commit_index: usize,
     values: BTreeMap<u64, u64>,
-    /// On a leader: for each follower, the next entry to send, and the last one that it has.
+    /// Leader state for each follower: the next index to send, and the highest index replicated.
     next_index: BTreeMap<NodeId, usize>,
     match_index: BTreeMap<NodeId, usize>,
-    /// On a leader: the requests that wait for an answer, by the index of their entry.
+    /// Client requests that are waiting for the leader to commit their entry, keyed by log index.
     waiting: BTreeMap<usize, RequestId>,
 }
 
@@ -52,36 +57,38 @@ enum Role {
     Leader,
 }
 
-/// An entry of the log.
+/// A log entry.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Entry {
     term: u64,
     command: Request,
 }
 
-/// The term and the index of an entry. Of two logs, that with the larger last position is ahead.
+/// An entry's term and index. The log whose last position is greater is the more up-to-date.
 pub type Position = (u64, usize);
 
-/// A message between nodes. Each has the term of its sender.
+/// A message between nodes. Every message carries the sender's term.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Vote for me: my log ends at `last`.
+    /// Sent by a candidate to request a vote. `last` is the position of its last log entry.
     RequestVote { term: u64, last: Position },
-    /// Yes or no.
+    /// The reply to `RequestVote`.
     Vote { term: u64, granted: bool },
-    /// Put these entries after `prev`. My log is committed up to the index `commit`.
+    /// Sent by the leader to replicate the entries after `prev`, or with no entries as a heartbeat.
+    /// `commit` is the leader's commit index.
     AppendEntries { term: u64, prev: Position, entries: Vec<Entry>, commit: usize },
-    /// If `ok`, my log equals yours up to `index`. If not, try the entries after `index`.
+    /// The reply to `AppendEntries`. If `ok`, the logs match up to `index`. Otherwise, the leader
+    /// should retry with the entries after `index`.
     Appended { term: u64, ok: bool, index: usize },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// No leader was heard for a while.
+    /// Fires when this node has not heard from a leader within the election timeout.
     Election,
-    /// The leader must show that it is alive.
+    /// Fires when the leader's next heartbeat is due.
     Heartbeat,
 }
 
@@ -91,7 +98,7 @@ impl Node for RaftBasic {
     type Api = LinKv;
     type Message = Message;
     type Timer = Timer;
-    /// The term and the vote, and the log.
+    /// Persistent state: the current term, the vote and the log.
     type Disk = Wal<(u64, Option<NodeId>), Entry>;
 
     fn start(cx: &mut Cx) -> Self {
@@ -128,7 +135,7 @@ impl Node for RaftBasic {
         | Message::AppendEntries { term, .. }
         | Message::Appended { term, .. }) = message;
         if term > self.term {
-            self.save(cx, term, None); // rule 1
+            self.persist(cx, term, None); // rule 1
             self.become_follower(cx);
         }
         let current = term == self.term;
@@ -141,7 +148,7 @@ impl Node for RaftBasic {
                 let (ok, index) = self.append(cx, prev, entries, commit);
                 cx.send(from, Message::Appended { term, ok, index });
             }
-            // The refusal tells a deposed leader of the newer term.
+            // Reject the request, so that the stale leader learns about the newer term.
             Message::AppendEntries { prev: (_, index), .. } => {
                 cx.send(from, Message::Appended { term: self.term, ok: false, index });
             }
@@ -160,7 +167,7 @@ impl Node for RaftBasic {
     }
 
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
-        let entries = disk.log().iter().map(|entry| (entry.term, words(&entry.command)));
+        let entries = disk.log().iter().map(|entry| (entry.term, label(&entry.command)));
         shapes.value("term", self.term);
         shapes.value("voted for", self.voted_for.map_or("nobody".into(), |node| node.to_string()));
         shapes.log("log", 1, entries, self.commit_index as u64);
@@ -170,11 +177,11 @@ impl Node for RaftBasic {
     }
 }
 
-/// Elections [raft §5.2].
+/// Leader election [raft §5.2].
 impl RaftBasic {
     fn become_candidate(&mut self, cx: &mut Cx) {
         let me = cx.id();
-        self.save(cx, self.term + 1, Some(me));
+        self.persist(cx, self.term + 1, Some(me));
         self.role = Role::Candidate;
         cx.role("candidate");
         restart_election_timer(cx);
@@ -184,11 +191,11 @@ impl RaftBasic {
     }
 
     fn on_request_vote(&mut self, cx: &mut Cx, from: NodeId, term: u64, last: Position) {
-        let free = self.voted_for.is_none_or(|node| node == from);
+        let can_vote = self.voted_for.is_none_or(|node| node == from);
         let up_to_date = last >= last_position(cx); // by term, then by index
-        let granted = term == self.term && free && up_to_date;
+        let granted = term == self.term && can_vote && up_to_date;
         if granted {
-            self.save(cx, term, Some(from)); // on disk before the answer leaves
+            self.persist(cx, term, Some(from)); // persist the vote before replying
             restart_election_timer(cx);
         }
         cx.send(from, Message::Vote { term: self.term, granted });
@@ -222,28 +229,28 @@ impl RaftBasic {
             self.role = Role::Follower;
             cx.role("follower");
         }
-        // The next leader may commit these entries, or replace them.
+        // The outcome is unknown, because the next leader may commit or overwrite these entries.
         for id in std::mem::take(&mut self.waiting).into_values() {
             cx.reply_error(id, ErrorCode::TIMEOUT, "deposed: the outcome is unknown");
         }
     }
 
     #[track_caller]
-    fn save(&mut self, cx: &mut Cx, term: u64, voted_for: Option<NodeId>) {
+    fn persist(&mut self, cx: &mut Cx, term: u64, voted_for: Option<NodeId>) {
         (self.term, self.voted_for) = (term, voted_for);
         cx.disk.set((term, voted_for));
         cx.sync(); // rule 5
     }
 }
 
-/// Replication [raft §5.3].
+/// Log replication [raft §5.3].
 impl RaftBasic {
     fn replicate(&mut self, cx: &mut Cx) {
         for peer in cx.peers() {
             self.send_entries(cx, peer);
         }
-        cx.set_timer(Timer::Heartbeat, HEARTBEAT);
-        self.count_copies(cx); // in a cluster of one, the leader's copy is a majority
+        cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
+        self.advance_commit_index(cx); // in a single-node cluster, the leader is a majority
     }
 
     fn send_entries(&self, cx: &mut Cx, to: NodeId) {
@@ -262,7 +269,7 @@ impl RaftBasic {
         for entry in new {
             index += 1;
             if term_at(cx, index) != Some(entry.term) {
-                cx.disk.truncate(index - 1); // drops a conflicting entry, and all after it
+                cx.disk.truncate(index - 1); // drop any conflicting suffix
                 cx.disk.append(entry);
             }
         }
@@ -275,23 +282,23 @@ impl RaftBasic {
         if ok && index >= self.match_index[&from] {
             self.match_index.insert(from, index);
             self.next_index.insert(from, index + 1);
-            self.count_copies(cx);
+            self.advance_commit_index(cx);
         } else if !ok && index + 1 < self.next_index[&from] {
             self.next_index.insert(from, index + 1);
             self.send_entries(cx, from);
         }
     }
 
-    fn count_copies(&mut self, cx: &mut Cx) {
+    fn advance_commit_index(&mut self, cx: &mut Cx) {
         for index in self.commit_index + 1..=cx.disk.log().len() {
-            let copies = 1 + self.match_index.values().filter(|has| **has >= index).count();
-            if copies >= cx.majority() && term_at(cx, index) == Some(self.term) {
-                self.commit(cx, index); // and all entries before it
+            let replicas = 1 + self.match_index.values().filter(|last| **last >= index).count();
+            if replicas >= cx.majority() && term_at(cx, index) == Some(self.term) {
+                self.commit(cx, index); // also commits all earlier entries
             }
         }
     }
 
-    /// Executes the entries up to `index`, and answers the clients that wait for them.
+    /// Applies the entries up to `index` and replies to any clients that are waiting for them.
     fn commit(&mut self, cx: &mut Cx, index: usize) {
         while self.commit_index < index {
             let Entry { term, command } = cx.disk.log()[self.commit_index].clone();
@@ -319,12 +326,12 @@ impl RaftBasic {
     }
 }
 
-/// The fields `ok` and `index` of [`Message::Appended`].
+/// The `ok` and `index` fields of [`Message::Appended`].
 type Outcome = (bool, usize);
 
-/// The time is random, so that one node is usually the first to become a candidate.
+/// Restarts the election timer with a randomized timeout, which makes split votes unlikely.
 fn restart_election_timer(cx: &mut Cx) {
-    cx.set_timer(Timer::Election, ELECTION..=ELECTION * 2);
+    cx.set_timer(Timer::Election, ELECTION_TIMEOUT..=ELECTION_TIMEOUT * 2);
 }
 
 fn term_at(cx: &Cx, index: usize) -> Option<u64> {
@@ -336,8 +343,8 @@ fn last_position(cx: &Cx) -> Position {
     (log.last().map_or(0, |entry| entry.term), log.len())
 }
 
-/// A command in a few characters, for pictures.
-fn words(command: &Request) -> String {
+/// Formats a command as a short label for diagrams.
+fn label(command: &Request) -> String {
     let key = key_name(command.key());
     match command {
         Request::Read { .. } => format!("{key}?"),

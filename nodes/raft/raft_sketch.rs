@@ -1,8 +1,8 @@
-//! A server of Raft in a few characters, for scenarios: the terms of its log.
+//! Compact Raft log summaries for scenario diagrams.
 
 use splitbrain_algorithms::raft::{RaftChurn, RaftKv};
 
-/// The log of the store.
+/// Summarizes the log of a [`RaftKv`] node.
 pub(crate) fn store(store: &RaftKv) -> String {
     let server = store.server();
     let base = server.log().base().index;
@@ -10,14 +10,14 @@ pub(crate) fn store(store: &RaftKv) -> String {
     terms(base.0, entries.map(|(index, entry)| (entry.term.0, index <= server.commit_index())))
 }
 
-/// The log of the store whose members change.
+/// Summarizes the log of a [`RaftChurn`] node.
 pub(crate) fn churn(churn: &RaftChurn) -> String {
     store(churn.store())
 }
 
-/// The terms of a log's entries; `1×20` stands for 20 entries of term 1. The sign `|` stands after
-/// the entries that are known to be committed. If a snapshot has replaced the first `base` entries,
-/// their number stands in brackets.
+/// Lists the term of each log entry, where `1×20` means 20 entries from term 1 and `|` marks the
+/// commit index. If a snapshot has replaced the first `base` entries, that number is shown in
+/// brackets.
 fn terms(base: u64, entries: impl Iterator<Item = (u64, bool)>) -> String {
     let mut runs: Vec<(u64, usize, bool)> = Vec::new();
     for (term, is_committed) in entries {

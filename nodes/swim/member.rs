@@ -1,6 +1,6 @@
-//! A member of SWIM that shows its list to clients.
+//! A SWIM node that exposes its membership list to clients.
 //!
-//! READ NEXT   membership/swim.rs, which has the protocol
+//! The protocol itself is in `membership/swim.rs`.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use splitbrain_algorithms::membership::swim::{Host, Message, Swim, Timer};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 use splitbrain_replicas::membership::{Membership, Request, Response};
 
-/// A member.
+/// A cluster member.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Member {
     swim: Swim,
 }
 
 impl Host for Member {
-    /// It outlasts a short pause, and the gossip to the suspect and back.
+    /// Long enough to cover a short pause plus a gossip round trip to the suspected node.
     const SUSPICION: Duration = ms(2_000);
 }
 

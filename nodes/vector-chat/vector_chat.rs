@@ -1,17 +1,21 @@
-//! A chat with a Lamport clock and a vector clock, so that both can be watched on one run.
+//! A chat that keeps both a Lamport clock and a vector clock, so you can compare them in one run.
 //!
-//! PROBLEM     All nodes must show the posts in one order, with no answer before its question.
-//!             Clients also ask whether one post could have caused another.
-//! IDEA        Each post gets the time of both clocks. The Lamport time sorts it. The vector says
-//!             which events its node knew of (Fidge 1988, Mattern 1989).
-//! RULES       1. To post and to receive are events: each adds one to the Lamport clock, and to the
-//!                node's own place in the vector.
-//!             2. A post carries both times. Its receiver first takes the larger numbers.
-//!             3. Posts are sorted by Lamport time, and by node if the times are equal.
-//!             4. If neither of two vectors is smaller, their posts are concurrent.
-//! MESSAGES    Post { message, lamport, vector }   to all: I posted this, at these times
-//! CAVEATS     perfect.rs provides the retransmissions and the disk.
-//! READ NEXT   time/lamport.rs and time/vector.rs, the two clocks as types
+//! Every node must show the posts in the same order, and a reply must never appear before the post
+//! that it responds to. Clients can also ask whether one post could have caused another. Each post
+//! therefore has two timestamps. Its Lamport timestamp determines the order, and its vector
+//! timestamp records which events the sender knew about (Fidge 1988, Mattern 1989).
+//!
+//! # Rules
+//!
+//! 1. Posting and receiving are both events. Each event increments the Lamport clock and the node's
+//!    own entry in the vector clock.
+//! 2. A post is broadcast with both timestamps. The receiver first advances each counter to the
+//!    maximum of its own value and the post's.
+//! 3. Posts are sorted by Lamport timestamp, with ties broken by node ID.
+//! 4. Two posts are concurrent if neither vector is less than the other.
+//!
+//! Retransmission and persistence are handled by `perfect.rs`. For reusable versions of the two
+//! clocks, see `time/lamport.rs` and `time/vector.rs`.
 
 use std::collections::BTreeMap;
 
@@ -20,28 +24,28 @@ use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::chat::{Chat, Relation, Request, Response};
 use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes};
 
-/// The process as a node.
+/// A node that runs the [`TwoClocks`] process.
 pub type VectorChat = Perfect<TwoClocks>;
 
-/// A process that posts messages, and shows the messages of all processes.
+/// A chat participant that posts messages and collects everyone else's.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TwoClocks {
     me: NodeId,
     lamport: u64,
-    /// For each node, the number of its events that this process knows of.
+    /// The number of events that this process knows about from each node.
     vector: Vec<u64>,
-    /// The known posts, by their Lamport time and their node.
+    /// All known posts, ordered by Lamport timestamp and then by sender.
     posts: BTreeMap<(u64, NodeId), Post>,
 }
 
-/// A posted message, with the times of its posting.
+/// A chat message and the timestamps at which it was posted.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Post {
     /// The message.
     pub message: u64,
-    /// Its Lamport time.
+    /// The Lamport timestamp.
     pub lamport: u64,
-    /// Its vector time.
+    /// The vector timestamp.
     pub vector: Vec<u64>,
 }
 
@@ -89,13 +93,13 @@ impl Process for TwoClocks {
 }
 
 impl TwoClocks {
-    /// Counts an event of this node.
+    /// Advances both clocks for a local event.
     fn tick(&mut self) {
         self.lamport += 1;
         self.vector[usize::from(self.me.0)] += 1;
     }
 
-    /// Catches up with the clocks of the sender. The arrival is an event, too.
+    /// Merges the sender's clocks into ours, then ticks because receiving is also an event.
     fn receive(&mut self, post: &Post) {
         self.lamport = self.lamport.max(post.lamport);
         for (mine, theirs) in self.vector.iter_mut().zip(&post.vector) {
@@ -109,10 +113,10 @@ impl TwoClocks {
     }
 }
 
-/// Which of two different posts happened before the other, if any?
+/// Returns the happened-before relation between two distinct posts.
 fn relation(a: &Post, b: &Post) -> Relation {
-    let knows = |x: &Post, y: &Post| x.vector.iter().zip(&y.vector).all(|(x, y)| x >= y);
-    match (knows(b, a), knows(a, b)) {
+    let dominates = |x: &Post, y: &Post| x.vector.iter().zip(&y.vector).all(|(x, y)| x >= y);
+    match (dominates(b, a), dominates(a, b)) {
         (true, false) => Relation::Before,
         (false, true) => Relation::After,
         _ => Relation::Concurrent,

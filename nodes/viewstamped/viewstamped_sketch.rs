@@ -1,8 +1,8 @@
-//! A replica in a few characters, for scenarios.
+//! Compact Viewstamped Replication summaries for scenario diagrams.
 
 use splitbrain_algorithms::viewstamped::ViewstampedKv;
 
-/// Its last normal view, and the length of its log.
+/// Formats a replica's last normal view and its log length.
 pub(crate) fn log(replica: &ViewstampedKv) -> String {
     let state = replica.agreement().state();
     format!("{}: {}", state.normal, state.log.len())
