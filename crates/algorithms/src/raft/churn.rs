@@ -1,12 +1,11 @@
-//! Raft with a very active operator: leadership is transferred, and servers are removed and come
-//! back as learners, all the time.
+//! A Raft node that constantly transfers leadership, removes servers and re-adds them as learners.
 //!
-//! PROBLEM     Membership changes and transfers are the rarest events of a cluster, and the most
-//!             difficult ones to combine with crashes and partitions.
-//! IDEA        The leader plays the operator: at a heartbeat, it sometimes makes a random change.
-//! RULES       Clients must notice nothing but delays. A voter is removed only if at least two
-//!             others remain.
-//! READ NEXT   membership.rs → transfer.rs
+//! Membership changes and leadership transfers are rare in practice, and are the hardest operations
+//! to get right during crashes and partitions. To exercise them, the leader acts as an operator and
+//! occasionally makes a random change on a heartbeat. It removes a voter only if at least two
+//! others remain. Clients should observe nothing worse than delays.
+//!
+//! Read `membership.rs` and `transfer.rs` next.
 
 use std::collections::BTreeSet;
 
@@ -17,9 +16,9 @@ use super::RaftKv;
 use super::node::{Disk, Message, Timer};
 
 /// The average number of heartbeats between two changes.
-const SELDOM: u32 = 12;
+const HEARTBEATS_PER_CHANGE: u32 = 12;
 
-/// The same node as [`RaftKv`], with its operator.
+/// A [`RaftKv`] node with a simulated operator.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct RaftChurn(RaftKv);
 
@@ -43,7 +42,7 @@ impl Node for RaftChurn {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         if timer == Timer::Heartbeat && self.0.raft.is_leader() {
-            self.operate(cx);
+            self.maybe_reconfigure(cx);
         }
         self.0.handle_timer(cx, timer);
     }
@@ -55,49 +54,49 @@ impl Node for RaftChurn {
 }
 
 impl RaftChurn {
-    /// The node without its operator, for diagrams.
+    /// Returns the underlying store, for diagrams.
     pub const fn store(&self) -> &RaftKv {
         &self.0
     }
 
-    /// Tries a random change. If another change is in progress, the server refuses this one, and it
-    /// is not tried again.
-    fn operate(&mut self, cx: &mut Context<Self>) {
-        if cx.choose(SELDOM) > 0 {
+    /// Occasionally attempts a random change. If another change is in progress, the server rejects
+    /// this one and it is not retried.
+    fn maybe_reconfigure(&mut self, cx: &mut Context<Self>) {
+        if cx.choose(HEARTBEATS_PER_CHANGE) > 0 {
             return;
         }
         let count = u32::try_from(cx.node_count()).unwrap_or(1);
-        let someone = NodeId(u16::try_from(cx.choose(count)).unwrap_or(0));
+        let target = NodeId(u16::try_from(cx.choose(count)).unwrap_or(0));
         let RaftKv { raft, out, .. } = &mut self.0;
         let (mut voters, mut learners): (BTreeSet<_>, BTreeSet<_>) = {
             let current = raft.configuration();
             (current.voters.clone(), current.learners.clone())
         };
-        let done = if voters.contains(&someone) && cx.choose(2) == 0 {
-            cx.note(format!("hands over to {someone}"));
-            raft.transfer(someone, out).is_ok()
+        let done = if voters.contains(&target) && cx.choose(2) == 0 {
+            cx.note(format!("hands over to {target}"));
+            raft.transfer(target, out).is_ok()
         } else {
             // A voter is removed, comes back as a learner, and then becomes a voter again.
-            let what = match (voters.contains(&someone), learners.contains(&someone)) {
+            let action = match (voters.contains(&target), learners.contains(&target)) {
                 (true, _) if voters.len() > 2 => {
-                    voters.remove(&someone);
+                    voters.remove(&target);
                     "leaves"
                 }
                 (true, _) => return,
                 (false, true) => {
-                    voters.insert(someone);
+                    voters.insert(target);
                     "votes from now on"
                 }
                 (false, false) => {
-                    learners.insert(someone);
+                    learners.insert(target);
                     "learns"
                 }
             };
-            let begun = raft.change(voters, &learners, out).is_ok_and(|begun| begun);
-            if begun {
-                cx.note(format!("{someone} {what}"));
+            let started = raft.change(voters, &learners, out).is_ok_and(|started| started);
+            if started {
+                cx.note(format!("{target} {action}"));
             }
-            begun
+            started
         };
         if done {
             cx.sometimes("the operator makes a change");

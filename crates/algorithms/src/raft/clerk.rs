@@ -1,14 +1,18 @@
-//! The clerk: sends clients' requests to the current leader, until they are answered.
+//! The clerk, which forwards client requests to the current leader and retries them.
 //!
-//! PROBLEM     Clients ask any node. Another may lead, the leader may change, and answers get lost.
-//! IDEA        The node that a client has asked acts as the leader's client [thesis §6.2]: it finds
-//!             the leader, and retries. It has a session, so retries do no harm.
-//! RULES       1. A node that does not lead names the leader, if it knows one.
-//!             2. An answer counts only for the current boot of the node, and only once.
-//!             3. If the clerk gives up, or its session has ended, the outcome is unknown: the
-//!                request may still be executed.
-//! CAVEATS     A read needs no session, because repeating it does no harm.
-//! READ NEXT   node.rs
+//! A client can contact any node, but that node may not be the leader. Leadership can also change,
+//! and responses can be lost. The contacted node therefore acts as a Raft client [thesis §6.2] that
+//! finds the leader and retries as needed. It uses a session to make retrying writes safe. Reads do
+//! not need one, because they have no side effects.
+//!
+//! # Rules
+//!
+//! 1. A node that is not the leader redirects the clerk to the leader, if it knows of one.
+//! 2. The clerk accepts each response at most once, and ignores responses from before a restart.
+//! 3. If the clerk gives up or its session expires, the outcome is unknown, because the request may
+//!    still be executed.
+//!
+//! Read `node.rs` next.
 
 use litemap::LiteMap;
 use serde::{Deserialize, Serialize};
@@ -18,49 +22,49 @@ use splitbrain_core::{NodeId, RequestId};
 use super::{Answer, Execute, Index, KvCommand, Once, Owner};
 
 /// The number of retries before the clerk gives up.
-const TRIES_MAX: u32 = 8;
+const MAX_RETRIES: u32 = 8;
 
 /// A clerk's request to the leader.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Ask {
-    /// Add this command to the log, and answer when it is applied.
+    /// Appends a command to the log. The leader responds once it has been applied.
     Command(KvCommand),
-    /// Read a key.
+    /// Reads a key.
     Read {
-        /// The request's number.
+        /// The request's sequence number.
         sequence: u64,
         /// The key.
         key: u64,
     },
 }
 
-/// The leader's answer to a clerk.
+/// The leader's response to a clerk.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Told {
     /// The session is open.
     Registered(Index),
-    /// The result of the request with this number: the answer, or the reason why there is none.
+    /// The outcome of the request with this sequence number.
     Done(u64, Once<Answer>),
-    /// The sender does not lead. This node may lead.
+    /// The sender is not the leader. Includes the likely leader, if the sender knows of one.
     NotLeader(Option<NodeId>),
 }
 
-/// The clients to answer, each with the result.
+/// Completed client requests and their results.
 pub type Answers = Vec<(RequestId, Once<Answer>)>;
 
-/// The open requests of a node's clients.
+/// Tracks a node's pending client requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Clerk {
     owner: Owner,
     session: Option<Index>,
     open: LiteMap<u64, Pending>,
     next: u64,
-    /// The node to ask.
+    /// The node that the clerk believes to be the leader.
     leader: NodeId,
-    /// Whether the clerk has followed a redirection since its last retry. It ignores further ones
-    /// until the next retry.
+    /// Whether the clerk has followed a redirect since its last retry. It follows at most one per
+    /// retry.
     asked_all: bool,
 }
 
@@ -84,12 +88,12 @@ impl Clerk {
         }
     }
 
-    /// The node to ask.
+    /// Returns the node that the clerk believes to be the leader.
     pub const fn leader(&self) -> NodeId {
         self.leader
     }
 
-    /// Adds a client's request. Returns the requests to the leader.
+    /// Accepts a client request and returns the requests to send to the leader.
     pub fn take(&mut self, id: RequestId, request: Request) -> Vec<Ask> {
         let sequence = self.next;
         self.next += 1;
@@ -98,7 +102,8 @@ impl Clerk {
         vec![self.ask(sequence).unwrap_or(register)]
     }
 
-    /// Retries. Returns the requests to the leader, and the clients whose requests are given up.
+    /// Retries all pending requests. Returns the requests to send to the leader, and the IDs of
+    /// those that have run out of retries.
     pub fn ask_again(&mut self, nodes: u16) -> (Vec<Ask>, Vec<RequestId>) {
         self.asked_all = false;
         let mut given_up = Vec::new();
@@ -106,7 +111,7 @@ impl Clerk {
             pending.tries += 1;
         }
         self.open.retain(|_, pending| {
-            let keep = pending.tries <= TRIES_MAX;
+            let keep = pending.tries <= MAX_RETRIES;
             if !keep {
                 given_up.push(pending.id); // rule 3
             }
@@ -118,8 +123,8 @@ impl Clerk {
         (self.ask_all(), given_up)
     }
 
-    /// Handles an answer from the leader, or from a node that may know it. Returns the clients to
-    /// answer, and the next requests to the leader.
+    /// Handles a response or redirect. Returns the completed client requests and any further
+    /// requests to send to the leader.
     pub fn told(&mut self, from: NodeId, boot: u64, told: Told) -> (Answers, Vec<Ask>) {
         if boot != self.owner.boot {
             return (Vec::new(), Vec::new()); // rule 2
@@ -150,7 +155,7 @@ impl Clerk {
         }
     }
 
-    /// Ends the session. Its open requests may have been executed or not.
+    /// Drops an expired session. Its pending requests may or may not have been executed.
     fn lose_session(&mut self) -> Answers {
         self.session = None;
         let lost = std::mem::take(&mut self.open);
@@ -164,7 +169,7 @@ impl Clerk {
         first.into_iter().chain(asks).collect()
     }
 
-    /// The request to the leader for one client's request; `None` if it must wait for a session.
+    /// Builds the request to send to the leader, or returns `None` if it must wait for a session.
     fn ask(&self, sequence: u64) -> Option<Ask> {
         let pending = self.open.get(&sequence)?;
         if let Request::Read { key } = pending.request {
@@ -175,7 +180,7 @@ impl Clerk {
         let request = pending.request.clone();
         Some(Ask::Command(KvCommand::Execute(Execute { session, sequence, first_open, request })))
     }
-    /// The number of requests without an answer.
+    /// Returns the number of pending requests.
     pub fn waiting(&self) -> usize {
         self.open.len()
     }

@@ -1,14 +1,17 @@
-//! The members of a cluster, and their majorities: of one set of voters, or of two at once.
+//! Cluster configurations and their quorums, including joint consensus.
 //!
-//! PROBLEM     Servers learn of a new configuration one after another. In the meantime, a majority
-//!             of the old voters and a majority of the new ones could make different decisions.
-//! IDEA        In between, both groups must agree: a joint configuration needs a majority of the
-//!             old voters and a majority of the new ones, for elections and for the commitment of
-//!             entries [raft §6].
-//! RULES       1. Only the votes of voters, and their copies of an entry, count: each voter once.
-//!             2. An empty set of voters has no majority.
-//!             3. Learners receive the log, but never count [thesis §4.2.1].
-//! READ NEXT   membership.rs for how a configuration changes
+//! Servers learn about a new configuration at different times, so a majority of the old voters and
+//! a majority of the new voters could make conflicting decisions. To prevent this, the cluster
+//! passes through a joint configuration, in which elections and commits require a majority of both
+//! groups [raft §6].
+//!
+//! # Rules
+//!
+//! 1. Only voters count toward electing a leader or committing an entry, and each counts once.
+//! 2. An empty voter set never has a majority.
+//! 3. Learners receive the log but never count toward a quorum [thesis §4.2.1].
+//!
+//! See `membership.rs` for how the configuration is changed.
 
 use std::collections::BTreeSet;
 
@@ -18,21 +21,21 @@ use splitbrain_core::NodeId;
 /// The members of a cluster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Configuration {
-    /// The servers whose majority elects and commits. In a joint configuration, the paper's C-new.
+    /// The voting members. In a joint configuration, this is the paper's C-new.
     pub voters: BTreeSet<NodeId>,
     /// In a joint configuration, the paper's C-old; otherwise empty.
     pub outgoing: BTreeSet<NodeId>,
-    /// The servers that receive the log and have no vote.
+    /// The non-voting members, which only receive the log.
     pub learners: BTreeSet<NodeId>,
 }
 
 impl Configuration {
-    /// A configuration with these voters and no other members.
+    /// Creates a configuration with the given voters and no learners.
     pub fn of(voters: impl IntoIterator<Item = NodeId>) -> Self {
         Self { voters: voters.into_iter().collect(), ..Self::default() }
     }
 
-    /// Whether two majorities are needed.
+    /// Returns whether this is a joint configuration, which requires two majorities.
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
@@ -47,7 +50,7 @@ impl Configuration {
         self.voters.iter().chain(&self.outgoing).chain(&self.learners).copied().collect()
     }
 
-    /// Whether the voters for which `agrees` is true are enough for a decision.
+    /// Returns whether the voters that satisfy `agrees` form a quorum.
     pub fn is_quorum(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
         let majority = |voters: &BTreeSet<NodeId>| {
             voters.iter().filter(|voter| agrees(**voter)).count() * 2 > voters.len()
@@ -55,7 +58,7 @@ impl Configuration {
         majority(&self.voters) && (!self.is_joint() || majority(&self.outgoing))
     }
 
-    /// The largest number that a quorum has reached, if each voter has reached `reached(voter)`.
+    /// Returns the highest value that a quorum has reached, given each voter's value.
     ///
     /// ```
     /// # use splitbrain_algorithms::raft::Configuration;

@@ -1,20 +1,20 @@
-//! Elections [raft §5.2, §5.4.1], with two additions from Ongaro's thesis: pre-votes, and
-//! protection of a live leader.
+//! Leader election [raft §5.2, §5.4.1], with Pre-Vote and leader stickiness from Ongaro's thesis.
 //!
-//! PROBLEM     There must be a leader, never two in one term, and never one whose log lacks a
-//!             committed entry. And a server that was cut off must not depose a leader that works
-//!             well for all others.
-//! IDEA        Each server has one vote per term, kept on disk. A majority of votes wins. A voter
-//!             refuses candidates whose log is behind its own. Random timeouts keep candidates
-//!             apart. Before a candidate increments its term, it asks whether it would win
-//!             (pre-vote), and servers that hear a leader say no.
-//! RULES       One vote per term. An elected leader has every committed entry. A vote is on disk
-//!             before another server learns of it, even the candidate's own.
-//! MESSAGES    PreVote, RequestVote and their replies.
-//! CAVEATS     The server reads no clock, so it cannot tell how long ago it heard the leader. Its
-//!             election timer therefore expires twice: after one election timeout, it considers the
-//!             leader dead; after a further random time, it stands for election.
-//! READ NEXT   replication.rs
+//! An election must produce at most one leader per term, and that leader must have every committed
+//! entry. Each server votes at most once per term, and rejects candidates whose log is less
+//! up-to-date than its own. A vote, including a candidate's vote for itself, is persisted before
+//! any other server learns of it. A candidate needs a majority to win, and randomized timeouts make
+//! split votes unlikely.
+//!
+//! A server that rejoins after a partition should not disrupt a healthy leader. Before it
+//! increments its term and sends RequestVote, it therefore sends PreVote to find out whether it
+//! could win. Servers that have recently heard from a leader reject the pre-vote.
+//!
+//! The server never reads a clock, so it cannot tell how long ago it heard from the leader.
+//! Instead, its election timer fires in two stages. After one election timeout, the server
+//! considers the leader dead. After a further random delay, it starts a campaign.
+//!
+//! Read `replication.rs` next.
 
 use std::collections::BTreeSet;
 
@@ -25,46 +25,46 @@ use super::{Command, Message, Output, Patience, Raft, RequestVote, RequestVoteRe
 /// The reason for an election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Reason {
-    /// No leader was heard.
-    Silence,
-    /// The leader asked for it [thesis §3.10].
+    /// The election timer expired.
+    Timeout,
+    /// The leader requested a leadership transfer [thesis §3.10].
     Transfer,
 }
 
 impl<C: Command> Raft<C> {
-    /// Handles the end of the election timer.
+    /// Handles an election timeout.
     pub fn on_election_timeout(&mut self, out: &mut Output<C>) {
         if self.is_leader() {
             self.check_quorum(out);
         } else if self.leader_alive {
             self.leader_alive = false;
             out.election = Some(Patience::Rest);
-        } else if !self.may_stand() {
-            // [thesis §6.2] It must not send clients to a leader that it no longer hears.
+        } else if !self.can_campaign() {
+            // [thesis §6.2] Stop redirecting clients to a leader that has gone silent.
             self.role = Role::Follower { leader: None };
             out.election = Some(Patience::Both);
         } else if self.options.pre_vote {
             self.become_pre_candidate(out);
         } else {
-            self.become_candidate(Reason::Silence, out);
+            self.become_candidate(Reason::Timeout, out);
         }
     }
 
-    /// [thesis §9.6] Asks whether an election could be won. Changes neither term nor vote.
+    /// [thesis §9.6] Starts a pre-vote, which leaves the current term and vote unchanged.
     fn become_pre_candidate(&mut self, out: &mut Output<C>) {
         out.election = Some(Patience::Both);
         self.role = Role::PreCandidate { votes: BTreeSet::from([self.id]) };
         let term = self.current_term.next();
-        self.ask_voters(out, |last_log, candidate_id| {
+        self.send_to_voters(out, |last_log, candidate_id| {
             Message::PreVote(RequestVote { term, candidate_id, last_log, transfer: false })
         });
         self.count_pre_votes(out);
     }
 
-    /// Begins an election.
+    /// Starts an election.
     pub(super) fn become_candidate(&mut self, reason: Reason, out: &mut Output<C>) {
         out.election = Some(Patience::Both); // [raft §5.2] reset election timer
-        if !self.may_stand() {
+        if !self.can_campaign() {
             return;
         }
         assert!(!self.is_leader(), "a leader does not begin an election");
@@ -74,43 +74,43 @@ impl<C: Command> Raft<C> {
         self.role = Role::Candidate { votes: BTreeSet::from([self.id]) };
         let (term, transfer) = (self.current_term, reason == Reason::Transfer);
         // [raft §5.2] send RequestVote RPCs to all other servers
-        self.ask_voters(out, |last_log, candidate_id| {
+        self.send_to_voters(out, |last_log, candidate_id| {
             Message::RequestVote(RequestVote { term, candidate_id, last_log, transfer })
         });
         self.count_votes(out);
     }
 
-    /// [thesis §4.2.1] Voters stand for election. [thesis §4.2.2] So does a server whose removal is
-    /// not committed yet, because it may be the only one with that entry. Its own vote does not
-    /// count.
-    fn may_stand(&self) -> bool {
+    /// Returns whether this server may start an election. Voters may [thesis §4.2.1]. So may a
+    /// server whose removal is still uncommitted, because it could be the only one with that entry,
+    /// although its own vote does not count [thesis §4.2.2].
+    fn can_campaign(&self) -> bool {
         let is_committed = self.configuration_index() <= self.commit_index;
         let newest = self.configurations.iter().rev().take(if is_committed { 1 } else { 2 });
-        newest.map(|(_, configuration)| configuration).any(|it| it.is_voter(self.id))
+        newest.map(|(_, configuration)| configuration).any(|config| config.is_voter(self.id))
     }
 
-    fn ask_voters(
+    fn send_to_voters(
         &self,
         out: &mut Output<C>,
-        question: impl Fn(super::LogId, NodeId) -> Message<C>,
+        request: impl Fn(super::LogId, NodeId) -> Message<C>,
     ) {
         let configuration = self.configuration();
         for voter in configuration.members() {
             if voter != self.id && configuration.is_voter(voter) {
-                out.post(voter, question(self.log.last_id(), self.id));
+                out.post(voter, request(self.log.last_id(), self.id));
             }
         }
     }
 
-    /// [thesis §4.2.3] Whether to ignore a request for votes: a server that hears a leader, or is
-    /// one, neither votes for the candidate nor adopts its term, unless the leader has asked for
-    /// the election.
-    pub(super) fn disregards(&self, message: &Message<C>) -> bool {
+    /// [thesis §4.2.3] Returns whether to ignore a vote request. A leader, or a server that has
+    /// recently heard from one, neither grants its vote nor adopts the candidate's term. Leadership
+    /// transfers are exempt.
+    pub(super) fn should_ignore(&self, message: &Message<C>) -> bool {
         let Message::RequestVote(request) = message else { return false };
-        self.options.check_quorum && !request.transfer && self.hears_leader()
+        self.options.check_quorum && !request.transfer && self.has_live_leader()
     }
 
-    fn hears_leader(&self) -> bool {
+    fn has_live_leader(&self) -> bool {
         self.is_leader() || self.leader_alive
     }
 
@@ -130,11 +130,11 @@ impl<C: Command> Raft<C> {
             out.hard_state = true;
             self.leader_alive = false;
             story::decided(|| {
-                let [its, own] = [request.last_log, self.log.last_id()]
+                let [theirs, own] = [request.last_log, self.log.last_id()]
                     .map(|last| format!("entry {} of term {}", last.index.0, last.term.0));
-                format!("votes for {from}, whose log ends with {its}; its own ends with {own}")
+                format!("votes for {from}, whose log ends with {theirs}; its own ends with {own}")
             });
-            // [raft §5.2] A vote that was granted restarts the election timer; any other does not.
+            // [raft §5.2] Reset the election timer only when granting a vote.
             out.election = Some(Patience::Both);
         }
         let reply = RequestVoteReply { term: self.current_term, vote_granted };
@@ -164,12 +164,12 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// [thesis §9.6] Answers whether the candidate would get this vote. This promises nothing.
+    /// [thesis §9.6] Tells the sender whether it would get our vote. The reply is not binding.
     pub(super) fn on_pre_vote(&self, from: NodeId, request: RequestVote, out: &mut Output<C>) {
         let vote_granted = request.term > self.current_term
-            && !self.hears_leader()
+            && !self.has_live_leader()
             && request.last_log >= self.log.last_id();
-        // A refusal contains our own term, so that a candidate with an old term learns it.
+        // A rejection carries our own term, so that a stale candidate can catch up.
         let term = if vote_granted { request.term } else { self.current_term };
         let reply = RequestVoteReply { term, vote_granted };
         out.post(from, Message::PreVoteReply(reply));
@@ -195,14 +195,14 @@ impl<C: Command> Raft<C> {
             panic!("only a pre-candidate counts")
         };
         if self.configuration().is_quorum(|voter| votes.contains(&voter)) {
-            self.become_candidate(Reason::Silence, out);
+            self.become_candidate(Reason::Timeout, out);
         }
     }
 
-    /// Follows the leader of this term, which has just sent a message.
-    pub(super) fn hear_leader(&mut self, leader: NodeId, out: &mut Output<C>) {
+    /// Follows the current term's leader after receiving a message from it.
+    pub(super) fn follow_leader(&mut self, leader: NodeId, out: &mut Output<C>) {
         assert!(!self.is_leader(), "two leaders in one term");
-        // [raft §5.2] A candidate that hears from the new leader follows.
+        // [raft §5.2] A candidate that hears from the new leader becomes a follower.
         self.role = Role::Follower { leader: Some(leader) };
         self.leader_alive = true;
         out.election = Some(Patience::Whole);

@@ -1,6 +1,6 @@
-//! The state that only a leader has.
+//! Leader-only state.
 //!
-//! READ NEXT   progress.rs
+//! Read `progress.rs` next.
 
 use std::collections::VecDeque;
 
@@ -16,40 +16,40 @@ pub struct Leader {
     pub(super) peers: LiteMap<NodeId, Progress>,
     /// The first entry of this term. Reads wait until it is committed [thesis §6.4].
     pub(super) first_index: Index,
-    /// The last round of heartbeats, and the start of each round that is not confirmed yet.
+    /// The latest heartbeat round. `rounds` holds the start times of unconfirmed rounds.
     pub(super) round: u64,
     pub(super) rounds: VecDeque<(u64, Time)>,
-    /// Reads that wait for their round or for the state machine, the oldest first.
+    /// Reads that are waiting for a heartbeat round or for the state machine, oldest first.
     pub(super) reads: VecDeque<Read>,
-    /// The start of the last round that a quorum has answered: the lease counts from then on.
+    /// The start of the lease, which is when the last round acknowledged by a quorum was sent.
     pub(super) lease_from: Option<Time>,
-    /// The current transfer of leadership.
+    /// The leadership transfer in progress, if any.
     pub(super) transfer: Option<Transfer>,
-    /// Whether it has begun a transfer in this term: then its followers may elect another leader.
+    /// Whether a transfer was started in this term, in which case followers may elect a new leader.
     pub(super) has_handed_over: bool,
 }
 
 impl Leader {
-    /// The leader's knowledge of its followers.
+    /// Returns the replication progress of each follower.
     pub const fn peers(&self) -> &LiteMap<NodeId, Progress> {
         &self.peers
     }
 
-    /// The knowledge of a follower to which the leader sends.
+    /// Returns the replication progress of `peer`, which must be a member.
     #[track_caller]
     pub(super) fn follower(&mut self, peer: NodeId) -> &mut Progress {
         self.peers.get_mut(&peer).expect("a leader sends only to members")
     }
 }
 
-/// A waiting read.
+/// A pending read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Read {
-    /// The caller's name for the read.
+    /// The caller's identifier for the read.
     pub(super) token: u64,
     /// The index that the state machine must have applied.
     pub(super) index: Index,
-    /// The round of heartbeats that must be confirmed.
+    /// The heartbeat round that a quorum must acknowledge.
     pub(super) round: u64,
 }
 
@@ -57,6 +57,6 @@ pub(super) struct Read {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Transfer {
     pub(super) target: NodeId,
-    /// Whether an election timeout has passed since the beginning. The next one ends the transfer.
+    /// Whether the election timer has fired during this transfer. A second timeout aborts it.
     pub(super) overdue: bool,
 }

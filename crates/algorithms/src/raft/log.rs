@@ -1,46 +1,50 @@
-//! The log: a sequence of entries, the first of which a snapshot may have replaced.
+//! The Raft log, whose prefix may have been replaced by a snapshot.
 //!
-//! PROBLEM     The most common bugs of Raft implementations are off-by-one errors of indexes, and
-//!             the use of term 0 for a missing entry, which then looks like an empty log. And a
-//!             leader has each entry in its log and in a message to every follower: copying them
-//!             would be most of its work.
-//! IDEA        Look for an entry by term and index ([`LogId`]): [`Log::matches`] is true only if it
-//!             is there. A missing term is `None` and equals nothing. Entries that were added
-//!             together stay together as a *run*, which never changes. So the log, the messages,
-//!             and receivers in the same process share the same run.
-//! RULES       1. Of the entries that a snapshot covers, only the id of the last one is kept.
-//!             2. Logs with the same entries are equal, however the entries are split into runs.
-//! READ NEXT   message.rs → server.rs
+//! Two common Raft bugs are off-by-one index errors and treating a missing entry as term 0, which
+//! makes it look like an empty log. To avoid them, entries are identified by both term and index
+//! ([`LogId`]), and [`Log::matches`] is true only if that entry exists. The term of a missing entry
+//! is `None`, which matches no real term.
+//!
+//! A leader holds each entry in its log and in a message to every follower, so copying entries
+//! would dominate its work. Entries that are appended together are stored as an immutable *run*,
+//! which is shared by the log, the messages and any receivers in the same process.
+//!
+//! # Rules
+//!
+//! 1. After compaction, the log keeps only the ID of the last entry that the snapshot covers.
+//! 2. Logs with the same entries are equal, regardless of how they are split into runs.
+//!
+//! Read `message.rs` and `server.rs` next.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::{Command, Entry, Index, LogId, Payload, Term};
 
-/// The maximum length of a run from a disk. Some functions go through a run from its beginning.
+/// The maximum length of a run recovered from disk, since some operations scan a run linearly.
 const RECOVERED_RUN_MAX: usize = 256;
 
 /// The entries after the snapshot.
 #[derive(Clone, Debug)]
 pub struct Log<C> {
-    /// The last entry that the snapshot covers; zero and zero if there is none.
+    /// The last entry that the snapshot covers, or term 0 and index 0 if there is no snapshot.
     base: LogId,
     runs: Vec<Run<C>>,
 }
 
-/// Entries that were added together, at least one.
+/// A non-empty batch of entries that were appended together.
 #[derive(Clone, Debug)]
 struct Run<C> {
     first: Index,
     entries: Arc<[Entry<C>]>,
-    /// The number of bytes in all earlier entries, counted from an arbitrary entry on.
+    /// The byte offset of this run, relative to an arbitrary origin.
     before: u64,
-    /// The number of bytes in the entries of this run.
+    /// The total size of this run's entries in bytes.
     bytes: u64,
 }
 
 impl<C: Command> Log<C> {
-    /// The log from a disk. `base` is the last entry that the snapshot covers.
+    /// Rebuilds the log from disk. `base` is the last entry that the snapshot covers.
     ///
     /// The crash may have happened after a snapshot was stored, but before the entries it replaces
     /// were deleted. Entries that the snapshot covers, or that contradict it, are skipped.
@@ -74,7 +78,7 @@ impl<C: Command> Log<C> {
         self.runs.last().map_or(self.base.index, Run::last)
     }
 
-    /// The last entry, which a candidate sends with its request for votes [raft §5.4.1].
+    /// Returns the ID of the last entry, which a candidate sends in RequestVote [raft §5.4.1].
     pub fn last_id(&self) -> LogId {
         let last = self.runs.last().and_then(|run| run.entries.last());
         let term = last.map_or(self.base.term, |entry| entry.term);
@@ -91,7 +95,7 @@ impl<C: Command> Log<C> {
         self.runs.is_empty()
     }
 
-    /// The entry at `index`, if it is there.
+    /// Returns the entry at `index`, if the log contains it.
     pub fn get(&self, index: Index) -> Option<&Entry<C>> {
         let run = self.runs.get(self.run_of(index))?;
         run.entries.get(run.offset(index)?)
@@ -120,10 +124,10 @@ impl<C: Command> Log<C> {
         }
     }
 
-    /// Removes the entry at `from` and all after it.
+    /// Removes the entry at `from` and all that follow it.
     ///
     /// # Panics
-    /// If a snapshot covers it.
+    /// Panics if the entry has been compacted into a snapshot.
     pub fn truncate(&mut self, from: Index) {
         assert!(from > self.base.index, "entries that a snapshot covers are committed");
         let at = self.run_of(from);
@@ -133,9 +137,9 @@ impl<C: Command> Log<C> {
         }
     }
 
-    /// Removes the entries that a new snapshot up to `base` covers. Later entries stay if the log
-    /// has the entry `base`, and are removed otherwise. Returns the removed runs: to free millions
-    /// of them takes time, so the caller chooses the moment.
+    /// Removes the entries covered by a new snapshot that ends at `base`. Later entries are kept
+    /// only if the log contains `base`. Returns the removed runs so that the caller can choose when
+    /// to drop them, since freeing millions of runs is slow.
     pub fn compact(&mut self, base: LogId) -> Self {
         let next = base.index.next();
         let covered = if self.matches(base) { self.run_of(next) } else { self.runs.len() };
@@ -153,7 +157,8 @@ impl<C: Command> Log<C> {
         removed
     }
 
-    /// The entries from `from` on: at most `entries`, and at most `bytes`, but at least one.
+    /// Returns a batch that starts at `from` and fits the `entries` and `bytes` limits. The first
+    /// entry is included even if it exceeds the byte limit.
     pub fn batch(&self, from: Index, entries: u64, bytes: u64) -> Arc<[Entry<C>]> {
         if let Some(run) = self.runs.last()
             && run.first == from
@@ -171,7 +176,7 @@ impl<C: Command> Log<C> {
         batch.map(|(_, entry)| entry.clone()).collect()
     }
 
-    /// The bytes of the entries after `after` and up to `through`.
+    /// Returns the size in bytes of the entries after `after`, up to and including `through`.
     pub fn bytes_between(&self, after: Index, through: Index) -> u64 {
         if after >= through {
             return 0;
@@ -179,20 +184,21 @@ impl<C: Command> Log<C> {
         self.bytes_through(through) - self.bytes_through(after)
     }
 
-    /// The first index with the same term as `index`: a follower proposes to continue there
-    /// [raft §5.3].
+    /// Returns the first index with the same term as `index`, which a follower sends to the leader
+    /// as a conflict hint [raft §5.3].
     pub fn first_of_its_term(&self, index: Index) -> Option<Index> {
         let term = self.term_at(index)?;
         Some(self.after(|earlier| earlier < term))
     }
 
-    /// The last index of the term, if the log has entries of it.
+    /// Returns the index of the last entry from `term`, if there is one.
     pub fn last_of_term(&self, term: Term) -> Option<Index> {
         let last = self.after(|earlier| earlier <= term).previous();
         (self.term_at(last) == Some(term)).then_some(last)
     }
 
-    /// The first index whose term is not one of the `earlier` ones. Terms never decrease.
+    /// Returns the first index whose term does not satisfy `earlier`. Terms never decrease along
+    /// the log, so this can use binary search.
     fn after(&self, earlier: impl Fn(Term) -> bool) -> Index {
         let earlier = |entry: &Entry<C>| earlier(entry.term);
         let run = self.runs.partition_point(|run| run.entries.last().is_some_and(earlier));
@@ -202,7 +208,7 @@ impl<C: Command> Log<C> {
         }
     }
 
-    /// The number of bytes in all entries up to `index`, counted from an arbitrary entry on.
+    /// Returns the byte offset just past the entry at `index`, relative to an arbitrary origin.
     fn bytes_through(&self, index: Index) -> u64 {
         match self.runs.get(self.run_of(index)) {
             Some(run) if index == run.last() => run.through(),
@@ -216,7 +222,7 @@ impl<C: Command> Log<C> {
 }
 
 impl<C> Log<C> {
-    /// The entries from `from` on with their indexes, as they are stored on disk.
+    /// Iterates over the entries starting at `from`, paired with their indexes as they are on disk.
     pub fn tail(&self, from: Index) -> impl Iterator<Item = (Index, &Entry<C>)> {
         let runs = self.runs[self.run_of(from)..].iter();
         runs.flat_map(Run::iter).skip_while(move |(index, _)| *index < from)
@@ -224,7 +230,7 @@ impl<C> Log<C> {
 
     /// The position of the run with this index, or the number of runs if the index is past the end.
     fn run_of(&self, index: Index) -> usize {
-        // Most requests are about the end, so it is searched first.
+        // Most lookups are near the end of the log, so check there first.
         let near = self.runs.len().saturating_sub(8);
         let is_near = self.runs.get(near).is_some_and(|run| run.first <= index);
         let from = if is_near { near } else { 0 };
@@ -241,18 +247,19 @@ impl<C> Run<C> {
         Index(self.first.0 + self.entries.len() as u64 - 1)
     }
 
-    /// The bytes of all entries up to the end of this run.
+    /// Returns the byte offset just past this run.
     const fn through(&self) -> u64 {
         self.before + self.bytes
     }
 
-    /// The position of an index in `entries`, perhaps past its end; `None` before the first.
+    /// Converts a log index to an offset into `entries`, which may be out of bounds. Returns `None`
+    /// if the index precedes this run.
     fn offset(&self, index: Index) -> Option<usize> {
         usize::try_from(index.0.checked_sub(self.first.0)?).ok()
     }
 }
 
-/// The bytes of an entry: those of its command, and a few for the rest.
+/// Estimates an entry's size in bytes as the size of its command plus a fixed overhead.
 fn size<C: Command>(entry: &Entry<C>) -> u64 {
     const OVERHEAD: u64 = 16;
     OVERHEAD

@@ -1,11 +1,11 @@
-//! The state machine: keys and values, and the sessions that prevent repeated execution.
+//! The replicated state machine: a key-value map, plus client sessions for deduplication.
 //!
-//! PROBLEM     The log is the same on all servers. The resulting state must be equal too, on a
-//!             server that has seen every entry and on one that got a snapshot.
-//! IDEA        Apply one entry after the other, and let nothing else influence the state.
-//! RULES       The state is a function of the log: no clock, no randomness, no node's name. Its
-//!             bytes are the snapshot: a server that reads them has the same state and answers.
-//! READ NEXT   clerk.rs → node.rs
+//! Servers with the same log must reach the same state, whether they applied every entry or started
+//! from a snapshot. The state machine therefore applies entries one at a time and depends on
+//! nothing else, such as clocks, randomness or node IDs. A snapshot is the serialized state, so a
+//! server that restores it has the same data and the same cached responses.
+//!
+//! Read `clerk.rs` and `node.rs` next.
 
 use std::collections::BTreeMap;
 
@@ -26,14 +26,14 @@ pub enum KvCommand {
     Execute(Execute),
 }
 
-/// A request, with the data that prevents a repeated execution.
+/// A client request and the session data needed to deduplicate it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Execute {
     /// The client's session.
     pub session: Index,
-    /// The request's number in this session.
+    /// The request's sequence number within the session.
     pub sequence: u64,
-    /// The first request of the session that is not answered yet.
+    /// The lowest sequence number for which the client is still waiting for a response.
     pub first_open: u64,
     /// The request.
     pub request: Request,
@@ -46,18 +46,18 @@ impl Command for KvCommand {
 }
 
 impl KvCommand {
-    /// Whether both commands come from the same request, which was sent again.
+    /// Returns whether one command is a retry of the other.
     pub fn is_same_request(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Register(owner), Self::Register(other)) => owner == other,
-            (Self::Execute(it), Self::Execute(other)) => {
-                (it.session, it.sequence) == (other.session, other.sequence)
+            (Self::Execute(this), Self::Execute(other)) => {
+                (this.session, this.sequence) == (other.session, other.sequence)
             }
             _ => false,
         }
     }
 
-    /// The command in a few characters, for pictures of a log.
+    /// Formats the command as a short label for log diagrams.
     pub fn words(&self) -> String {
         match self {
             Self::Register(_) => "open".to_owned(),
@@ -70,7 +70,7 @@ impl KvCommand {
     }
 }
 
-/// The answer to a client: the response, or the reason for an error.
+/// The result of a client request.
 pub type Answer = Result<Response, ErrorCode>;
 
 /// Keys, values and sessions.
@@ -80,12 +80,12 @@ pub struct Machine {
     sessions: Sessions<Answer>,
 }
 
-/// The result of a command, for the node that waits for it.
+/// The result of applying a command.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Applied {
-    /// This session is open.
+    /// A session was opened, or already existed.
     Registered(Owner, Index),
-    /// The owner's request with this number was executed, or not.
+    /// The session's owner, the request's sequence number and its outcome.
     Executed(Option<Owner>, u64, Once<Answer>),
 }
 
@@ -107,13 +107,13 @@ impl Machine {
         }
     }
 
-    /// The answer to a read.
+    /// Reads the current value of `key`.
     pub fn read(&self, key: u64) -> Answer {
         let value = self.values.get(&key).copied().ok_or(ErrorCode::KEY_DOES_NOT_EXIST)?;
         Ok(Response::ReadOk { value })
     }
 
-    /// The answer to a request, if it was executed before.
+    /// Returns the cached response if the request has already been executed.
     pub fn answered(&self, execute: &Execute) -> Option<Answer> {
         self.sessions.answer(execute.session, execute.sequence)
     }
@@ -145,9 +145,9 @@ fn perform(values: &mut BTreeMap<u64, u64>, request: &Request) -> Answer {
     }
 }
 
-/// The state as bytes: numbers of eight bytes each. A list begins with its length.
+/// Snapshot encoding. Each number takes eight bytes, and each list is prefixed with its length.
 impl Machine {
-    /// The snapshot of the state.
+    /// Serializes the state as a snapshot.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut numbers = vec![self.values.len() as u64];
         numbers.extend(self.values.iter().flat_map(|(key, value)| [*key, *value]));
@@ -169,17 +169,18 @@ impl Machine {
         numbers.into_iter().flat_map(u64::to_le_bytes).collect()
     }
 
-    /// Restores the state from a snapshot. An empty one is the state before the first command.
+    /// Restores the state from a snapshot. An empty snapshot represents the initial state.
     ///
     /// # Panics
-    /// If the bytes are not a valid snapshot: they come from our own disk or from a peer.
+    /// Panics if the snapshot is malformed. Snapshots are trusted, because they come from our own
+    /// disk or from a peer.
     pub fn from_bytes(bytes: &[u8]) -> Self {
         if bytes.is_empty() {
             return Self::default();
         }
         let mut numbers = bytes
             .chunks_exact(8)
-            .map(|eight| u64::from_le_bytes(eight.try_into().expect("eight bytes each")));
+            .map(|chunk| u64::from_le_bytes(chunk.try_into().expect("eight bytes each")));
         let mut next = || numbers.next().expect("the snapshot is complete");
         let mut machine = Self::default();
         for _ in 0..next() {
@@ -210,8 +211,9 @@ impl Machine {
 }
 
 impl Machine {
-    /// Whether the servers compare their states after this entry. That takes time in proportion to
-    /// the state, so a large one is compared less often. A difference stays until then.
+    /// Returns whether servers should compare their states after this entry. Hashing takes time
+    /// proportional to the state's size, so larger states are compared less often, and a divergence
+    /// is caught at the next comparison.
     pub(super) fn is_compared_at(&self, index: Index) -> bool {
         let answers = self.sessions.open.values().map(|session| session.answers.len());
         let size = (self.values.len() + answers.sum::<usize>()) as u64;

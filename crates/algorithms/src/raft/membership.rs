@@ -1,17 +1,19 @@
-//! Changes of the members [raft §6] [thesis §4], and the leader's check that it has a majority
-//! [thesis §6.2].
+//! Membership changes [raft §6] [thesis §4] and the leader's quorum check [thesis §6.2].
 //!
-//! PROBLEM     If each server switches to the new configuration at a different time, two majorities
-//!             may make different decisions.
-//! IDEA        A configuration is an entry of the log, and applies as soon as it is there. The
-//!             leader first adds one that needs both majorities (joint consensus). When that is
-//!             committed, it adds the new one alone.
-//! RULES       1. One change at a time: the last configuration must be committed first.
-//!             2. A leader begins no change before an entry of its own term is committed.
-//!             3. When the new configuration is committed, a leader that is not in it steps down.
-//!             4. A leader that hears from no majority steps down, so that its clients can ask
-//!                another server.
-//! READ NEXT   transfer.rs
+//! If servers switched directly to a new configuration at different times, two disjoint majorities
+//! could make conflicting decisions. Raft stores configurations as log entries that take effect as
+//! soon as they are appended. The leader first appends a joint configuration, which requires both
+//! the old and the new majority. Once that is committed, it appends the new configuration.
+//!
+//! # Rules
+//!
+//! 1. Only one change runs at a time, so the previous configuration must be committed first.
+//! 2. A leader must commit an entry from its own term before it starts a change.
+//! 3. A leader that is not in the new configuration steps down once it is committed.
+//! 4. A leader that stops hearing from a majority steps down, so that clients can try another
+//!    server.
+//!
+//! Read `transfer.rs` next.
 
 use std::collections::BTreeSet;
 
@@ -22,11 +24,11 @@ use super::{
 };
 
 impl<C: Command> Raft<C> {
-    /// Begins a change to these voters and learners. Returns whether it has begun: another change
-    /// may be in progress.
+    /// Starts a change to the given voters and learners. Returns `false` if it cannot start, for
+    /// example because another change is in progress.
     ///
     /// # Errors
-    /// If this server does not lead.
+    /// Returns [`NotLeader`] if this server is not the leader.
     pub fn change(
         &mut self,
         voters: BTreeSet<NodeId>,
@@ -36,9 +38,10 @@ impl<C: Command> Raft<C> {
         let Role::Leader(leader) = &self.role else { return Err(self.not_leader()) };
         let current = self.configuration();
         let settled = self.configuration_index() <= self.commit_index && !current.is_joint();
-        let knows = leader.first_index <= self.commit_index;
-        // rules 1 and 2; [thesis §4.3] equal voters need no joint step; a cluster needs a voter
-        if !settled || !knows || leader.transfer.is_some() || voters.is_empty() {
+        let committed_in_term = leader.first_index <= self.commit_index;
+        // Enforce rules 1 and 2, and require at least one voter. The joint phase is needed only if
+        // the voters change [thesis §4.3].
+        if !settled || !committed_in_term || leader.transfer.is_some() || voters.is_empty() {
             return Ok(false);
         }
         let outgoing =
@@ -48,7 +51,7 @@ impl<C: Command> Raft<C> {
         Ok(true)
     }
 
-    /// Continues a change after a commit: a committed configuration allows the next step.
+    /// Moves a membership change to its next phase once the current configuration is committed.
     pub(super) fn continue_change(&mut self, out: &mut Output<C>) {
         assert!(self.is_leader(), "only a leader changes the members");
         if self.configuration_index() > self.commit_index {
@@ -67,11 +70,11 @@ impl<C: Command> Raft<C> {
     fn configure(&mut self, configuration: Configuration, out: &mut Output<C>) {
         let payload = Payload::Configuration(Box::new(configuration));
         self.append([Entry { term: self.current_term, payload }].into(), out);
-        self.follow_configuration();
+        self.update_peers();
     }
 
-    /// Creates a progress for each follower in the current configuration, and removes all others.
-    pub(super) fn follow_configuration(&mut self) {
+    /// Starts tracking progress for new members and stops tracking removed ones.
+    pub(super) fn update_peers(&mut self) {
         let mut members = self.configuration().members();
         members.remove(&self.id);
         let last = self.log.last_index();
@@ -82,10 +85,10 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// Handles the end of an election timeout on a leader.
+    /// Handles an election timeout on the leader, which steps down if it has lost its quorum.
     pub(super) fn check_quorum(&mut self, out: &mut Output<C>) {
         out.election = Some(Patience::Whole);
-        self.age_transfer();
+        self.tick_transfer();
         let leader = self.role.as_leader();
         let active = |voter: NodeId| match leader.peers.get(&voter) {
             Some(progress) => progress.recently_active,

@@ -1,9 +1,10 @@
-//! The messages: Figure 2's two RPCs, Figure 13's third, and three small ones from the thesis.
+//! Raft messages: the RPCs from Figures 2 and 13, plus three small messages from the thesis.
 //!
-//! PROBLEM     The paper's servers call each other, and an answer belongs to its call. On a network
-//!             that loses and duplicates messages, an answer may come alone, late, or twice.
-//! IDEA        A call is two messages. The reply repeats what the leader needs from the call.
-//! READ NEXT   server.rs
+//! The paper uses RPCs, which pair each reply with its request. Here, requests and replies are
+//! separate messages that can be lost, delayed or duplicated. Each reply therefore repeats the
+//! parts of the request that the leader needs to interpret it.
+//!
+//! Read `server.rs` next.
 
 use std::sync::Arc;
 
@@ -18,27 +19,27 @@ use super::{Configuration, Entry, Index, LogId, Term};
 pub enum Message<C> {
     /// Asks for a vote [raft §5.2].
     RequestVote(RequestVote),
-    /// The answer.
+    /// The reply to `RequestVote`.
     RequestVoteReply(RequestVoteReply),
-    /// Asks whether a vote would be given [thesis §9.6]. Its `term` is the one that the sender
-    /// would begin, but has not begun.
+    /// Asks whether the receiver would grant a vote [thesis §9.6]. `term` is the term that the
+    /// sender would campaign in, rather than its current term.
     PreVote(RequestVote),
-    /// The answer. If it is yes, its term is the one from the request.
+    /// The reply to `PreVote`. A granted pre-vote echoes the term from the request.
     PreVoteReply(RequestVoteReply),
-    /// Entries, and a heartbeat [raft §5.3].
+    /// Replicates log entries, and also serves as a heartbeat [raft §5.3].
     AppendEntries(AppendEntries<C>),
-    /// The answer.
+    /// The reply to `AppendEntries`.
     AppendEntriesReply(AppendEntriesReply),
-    /// A piece of a snapshot [raft §7].
+    /// Carries one chunk of a snapshot [raft §7].
     InstallSnapshot(InstallSnapshot),
-    /// The amount of the snapshot that has arrived.
+    /// Reports how much of the snapshot has been received.
     InstallSnapshotReply(InstallSnapshotReply),
-    /// Start an election at once: the leader wants the receiver to replace it [thesis §3.10].
+    /// Transfers leadership by telling the receiver to campaign immediately [thesis §3.10].
     TimeoutNow(TimeoutNow),
 }
 
 impl<C> Message<C> {
-    /// The sender's current term. `None` if the message is about a term that has not begun.
+    /// Returns the sender's current term, or `None` if the message carries a proposed future term.
     pub const fn sender_term(&self) -> Option<Term> {
         match self {
             Self::RequestVote(RequestVote { term, .. })
@@ -53,14 +54,14 @@ impl<C> Message<C> {
         }
     }
 
-    /// Whether the message is a promise (a vote, a term, an entry) that must be on the sender's
-    /// disk before it is sent. A leader's own messages promise nothing [thesis §10.2.1].
+    /// Returns whether the message depends on a vote, term or entry that must be persisted before
+    /// it is sent. A leader's requests do not [thesis §10.2.1].
     pub const fn is_promise(&self) -> bool {
         !matches!(self, Self::AppendEntries(_) | Self::InstallSnapshot(_) | Self::TimeoutNow(_))
     }
 }
 
-/// Figure 2's arguments of RequestVote.
+/// The RequestVote arguments from Figure 2.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RequestVote {
     /// The candidate's term.
@@ -69,21 +70,21 @@ pub struct RequestVote {
     pub candidate_id: NodeId,
     /// The candidate's last entry: `lastLogIndex` and `lastLogTerm`.
     pub last_log: LogId,
-    /// The leader itself wants this election: the receiver may vote although it hears a leader
-    /// [thesis §4.2.3].
+    /// Whether this election is part of a leadership transfer. If so, the receiver may vote even if
+    /// it has recently heard from the leader [thesis §4.2.3].
     pub transfer: bool,
 }
 
-/// Figure 2's results of RequestVote.
+/// The RequestVote results from Figure 2.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RequestVoteReply {
     /// The voter's term, for the candidate to update itself.
     pub term: Term,
-    /// Whether the candidate has the vote.
+    /// Whether the vote was granted.
     pub vote_granted: bool,
 }
 
-/// Figure 2's arguments of AppendEntries.
+/// The AppendEntries arguments from Figure 2.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "C: Serialize", deserialize = "C: Deserialize<'de>"))]
 pub struct AppendEntries<C> {
@@ -93,23 +94,23 @@ pub struct AppendEntries<C> {
     pub leader_id: NodeId,
     /// The entry before the new ones: `prevLogIndex` and `prevLogTerm`.
     pub prev_log: LogId,
-    /// The entries to store; none in a heartbeat. They are shared, see log.rs.
+    /// The entries to store, which are shared with the log (see `log.rs`). Empty for a heartbeat.
     #[serde(serialize_with = "write_shared", deserialize_with = "read_shared")]
     pub entries: Arc<[Entry<C>]>,
     /// The leader's `commitIndex`.
     pub leader_commit: Index,
-    /// The round of heartbeats of this message, for the reply [thesis §6.4].
+    /// The leader's heartbeat round, which the follower echoes in its reply [thesis §6.4].
     pub round: u64,
 }
 
-/// Figure 2's results of AppendEntries.
+/// The AppendEntries results from Figure 2.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct AppendEntriesReply {
     /// The follower's term, for the leader to update itself.
     pub term: Term,
     /// The result: Figure 2's `success`, with the details that the leader needs.
     pub result: Appended,
-    /// The round of the heartbeat that is answered.
+    /// The heartbeat round from the request.
     pub round: u64,
 }
 
@@ -121,18 +122,18 @@ pub enum Appended {
     Match(Index),
     /// The log has no entry that matches `prev_log`.
     Conflict {
-        /// The refused `prevLogIndex`, which distinguishes an old refusal from a new one.
+        /// The rejected `prevLogIndex`, which lets the leader recognize stale rejections.
         refused: Index,
-        /// The term of the entry that is there instead, if there is one [raft §5.3].
+        /// The term of the conflicting entry, if there is one [raft §5.3].
         term: Option<Term>,
-        /// The first index of that term, or the first free index.
+        /// The first index of that term, or the index just past the end of the follower's log.
         first: Index,
     },
     /// The leader's term is outdated.
     Stale,
 }
 
-/// Figure 13's arguments of InstallSnapshot.
+/// The InstallSnapshot arguments from Figure 13.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct InstallSnapshot {
     /// The leader's term.
@@ -143,45 +144,45 @@ pub struct InstallSnapshot {
     pub last_included: LogId,
     /// The configuration as of that entry.
     pub configuration: Configuration,
-    /// The position of this piece in the snapshot.
+    /// The byte offset of this chunk within the snapshot.
     pub offset: usize,
-    /// The bytes of this piece.
+    /// The chunk's contents.
     pub data: Vec<u8>,
-    /// Whether this is the last piece.
+    /// Whether this is the last chunk.
     pub done: bool,
 }
 
-/// The progress of a snapshot. After the last piece, an [`AppendEntriesReply`] is sent instead.
+/// Acknowledges a snapshot chunk. The last chunk gets an [`AppendEntriesReply`] instead.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct InstallSnapshotReply {
     /// The follower's term, for the leader to update itself.
     pub term: Term,
     /// The last entry that the snapshot covers.
     pub last_included: LogId,
-    /// The number of bytes that have arrived: continue from here.
+    /// The number of bytes received so far, which is where the leader should resume.
     pub offset: usize,
 }
 
-/// Start an election at once.
+/// A request to start an election immediately.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct TimeoutNow {
     /// The leader's term.
     pub term: Term,
 }
 
-/// Serializes shared entries like any others.
-fn write_shared<E, S>(entries: &Arc<[E]>, to: S) -> Result<S::Ok, S::Error>
+/// Serializes shared entries as an ordinary sequence.
+fn write_shared<E, S>(entries: &Arc<[E]>, serializer: S) -> Result<S::Ok, S::Error>
 where
     E: Serialize,
     S: Serializer,
 {
-    entries.as_ref().serialize(to)
+    entries.as_ref().serialize(serializer)
 }
 
-fn read_shared<'de, E, D>(from: D) -> Result<Arc<[E]>, D::Error>
+fn read_shared<'de, E, D>(deserializer: D) -> Result<Arc<[E]>, D::Error>
 where
     E: Deserialize<'de>,
     D: Deserializer<'de>,
 {
-    Vec::deserialize(from).map(Into::into)
+    Vec::deserialize(deserializer).map(Into::into)
 }

@@ -1,19 +1,25 @@
-//! Raft as a node: a linearizable key-value store.
+//! A linearizable key-value store built on Raft.
 //!
-//! PROBLEM     A server (server.rs) does no I/O: it returns requests, and its caller must send
-//!             messages, set timers, write to disk, apply committed entries and answer clients. If
-//!             the order is wrong, a crash between two steps breaks a promise.
-//! IDEA        Handlers pass inputs to the server, and `perform` executes the server's requests.
-//! RULES       1. A promise is on disk before it is sent.
-//!             2. Writes are collected for a short time, so that one sync serves many commands.
-//!             3. The register is written before the log, so the disk never has an entry whose term
-//!                is newer than the term in the register.
-//!             4. A command that a clerk repeats is not added again while it is a recent entry.
-//!             5. After a crash, only the entry at the end of a new snapshot shows whether the
-//!                entries after it contradict the snapshot. So it is deleted after them, and they
-//!                are deleted before the log grows again.
-//! MESSAGES    Servers: message.rs. Clerk (clerk.rs) to leader: Ask. Leader to clerk: Told.
-//! READ NEXT   churn.rs: the same node, with constant changes of leaders and members
+//! The Raft server in `server.rs` does no I/O. It relies on its caller to send messages, set
+//! timers, write to disk, apply committed entries and respond to clients. Order matters, because a
+//! crash between two steps must not lose anything that the server has acknowledged. This node's
+//! handlers pass inputs to the server, and `process_output` performs the resulting I/O.
+//!
+//! # Rules
+//!
+//! 1. State is persisted before any message that depends on it is sent.
+//! 2. Writes are batched briefly, so that one sync covers many commands.
+//! 3. The disk's register is written before its log, so no stored entry has a higher term than the
+//!    stored current term.
+//! 4. A retried command is not appended again if it is among the recent entries.
+//! 5. After a crash, only the entry at a new snapshot's last index reveals whether the entries
+//!    after it conflict with the snapshot. Conflicting entries must therefore be deleted before
+//!    that entry is, and before anything new is appended.
+//!
+//! In addition to the messages in `message.rs`, a clerk (see `clerk.rs`) sends `Ask` to the leader,
+//! which replies with `Told`.
+//!
+//! Read `churn.rs` next, which runs this node under constant leadership and membership changes.
 
 use std::time::Duration;
 
@@ -28,15 +34,15 @@ use super::{
     Output, Owner, Patience, Payload, Raft, Recovered, Role, Snapshot, Term, Told,
 };
 
-/// The minimum time without a leader before an election [raft §5.2].
+/// The minimum time to wait for a leader before starting an election [raft §5.2].
 const ELECTION_TIMEOUT: Duration = ms(250);
 /// Several heartbeats fit into an election timeout, so one lost heartbeat does no harm [raft §5.6].
-const HEARTBEAT: Duration = ms(60);
-/// The time a clerk waits before it asks again.
-const ASK_AGAIN: Duration = ms(150);
-/// The time in which writes are collected, so that one sync serves many.
-const GATHER: Duration = us(500);
-/// The fewest entries between two snapshots: small, so that even short runs have many.
+const HEARTBEAT_INTERVAL: Duration = ms(60);
+/// How long a clerk waits before retrying.
+const RETRY_INTERVAL: Duration = ms(150);
+/// How long writes are batched before they are synced together.
+const BATCH_DELAY: Duration = us(500);
+/// The minimum number of entries between snapshots, kept low so that even short runs take many.
 const COMPACT_AFTER: u64 = 40;
 
 const OPTIONS: Options = Options {
@@ -49,10 +55,10 @@ const OPTIONS: Options = Options {
     lease: None,
 };
 
-/// The register with the durable state, and the log.
+/// A node's persistent storage, which consists of a [`Durable`] register and the log.
 pub type Disk = Wal<Durable, (Index, Entry<KvCommand>)>;
 
-/// A node with these messages, timers and disk.
+/// Any node that uses the same message, timer and disk types as [`RaftKv`].
 pub(super) trait Host:
     Node<Api = LinKv, Message = Message, Timer = Timer, Disk = Disk>
 {
@@ -66,18 +72,18 @@ pub struct RaftKv {
     pub(super) machine: Machine,
     clerk: Clerk,
     boot: u64,
-    /// The requests of the server that are not executed yet.
+    /// Server output that has not been processed yet.
     pub(super) out: Output<KvCommand>,
-    /// Whether writes are being collected, until [`Timer::Write`] expires.
+    /// Whether writes are being batched until [`Timer::Write`] fires.
     gathering: bool,
-    /// The waiting reads by token: the clerk, the number of its request, and the key.
+    /// Maps each pending read's token to its clerk, sequence number and key.
     reads: LiteMap<u64, (Owner, u64, u64)>,
     read_token: u64,
     said: Said,
     role: &'static str,
 }
 
-/// The register of the disk, next to the log.
+/// The persistent state that is stored alongside the log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Durable {
     boot: u64,
@@ -97,28 +103,28 @@ pub enum Message {
     Ask {
         /// The boot number of the clerk's node.
         boot: u64,
-        /// The requests: all in one message, so that a clerk with many clients causes no flood.
+        /// The requests, batched so that a clerk with many clients does not flood the network.
         asks: Vec<Ask>,
     },
-    /// An answer from the leader to a clerk.
+    /// A response from the leader to a clerk.
     Told {
         /// The boot number from the request.
         boot: u64,
-        /// The answer.
+        /// The response.
         told: Told,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// The election timer; on a leader, the check of its quorum.
+    /// Triggers an election, or a quorum check on the leader.
     Election,
-    /// Send the next heartbeat.
+    /// Triggers the next heartbeat.
     Heartbeat,
-    /// Write the collected data.
+    /// Flushes the batched writes.
     Write,
-    /// Ask the leader again.
+    /// Retries the clerk's pending requests.
     AskAgain,
 }
 
@@ -149,7 +155,7 @@ impl Node for RaftKv {
     }
 }
 
-/// The handlers of this node and of those in churn.rs and reshuffle.rs, which add an operator.
+/// Event handlers, which are shared with the nodes in `churn.rs` and `reshuffle.rs`.
 impl RaftKv {
     pub(super) fn boot(cx: &mut Context<impl Host>) -> Self {
         let mut durable = cx.disk.get().clone();
@@ -158,8 +164,8 @@ impl RaftKv {
         }
         durable.boot += 1;
         cx.disk.set(durable.clone());
-        let base = durable.snapshot.as_ref().map(|it| it.last_included).unwrap_or_default();
-        if cx.disk.log().iter().any(|(index, it)| *index == base.index && it.term != base.term) {
+        let base = durable.snapshot.as_ref().map(|saved| saved.last_included).unwrap_or_default();
+        if cx.disk.log().iter().any(|(at, entry)| *at == base.index && entry.term != base.term) {
             cx.disk.truncate(0); // rule 5
         }
         cx.sync();
@@ -184,7 +190,7 @@ impl RaftKv {
             said: Said::default(),
             role: "",
         };
-        node.settle(cx);
+        node.schedule_output(cx);
         node
     }
 
@@ -196,7 +202,7 @@ impl RaftKv {
     ) {
         let asks = self.clerk.take(id, request);
         self.ask(cx, asks);
-        self.wait(cx);
+        self.start_retry_timer(cx);
     }
 
     pub(super) fn handle_message(
@@ -210,7 +216,7 @@ impl RaftKv {
             Message::Ask { boot, asks } => self.on_ask(cx, Owner { node: from, boot }, asks),
             Message::Told { boot, told } => self.on_told(cx, from, boot, told),
         }
-        self.settle(cx);
+        self.schedule_output(cx);
     }
 
     pub(super) fn handle_timer(&mut self, cx: &mut Context<impl Host>, timer: Timer) {
@@ -219,50 +225,50 @@ impl RaftKv {
             Timer::Heartbeat => self.raft.on_heartbeat_timeout(&mut self.out),
             Timer::Write => {
                 self.gathering = false;
-                return self.perform(cx);
+                return self.process_output(cx);
             }
             Timer::AskAgain => self.ask_again(cx),
         }
-        self.settle(cx);
+        self.schedule_output(cx);
     }
 }
 
-/// The server, and the execution of its requests.
+/// Processing the server's output.
 impl RaftKv {
-    /// Ends a handler. Writes wait a short time for further ones. Until they are on disk, no
-    /// message that depends on them is sent.
-    pub(super) fn settle(&mut self, cx: &mut Context<impl Host>) {
-        self.arm(cx);
+    /// Runs at the end of a handler. Output that needs a disk write is delayed briefly for
+    /// batching, along with the messages that depend on it. Other output is processed immediately.
+    pub(super) fn schedule_output(&mut self, cx: &mut Context<impl Host>) {
+        self.arm_timers(cx);
         if !self.out.needs_disk() {
-            self.perform(cx);
+            self.process_output(cx);
         } else if !self.gathering {
             self.gathering = true;
-            cx.set_timer(Timer::Write, GATHER);
+            cx.set_timer(Timer::Write, BATCH_DELAY);
         }
     }
 
-    /// Executes the server's requests by the rules of server.rs, until there are none.
-    fn perform(&mut self, cx: &mut Context<impl Host>) {
-        self.raft.keep_up();
+    /// Processes the server's output in the order that `server.rs` requires, until none is left.
+    fn process_output(&mut self, cx: &mut Context<impl Host>) {
+        self.raft.scale_limits();
         loop {
             self.raft.flush(clock(cx), &mut self.out);
-            self.arm(cx);
+            self.arm_timers(cx);
             let Output { send, hard_state, snapshot, log_from, restore, .. } =
                 std::mem::take(&mut self.out);
-            let at_once = |message: &super::Message<_>| !hard_state && !message.is_promise();
+            let can_send_early = |message: &super::Message<_>| !hard_state && !message.is_promise();
             let (first, then): (Vec<_>, Vec<_>) =
-                send.into_iter().partition(|(_, message)| at_once(message));
-            send_all(cx, first); // [thesis §10.2.1] the disks work in parallel
+                send.into_iter().partition(|(_, message)| can_send_early(message));
+            send_all(cx, first); // [thesis §10.2.1] followers write in parallel with us
             self.write(cx, hard_state, snapshot, log_from);
             cx.sync();
-            send_all(cx, then); // [raft §5.2] all promises are on disk
+            send_all(cx, then); // [raft §5.2] the state that these depend on is now durable
             if snapshot || log_from.is_some() {
                 self.raft.persisted(self.raft.log().last_id(), &mut self.out);
             }
             if restore {
                 self.machine = Machine::from_bytes(&self.raft.snapshot().data);
             }
-            self.said.look(&self.raft, log_from, |fact| say(cx, fact));
+            self.said.look(&self.raft, log_from, |fact| report(cx, fact));
             self.apply(cx);
             self.answer_reads(cx);
             if self.out == Output::default() {
@@ -272,8 +278,8 @@ impl RaftKv {
         self.show_role(cx);
     }
 
-    /// Writes all changes: first the register, then the log. After a crash in between, the log has
-    /// no term that is newer than the register's.
+    /// Writes changes to the register and then to the log. This order ensures that a crash in
+    /// between cannot leave an entry with a higher term than the register's.
     fn write(
         &self,
         cx: &mut Context<impl Host>,
@@ -311,25 +317,25 @@ impl RaftKv {
         }
     }
 
-    /// [raft §5.3] Applies committed entries. The leader answers the clerks that wait for them.
+    /// [raft §5.3] Applies committed entries. The leader also responds to the waiting clerks.
     fn apply(&mut self, cx: &mut Context<impl Host>) {
-        let leads = self.raft.is_leader();
+        let is_leader = self.raft.is_leader();
         while let Some((index, entry)) = self.raft.next_to_apply() {
             if let Payload::Command(command) = &entry.payload {
                 let applied = self.machine.apply(index, command.clone());
-                if leads {
+                if is_leader {
                     answer(cx, applied);
                 }
             }
             if self.machine.is_compared_at(index) {
-                say(cx, invariants::applied(index, &self.machine));
+                report(cx, invariants::applied(index, &self.machine));
             }
         }
         let covered = self.raft.log().base().index;
         // [thesis §5.1.2] A large snapshot is worth writing only if it replaces a long log.
-        let least = cx.parameter("compact-after", COMPACT_AFTER);
-        let worth = least.max(self.raft.snapshot().data.len() as u64 / 128);
-        if self.raft.last_applied().0 - covered.0 >= worth {
+        let minimum = cx.parameter("compact-after", COMPACT_AFTER);
+        let threshold = minimum.max(self.raft.snapshot().data.len() as u64 / 128);
+        if self.raft.last_applied().0 - covered.0 >= threshold {
             self.raft.compact(self.machine.to_bytes(), &mut self.out);
             cx.sometimes("a snapshot is taken");
         }
@@ -339,11 +345,11 @@ impl RaftKv {
         for token in self.raft.take_reads() {
             if let Some((owner, sequence, key)) = self.reads.remove(&token) {
                 let once = Once::Answer(self.machine.read(key));
-                tell(cx, owner, Told::Done(sequence, once));
+                respond(cx, owner, Told::Done(sequence, once));
             }
         }
         if !self.raft.is_leader() {
-            self.reads.clear(); // their clerks will ask again
+            self.reads.clear(); // the clerks will retry
         }
     }
 
@@ -361,7 +367,7 @@ impl RaftKv {
     }
 }
 
-/// The leader and its clerks.
+/// Communication between clerks and the leader.
 impl RaftKv {
     fn on_ask(&mut self, cx: &mut Context<impl Host>, owner: Owner, asks: Vec<Ask>) {
         for ask in asks {
@@ -371,9 +377,9 @@ impl RaftKv {
                     self.reads.insert(self.read_token, (owner, sequence, key));
                     self.raft.read(self.read_token, clock(cx))
                 }
-                Ask::Command(command) => match self.known(&command) {
+                Ask::Command(command) => match self.cached_response(&command) {
                     Some(told) => {
-                        tell(cx, owner, told);
+                        respond(cx, owner, told);
                         continue;
                     }
                     None if self.is_in_log(&command) => continue, // rule 4
@@ -381,13 +387,13 @@ impl RaftKv {
                 },
             };
             if let Err(NotLeader { leader }) = taken {
-                return tell(cx, owner, Told::NotLeader(leader));
+                return respond(cx, owner, Told::NotLeader(leader));
             }
         }
     }
 
-    /// The answer to a command that was executed before. It needs no new entry in the log.
-    fn known(&self, command: &KvCommand) -> Option<Told> {
+    /// Returns the response to a command that has already been executed and needs no new log entry.
+    fn cached_response(&self, command: &KvCommand) -> Option<Told> {
         match command {
             KvCommand::Register(owner) => self.machine.session(*owner).map(Told::Registered),
             KvCommand::Execute(execute) => {
@@ -397,11 +403,11 @@ impl RaftKv {
         }
     }
 
-    /// Whether this node leads, and its log has the command, not yet applied.
+    /// Returns whether this node is the leader and has appended the command but not yet applied it.
     fn is_in_log(&self, command: &KvCommand) -> bool {
-        /// In a longer backlog a command may be added again. Its session still executes it once.
-        const SEARCHED: u64 = 128;
-        let recent = Index(self.raft.log().last_index().0.saturating_sub(SEARCHED));
+        /// With a longer backlog, a command may be appended twice. Sessions still deduplicate it.
+        const SEARCH_LIMIT: u64 = 128;
+        let recent = Index(self.raft.log().last_index().0.saturating_sub(SEARCH_LIMIT));
         let mut waiting = self.raft.log().tail(self.raft.last_applied().max(recent).next());
         let is_same = |payload: &Payload<KvCommand>| match payload {
             Payload::Command(other) => other.is_same_request(command),
@@ -431,7 +437,7 @@ impl RaftKv {
             cx.reply_error(id, ErrorCode::TIMEOUT, "no leader answers");
         }
         if !asks.is_empty() {
-            cx.set_timer(Timer::AskAgain, ASK_AGAIN);
+            cx.set_timer(Timer::AskAgain, RETRY_INTERVAL);
         }
         self.ask(cx, asks);
     }
@@ -443,7 +449,7 @@ impl RaftKv {
         }
     }
 
-    fn arm(&mut self, cx: &mut Context<impl Host>) {
+    fn arm_timers(&mut self, cx: &mut Context<impl Host>) {
         let t = ELECTION_TIMEOUT;
         match self.out.election.take() {
             Some(Patience::Whole) => cx.set_timer(Timer::Election, t),
@@ -452,23 +458,23 @@ impl RaftKv {
             None => {}
         }
         if std::mem::take(&mut self.out.heartbeat) {
-            cx.set_timer(Timer::Heartbeat, HEARTBEAT);
+            cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
         }
     }
 }
 
 fn answer(cx: &mut Context<impl Host>, applied: Applied) {
     match applied {
-        Applied::Registered(owner, session) => tell(cx, owner, Told::Registered(session)),
+        Applied::Registered(owner, session) => respond(cx, owner, Told::Registered(session)),
         Applied::Executed(Some(owner), sequence, once) => {
-            tell(cx, owner, Told::Done(sequence, once));
+            respond(cx, owner, Told::Done(sequence, once));
         }
-        Applied::Executed(None, ..) => {} // its session has ended: the clerk asks again
+        Applied::Executed(None, ..) => {} // the session has expired, and the clerk will retry
     }
 }
 
 #[track_caller]
-fn tell(cx: &mut Context<impl Host>, Owner { node, boot }: Owner, told: Told) {
+fn respond(cx: &mut Context<impl Host>, Owner { node, boot }: Owner, told: Told) {
     cx.send(node, Message::Told { boot, told });
 }
 
@@ -478,12 +484,12 @@ fn send_all(cx: &mut Context<impl Host>, messages: Vec<(NodeId, super::Message<K
     }
 }
 
-/// The time, but only if leases are used.
+/// Reads the clock if leases are enabled, and returns zero otherwise.
 fn clock(cx: &mut Context<impl Host>) -> Time {
     if OPTIONS.lease.is_some() { cx.now() } else { Time::ZERO }
 }
 
-fn say(cx: &mut Context<impl Host>, fact: Fact) {
+fn report(cx: &mut Context<impl Host>, fact: Fact) {
     match fact {
         Fact::Always(holds, name) => cx.always(holds, name),
         Fact::Agree(name, subject, value) => cx.agree(name, subject, value),
@@ -491,11 +497,11 @@ fn say(cx: &mut Context<impl Host>, fact: Fact) {
 }
 
 impl RaftKv {
-    /// Starts the clerk's timer when the first request begins to wait. Later requests must not
-    /// restart the timer: if they came without a pause, it would never expire.
-    fn wait(&self, cx: &mut Context<impl Host>) {
+    /// Starts the retry timer for the first pending request. Later requests must not reset it, or a
+    /// steady stream of them would keep it from ever firing.
+    fn start_retry_timer(&self, cx: &mut Context<impl Host>) {
         if self.clerk.waiting() == 1 {
-            cx.set_timer(Timer::AskAgain, ASK_AGAIN);
+            cx.set_timer(Timer::AskAgain, RETRY_INTERVAL);
         }
     }
 
@@ -504,7 +510,7 @@ impl RaftKv {
         &self.raft
     }
 
-    /// The term, the log, and the votes of a candidate.
+    /// Displays the term, the log and any votes received as a candidate.
     pub(super) fn show_server(&self, shapes: &mut Shapes) {
         let words = |entry: &Entry<KvCommand>| match &entry.payload {
             Payload::Noop => "no-op".to_owned(),
@@ -522,7 +528,7 @@ impl RaftKv {
         }
     }
 
-    /// The members, as far as this server knows.
+    /// Displays this server's view of the membership.
     pub(super) fn show_members(&self, shapes: &mut Shapes) {
         let Configuration { voters, outgoing, learners } = self.raft.configuration();
         for (name, nodes) in [("voters", voters), ("old voters", outgoing), ("learners", learners)]
@@ -535,7 +541,7 @@ impl RaftKv {
     }
 }
 
-/// Shows a message of Raft under its own name.
+/// Formats Raft messages without the enclosing `Raft(..)` variant.
 impl std::fmt::Debug for Message {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -550,7 +556,7 @@ impl std::fmt::Debug for Message {
     }
 }
 
-/// The options, with the size of messages that this cluster has.
+/// Returns the Raft options, with the message size limit configured for this run.
 fn options(cx: &Context<impl Host>) -> Options {
     let bytes = cx.parameter("message-bytes", OPTIONS.message_bytes);
     Options { message_bytes: bytes, ..OPTIONS }

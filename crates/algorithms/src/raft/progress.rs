@@ -1,55 +1,58 @@
-//! A leader's knowledge of one follower: Figure 2's `nextIndex` and `matchIndex`, and the flow
-//! control.
+//! Per-follower replication progress: Figure 2's `nextIndex` and `matchIndex`, plus flow control.
 //!
-//! PROBLEM     If a leader sends one batch and waits for its answer, it wastes the round trip. If
-//!             it sends all at once, it floods slow followers, or repeats useless entries.
-//! IDEA        First find the index at which the logs differ, with one message at a time (*probe*).
-//!             Then send without waiting, up to a window (*replicate*). If the follower needs
-//!             entries that are gone, send it the snapshot, piece by piece (*snapshot*).
-//! RULES       1. `match_index` never decreases: an acknowledgement may come late.
-//!             2. `next_index` is above `match_index`.
-//!             3. The entries on their way lie between the two. There is no separate count of them
-//!                that could become wrong.
-//! READ NEXT   invariants.rs → read.rs
+//! Waiting for a reply after every batch wastes a round trip, but sending everything at once can
+//! flood a slow follower or send entries that it cannot use. The leader therefore has three modes.
+//! In *probe* mode, it sends one message at a time to find where the logs diverge. In *replicate*
+//! mode, it pipelines entries up to a window limit. In *snapshot* mode, it sends its snapshot in
+//! chunks because the follower needs entries that have been compacted.
+//!
+//! # Rules
+//!
+//! 1. `match_index` never decreases, even if acknowledgements arrive out of order.
+//! 2. `next_index` is always greater than `match_index`.
+//! 3. The entries in flight are those between the two indexes. There is no separate counter that
+//!    could get out of sync.
+//!
+//! Read `invariants.rs` and `read.rs` next.
 
 use super::{Index, LogId};
 
-/// A leader's knowledge of one follower.
+/// A follower's replication progress, as seen by the leader.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Progress {
     /// The next entry to send [raft fig. 2].
     pub next_index: Index,
     /// The last entry that the follower is known to have stored [raft fig. 2].
     pub match_index: Index,
-    /// The mode of sending.
+    /// How the leader is currently replicating to this follower.
     pub mode: Mode,
-    /// Whether it has answered since the leader's last check of its quorum [thesis §6.2].
+    /// Whether the follower has responded since the last quorum check [thesis §6.2].
     pub recently_active: bool,
-    /// The last round of heartbeats that it has answered [thesis §6.4].
+    /// The latest heartbeat round that the follower has acknowledged [thesis §6.4].
     pub round: u64,
 }
 
-/// The mode of sending to a follower.
+/// How the leader replicates to a follower.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Mode {
-    /// The index at which the logs differ is unknown: send one message at a time.
+    /// Sends one message at a time to find where the logs diverge.
     Probe {
-        /// Whether its answer is still missing.
+        /// Whether a probe is in flight.
         waiting: bool,
     },
-    /// The logs agree: send without waiting.
+    /// Pipelines entries, because the logs are known to match.
     Replicate,
-    /// The follower needs entries that are gone: send the snapshot.
+    /// Sends the snapshot, because the follower needs entries that have been compacted.
     Snapshot {
         /// The last entry that the snapshot covers.
         last_included: LogId,
-        /// The number of its bytes that have arrived.
+        /// The number of bytes that the follower has received.
         offset: usize,
     },
 }
 
 impl Progress {
-    /// The assumption of a new leader: the follower has the same log.
+    /// Creates the initial progress, optimistically assuming that the follower is up to date.
     pub const fn new(last_index: Index) -> Self {
         Self {
             next_index: last_index.next(),
@@ -60,9 +63,10 @@ impl Progress {
         }
     }
 
-    /// Records that the follower stores everything up to `index`. Returns whether this is news.
+    /// Records that the follower has stored all entries up to `index`. Returns whether
+    /// `match_index` advanced.
     pub fn stored(&mut self, index: Index) -> bool {
-        let news = index > self.match_index;
+        let advanced = index > self.match_index;
         self.match_index = self.match_index.max(index); // rule 1
         self.next_index = self.next_index.max(self.match_index.next()); // rule 2
         match self.mode {
@@ -73,11 +77,11 @@ impl Progress {
             }
             Mode::Replicate => {}
         }
-        news
+        advanced
     }
 
-    /// Records that the follower lacks the entry at `refused`, and continues at `next`. Ignores an
-    /// old refusal: the follower has stored the entry since, or the refusal answers another probe.
+    /// Records that the follower has no matching entry at `refused`, and backs up to `next`. The
+    /// rejection is ignored if it belongs to another probe or the entry has since been stored.
     pub fn refused(&mut self, refused: Index, next: Index) {
         let current = match self.mode {
             Mode::Probe { .. } => refused == self.next_index.previous(),

@@ -1,18 +1,24 @@
-//! Linearizable reads without writing to the log [thesis §6.4], and reads by lease [thesis §6.4.1].
+//! Linearizable reads that bypass the log, using ReadIndex [thesis §6.4] or leases [thesis §6.4.1].
 //!
-//! PROBLEM     A leader that was deposed may not know it yet, and would return old data. Reads
-//!             could go through the log, but that would cost needless disk writes.
-//! IDEA        Save the commit index, then make sure that a majority still follows, then wait until
-//!             the state machine has reached that index (ReadIndex). One round of heartbeats serves
-//!             all reads that were waiting when it began.
-//! RULES       1. Until its own first entry is committed, a leader's commit index may be too low.
-//!             2. A read is confirmed only by heartbeats that were sent after it arrived.
-//!             3. The state machine has applied all entries up to the read's index.
-//!             4. A lease counts from the sending of a round, not from its answers.
-//! CAVEATS     A lease assumes that clocks differ by no more than its margin, and that voters
-//!             refuse other candidates while they hear their leader: it needs `check_quorum`. A
-//!             leader that begins a transfer lifts this rule, so it has no lease any more.
-//! READ NEXT   snapshot.rs
+//! A leader may not know that it has been replaced, so its local state could be stale. Sending
+//! reads through the log would be safe, but costs disk writes. With ReadIndex, the leader records
+//! its commit index, confirms that a majority still follows it, and waits for the state machine to
+//! reach that index. One heartbeat round confirms all the reads that were pending when it started.
+//!
+//! # Rules
+//!
+//! 1. A new leader's commit index may be too low until it has committed an entry from its own term.
+//! 2. A read can be confirmed only by heartbeats that were sent after it arrived.
+//! 3. The state machine must apply all entries up to the read index before serving the read.
+//! 4. A lease starts when the heartbeats are sent, not when they are acknowledged.
+//!
+//! # Limitations
+//!
+//! Leases assume that clock drift stays within the lease's safety margin. They also require
+//! `check_quorum`, so that voters reject other candidates while the leader is active. A leadership
+//! transfer bypasses that protection, so a leader gives up its lease when it starts one.
+//!
+//! Read `snapshot.rs` next.
 
 use splitbrain_core::Time;
 
@@ -20,11 +26,11 @@ use super::leader::Read;
 use super::{Command, NotLeader, Progress, Raft, Role};
 
 impl<C: Command> Raft<C> {
-    /// Requests a linearizable read, which may be done when [`take_reads`](Self::take_reads)
-    /// returns its `token`. If it never does, the leadership was lost: ask again.
+    /// Requests a linearizable read, which can be served once [`take_reads`](Self::take_reads)
+    /// returns its `token`. If leadership is lost first, the read is dropped and must be retried.
     ///
     /// # Errors
-    /// If this server does not lead.
+    /// Returns [`NotLeader`] if this server is not the leader.
     pub fn read(&mut self, token: u64, now: Time) -> Result<(), NotLeader> {
         let (commit_index, lease) = (self.commit_index, self.options.lease);
         let Role::Leader(leader) = &mut self.role else { return Err(self.not_leader()) };
@@ -37,7 +43,7 @@ impl<C: Command> Raft<C> {
         Ok(())
     }
 
-    /// The reads that may be done now.
+    /// Removes and returns the tokens of all reads that are now safe to serve.
     pub fn take_reads(&mut self) -> Vec<u64> {
         if !self.is_leader() {
             return Vec::new();
@@ -60,7 +66,7 @@ impl<C: Command> Raft<C> {
         ready
     }
 
-    /// [thesis §6.4] Step 2: begins a round of heartbeats, if a read waits for a new one.
+    /// [thesis §6.4] Step 2: starts a new heartbeat round if a pending read needs one.
     pub(super) fn begin_round(&mut self, now: Time) -> bool {
         let lease = self.options.lease;
         let leader = self.role.as_leader_mut();
@@ -69,13 +75,13 @@ impl<C: Command> Raft<C> {
             leader.round += 1;
             if lease.is_some() {
                 leader.rounds.push_back((leader.round, now)); // rule 4
-                self.confirm_rounds(); // the only voter gets no answers
+                self.confirm_rounds(); // a sole voter has no replies to wait for
             }
         }
         wanted
     }
 
-    /// Updates the lease with the rounds that a majority has answered.
+    /// Extends the lease based on the rounds that a majority has acknowledged.
     pub(super) fn confirm_rounds(&mut self) {
         let confirmed = self.confirmed_round();
         let leader = self.role.as_leader_mut();
@@ -88,7 +94,7 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// The last round that a majority has answered.
+    /// Returns the latest round that a majority has acknowledged.
     fn confirmed_round(&self) -> u64 {
         let leader = self.role.as_leader();
         self.configuration().quorum_reached(|voter| {

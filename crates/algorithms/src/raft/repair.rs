@@ -1,17 +1,18 @@
-//! What a program needs to repair a server whose disk has lost synced data.
+//! Support for repairing a server that has lost synced data.
 //!
-//! PROBLEM     Raft assumes that a disk keeps what was synced. If it does not, the leader believes
-//!             for ever that the follower has these entries, and never sends them again.
-//! IDEA        The leader may always believe less: its commit index does not go back.
-//! CAVEATS     The program must keep such a server from voting as if it still had the entries.
+//! Raft assumes that synced data is never lost. If a follower does lose entries, the leader still
+//! considers them replicated and never resends them. The fix is to reset that follower's progress,
+//! which is safe because the leader's commit index never decreases.
+//!
+//! The caller must prevent the damaged server from voting as though it still had those entries.
 
 use splitbrain_core::NodeId;
 
 use super::{Command, Index, Mode, Progress, Raft, Role};
 
 impl<C: Command> Raft<C> {
-    /// On a leader: if a follower refuses an entry that it has confirmed, forgets what it has
-    /// confirmed. Returns whether it did. Call it before the refusal is handled.
+    /// Resets a follower's progress if it rejects an entry that it previously acknowledged, and
+    /// returns whether it was reset. Call this on the leader before handling the rejection.
     pub fn doubt(&mut self, follower: NodeId, refused: Index) -> bool {
         let Some(progress) = self.progress(follower) else { return false };
         let is_lost =
@@ -22,8 +23,8 @@ impl<C: Command> Raft<C> {
         is_lost
     }
 
-    /// On a follower that must not stand for election: handles the end of the election timer. It
-    /// may then vote for others.
+    /// Handles an election timeout on a follower that must not campaign. The follower forgets its
+    /// leader, which allows it to vote for other servers.
     pub fn miss_leader(&mut self) {
         if let Role::Follower { leader } = &mut self.role {
             (*leader, self.leader_alive) = (None, false);

@@ -1,19 +1,24 @@
 //! Log replication and commitment [raft §5.3, §5.4.2, §5.5].
 //!
-//! PROBLEM     All servers must get the leader's log, over a network that loses, duplicates and
-//!             reorders messages. And the leader must know when an entry can never be lost again.
-//! IDEA        Every message names the entry before its own entries. A follower with that entry has
-//!             all earlier ones (log matching). It removes conflicting entries, and adds the new
-//!             ones. An entry of the leader's own term is committed when a majority has it.
-//! RULES       1. A follower removes an entry only if it conflicts. An old message with entries
-//!                that it already has must not shorten its log.
-//!             2. It updates its commit index only up to the last entry that the message confirms.
-//!             3. Only entries of the current term are committed by counting copies. Earlier
-//!                entries are committed with them (Figure 8).
-//!             4. A leader's own copy of an entry counts only when it is on disk, like any copy.
-//! MESSAGES    AppendEntries and its reply. New entries go to each follower in one message, or in
-//!             more if they do not fit. Followers learn a new commit index from the next message.
-//! READ NEXT   progress.rs for the speed of sending; read.rs
+//! The leader must replicate its log over a network that loses, duplicates and reorders messages,
+//! and must know when an entry can no longer be lost. Each AppendEntries request identifies the
+//! entry that precedes the new ones. By the log matching property, a follower that has this entry
+//! also has all earlier ones, so it can remove any conflicting entries and append the rest. An
+//! entry from the leader's term is committed once a majority has stored it.
+//!
+//! New entries are batched into as few messages as the size limit allows. Followers learn the new
+//! commit index from the next request.
+//!
+//! # Rules
+//!
+//! 1. A follower removes entries only if they conflict. A delayed request with entries that it
+//!    already has must not truncate its log.
+//! 2. A follower advances its commit index no further than the last entry that the request covers.
+//! 3. Only entries from the current term are committed by counting replicas. Earlier entries are
+//!    committed indirectly (Figure 8).
+//! 4. The leader counts itself as a replica only once the entry is on its own disk.
+//!
+//! See `progress.rs` for flow control, then continue with `read.rs`.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -28,10 +33,10 @@ use super::{
 
 /// The leader.
 impl<C: Command> Raft<C> {
-    /// Becomes the leader after a won election.
+    /// Becomes the leader after winning an election.
     #[track_caller]
     pub(super) fn become_leader(&mut self, out: &mut Output<C>) {
-        story::decided(|| self.victory());
+        story::decided(|| self.describe_election());
         assert!(matches!(self.role, Role::Candidate { .. }), "only candidates win elections");
         let last = self.log.last_index();
         self.role = Role::Leader(Box::new(Leader {
@@ -44,18 +49,18 @@ impl<C: Command> Raft<C> {
             transfer: None,
             has_handed_over: false,
         }));
-        self.follow_configuration();
-        // [raft §8] A new leader commits an entry of its term, to learn which ones are committed.
+        self.update_peers();
+        // [raft §8] A new leader commits a no-op to find out which entries are committed.
         self.append([Entry { term: self.current_term, payload: Payload::Noop }].into(), out);
         out.election = Some(Patience::Whole);
         self.on_heartbeat_timeout(out); // [raft §5.2] upon election: send heartbeats
     }
 
-    /// Adds commands to the log, to be sent by the next [`flush`](Self::flush). Returns the name of
-    /// the last entry.
+    /// Appends commands to the log and returns the ID of the last entry. The entries are sent by
+    /// the next [`flush`](Self::flush).
     ///
     /// # Errors
-    /// If this server does not lead, or is handing over the leadership.
+    /// Returns [`NotLeader`] if this server is not the leader or is transferring leadership.
     pub fn propose(
         &mut self,
         commands: impl IntoIterator<Item = C>,
@@ -73,9 +78,9 @@ impl<C: Command> Raft<C> {
         Ok(self.log.last_id())
     }
 
-    /// Handles the end of the heartbeat timer.
+    /// Sends heartbeats when the heartbeat timer fires.
     pub fn on_heartbeat_timeout(&mut self, out: &mut Output<C>) {
-        // The timer may be from a term in which this server has led.
+        // This server may have stepped down since it set the timer.
         let Role::Leader(leader) = &self.role else { return };
         out.heartbeat = true;
         // [raft §5.2] Repeat during idle periods, to prevent election timeouts.
@@ -85,8 +90,8 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// Sends all collected entries, and the heartbeats that reads wait for. `now` comes from a
-    /// clock that never goes back; only leases use it.
+    /// Sends any batched entries, and any heartbeats that pending reads need. `now` is used only
+    /// for leases, and must come from a monotonic clock.
     pub fn flush(&mut self, now: Time, out: &mut Output<C>) {
         if !self.is_leader() {
             return;
@@ -104,8 +109,8 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// [raft §5.3] If last log index >= nextIndex for a follower: send AppendEntries with the
-    /// entries from nextIndex on; as many as its window allows.
+    /// [raft §5.3] If last log index >= nextIndex for a follower: send AppendEntries starting at
+    /// nextIndex, with as many entries as the follower's window allows.
     fn send_entries(&mut self, peer: NodeId, out: &mut Output<C>) {
         let (window, bytes) = (self.options.window_entries, self.options.window_bytes);
         loop {
@@ -114,12 +119,12 @@ impl<C: Command> Raft<C> {
             let in_flight = next.previous().0 - stored.0;
             let bytes_in_flight = self.log.bytes_between(stored, next.previous());
             let full = in_flight >= window || bytes_in_flight >= bytes;
-            let waits = match mode {
+            let paused = match mode {
                 Mode::Probe { waiting } => waiting,
                 Mode::Replicate => full,
                 Mode::Snapshot { .. } => true,
             };
-            if waits || next > self.log.last_index() {
+            if paused || next > self.log.last_index() {
                 return;
             }
             let room = if mode == Mode::Replicate { window - in_flight } else { window };
@@ -127,7 +132,7 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// Sends a heartbeat. To a follower that is being probed, it also contains entries.
+    /// Sends a heartbeat, which carries entries in probe mode and a chunk in snapshot mode.
     fn send_heartbeat(&mut self, peer: NodeId, out: &mut Output<C>) {
         match self.role.as_leader_mut().follower(peer).mode {
             Mode::Snapshot { .. } => self.send_chunk(peer, out),
@@ -136,8 +141,8 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// Sends one AppendEntries with at most `entries_max` entries, or the snapshot if earlier
-    /// entries are gone.
+    /// Sends one AppendEntries request with at most `entries_max` entries. Falls back to the
+    /// snapshot if the entries that the follower needs have been compacted.
     #[track_caller]
     fn send_append(&mut self, peer: NodeId, entries_max: u64, out: &mut Output<C>) {
         let message_bytes = self.options.message_bytes;
@@ -183,7 +188,7 @@ impl<C: Command> Raft<C> {
         // This server may have stepped down, or the follower may have left.
         let Some(progress) = self.progress(from) else { return };
         progress.recently_active = true;
-        // [thesis §6.4] The refusal of a request from an earlier term has that term's round.
+        // [thesis §6.4] A `Stale` reply echoes a round from an earlier term, so it must not count.
         if reply.result != Appended::Stale {
             progress.round = progress.round.max(reply.round);
         }
@@ -194,13 +199,13 @@ impl<C: Command> Raft<C> {
                 if progress.stored(index) {
                     self.advance_commit_index(out);
                     if !self.is_leader() {
-                        return; // it has committed its own removal
+                        return; // the leader just committed its own removal
                     }
                     self.continue_transfer(from, out);
                 }
             }
-            // [raft §5.3] If it fails because of log inconsistency: decrement nextIndex and retry;
-            // here by a whole term at a time.
+            // [raft §5.3] If it fails because of log inconsistency: decrement nextIndex and retry.
+            // We back up a whole term at a time.
             Appended::Conflict { refused, term, first } => {
                 let next = term
                     .and_then(|term| self.log.last_of_term(term))
@@ -223,38 +228,42 @@ impl<C: Command> Raft<C> {
             None => 0,
         };
         let n = Index(self.configuration().quorum_reached(reached));
-        // [raft §5.4.2] Never by counting copies of an entry of an earlier term.
+        // [raft §5.4.2] Never commit an entry from an earlier term by counting replicas.
         if n > self.commit_index && self.log.term_at(n) == Some(self.current_term) {
             self.commit_index = n;
-            story::decided(|| self.commitment());
+            story::decided(|| self.describe_commit());
             self.continue_change(out);
         }
     }
 
-    /// The grounds on which this server begins to lead, in words.
-    fn victory(&self) -> String {
+    /// Explains why this server won the election, for the failure timeline.
+    fn describe_election(&self) -> String {
         let votes = match &self.role {
             Role::Candidate { votes } | Role::PreCandidate { votes } => format!("{votes:?}"),
             Role::Follower { .. } | Role::Leader(_) => "{}".into(),
         };
-        format!("wins term {} with votes {votes} of {}", self.current_term.0, self.electorate())
+        format!(
+            "wins term {} with votes {votes} of {}",
+            self.current_term.0,
+            self.describe_voters()
+        )
     }
 
-    /// The grounds on which the leader has committed an entry, in words.
-    fn commitment(&self) -> String {
+    /// Explains why the leader committed an entry, for the failure timeline.
+    fn describe_commit(&self) -> String {
         let (index, term) = (self.commit_index, self.current_term.0);
         let of = self.log.term_at(index).unwrap_or_default().0;
         let mut copies = BTreeSet::from_iter((self.durable >= index).then_some(self.id));
         let followers = self.role.as_leader().peers.iter();
-        copies.extend(followers.filter(|it| it.1.match_index >= index).map(|it| it.0));
-        let voters = self.electorate();
+        copies.extend(followers.filter(|(_, peer)| peer.match_index >= index).map(|(id, _)| id));
+        let voters = self.describe_voters();
         format!(
             "commits entry {} of term {of} in term {term}, with copies at {copies:?} of {voters}",
             index.0
         )
     }
 
-    fn electorate(&self) -> String {
+    fn describe_voters(&self) -> String {
         let Configuration { voters, outgoing, .. } = self.configuration();
         if outgoing.is_empty() {
             format!("{voters:?}")
@@ -263,7 +272,7 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// The knowledge of a follower, if this server leads and the follower is a member.
+    /// Returns a follower's progress, if this server is the leader and the follower is a member.
     pub(super) fn progress(&mut self, peer: NodeId) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader(leader) => leader.peers.get_mut(&peer),
@@ -285,7 +294,7 @@ impl<C: Command> Raft<C> {
         let result = if self.is_stale(request.term) {
             Appended::Stale
         } else {
-            self.hear_leader(request.leader_id, out);
+            self.follow_leader(request.leader_id, out);
             self.append_entries(request, out)
         };
         let reply = AppendEntriesReply { term: self.current_term, result, round };
@@ -303,10 +312,10 @@ impl<C: Command> Raft<C> {
             return self.conflict(prev_log.index);
         }
         let indexes = (prev_log.index.0 + 1..).map(Index);
-        let has = |(index, entry): &(Index, &Entry<C>)| {
+        let is_stored = |(index, entry): &(Index, &Entry<C>)| {
             *index <= self.log.base().index || self.log.term_at(*index) == Some(entry.term)
         };
-        let known = indexes.zip(entries.iter()).take_while(has).count(); // rule 1
+        let known = indexes.zip(entries.iter()).take_while(is_stored).count(); // rule 1
         if known < entries.len() {
             let first_new = Index(prev_log.index.0 + 1 + known as u64);
             // [raft §5.3] 3. If an existing entry conflicts with a new one: delete it and all that
@@ -323,8 +332,8 @@ impl<C: Command> Raft<C> {
         Appended::Match(last_new)
     }
 
-    /// [raft §5.3] The term of the conflicting entry, and the first index of that term, so that the
-    /// leader need not try its entries one by one.
+    /// [raft §5.3] Builds a rejection with the conflicting entry's term and the first index of that
+    /// term, so that the leader does not have to back up one entry at a time.
     fn conflict(&self, refused: Index) -> Appended {
         let end = self.log.last_index().next();
         let first = self.log.first_of_its_term(refused).unwrap_or(end);
@@ -333,9 +342,9 @@ impl<C: Command> Raft<C> {
 }
 
 impl<C: Command> Raft<C> {
-    /// Lets the limits of sending grow with the load: a window of n entries carries at most n
-    /// entries per round trip, and a snapshot must arrive before the next one is taken.
-    pub(super) fn keep_up(&mut self) {
+    /// Raises the flow control limits as load grows. A window of n entries limits throughput to n
+    /// entries per round trip, and each snapshot must be delivered before the next one is taken.
+    pub(super) fn scale_limits(&mut self) {
         const BACKLOG_MIN: u64 = 128;
         const WINDOW_MAX: u64 = 4_096;
         let backlog = self.log.last_index().0.saturating_sub(self.commit_index.0);

@@ -1,13 +1,15 @@
-//! Raft with an operator who replaces several voters at once, and takes snapshots meanwhile.
+//! A Raft node that replaces several voters at once and takes snapshots during the change.
 //!
-//! PROBLEM     If a change affects a single server, the old and the new majorities overlap anyway.
-//!             So a server that uses the wrong configuration, or skips joint consensus, seldom
-//!             does harm. And a snapshot hardly ever falls into a change.
-//! IDEA        The leader plays the operator: at a heartbeat, it sometimes draws a new set of
-//!             voters. They may have nothing in common with the old ones, and are not learners
-//!             first. Then it takes a snapshot, while the change is still in progress.
-//! RULES       Clients must notice nothing but delays. A single voter is enough.
-//! READ NEXT   membership.rs → snapshot.rs
+//! When only one server is added or removed, the old and new majorities always overlap. This tends
+//! to hide bugs such as using the wrong configuration or skipping joint consensus. Snapshots also
+//! rarely coincide with a membership change.
+//!
+//! To expose these bugs, the leader occasionally picks a random voter set on a heartbeat, and takes
+//! a snapshot while the change is in progress. The new set may be disjoint from the old one or
+//! contain just one voter, and its members do not join as learners first. Clients should observe
+//! nothing worse than delays.
+//!
+//! Read `membership.rs` and `snapshot.rs` next.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,12 +21,12 @@ use super::RaftKv;
 use super::node::{Disk, Message, Timer};
 
 /// The average number of heartbeats between two attempts to change the voters.
-const SELDOM: u32 = 8;
-/// The time after which the operator stops. Most changes remove the leader, and an election
-/// follows. So without an end, no client could count on an answer within its timeout.
+const HEARTBEATS_PER_CHANGE: u32 = 8;
+/// How long the operator keeps making changes. Most changes remove the leader and trigger an
+/// election, so clients could keep timing out if the changes never stopped.
 const OPERATES_FOR: Duration = ms(8_000);
 
-/// The same node as [`RaftKv`], with its operator.
+/// A [`RaftKv`] node with a simulated operator.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct RaftReshuffle(RaftKv);
 
@@ -48,7 +50,10 @@ impl Node for RaftReshuffle {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         let is_operator = timer == Timer::Heartbeat && self.0.raft.is_leader();
-        if is_operator && cx.now() < Time::ZERO + OPERATES_FOR && cx.choose(SELDOM) == 0 {
+        if is_operator
+            && cx.now() < Time::ZERO + OPERATES_FOR
+            && cx.choose(HEARTBEATS_PER_CHANGE) == 0
+        {
             self.replace_voters(cx);
             self.take_snapshot(cx);
         }
@@ -62,8 +67,8 @@ impl Node for RaftReshuffle {
 }
 
 impl RaftReshuffle {
-    /// Draws about a third of the nodes as the new voters. If there are none, or if another change
-    /// is in progress, the server refuses this change.
+    /// Randomly picks about a third of the nodes as the new voters. The server rejects the change
+    /// if the set is empty or another change is in progress.
     fn replace_voters(&mut self, cx: &mut Context<Self>) {
         let nodes = u16::try_from(cx.node_count()).unwrap_or(u16::MAX);
         let voters: BTreeSet<_> = NodeId::all(nodes).filter(|_| cx.choose(3) == 0).collect();
@@ -78,7 +83,7 @@ impl RaftReshuffle {
         }
     }
 
-    /// Replaces the applied entries by a snapshot, if there are any.
+    /// Compacts any applied entries into a snapshot.
     fn take_snapshot(&mut self, cx: &mut Context<Self>) {
         let RaftKv { raft, machine, out, .. } = &mut self.0;
         if raft.last_applied() > raft.log().base().index {

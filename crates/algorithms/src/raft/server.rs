@@ -1,20 +1,27 @@
-//! A server: Figure 2's state, and its rules for all servers.
+//! The Raft server: Figure 2's state and its rules for all servers.
 //!
-//! PROBLEM     Programs break the well-known rules of Figure 2: they reply before the data is on
-//!             disk, compare a term after using it, or read a clock in the middle.
-//! IDEA        A server is a value. It reads no clock and does no I/O. Its inputs are method calls,
-//!             and its requests to the caller are an [`Output`]. The caller sends messages, sets
-//!             timers and writes to the disk.
-//! RULES       The caller of each method must execute the [`Output`] in this order:
-//!             1. If `hard_state` is not set, messages without a promise may be sent at once. So a
-//!                leader's disk works in parallel with those of its followers [thesis §10.2.1].
-//!             2. Write hard state, snapshot and log, in this order, and sync.
-//!             3. Then send the other messages, and call [`Raft::persisted`].
-//!             4. Apply the entries from [`Raft::next_to_apply`], and answer the reads from
-//!                [`Raft::take_reads`].
-//!             A handler first drops what it may ignore, such as a late message or timer. All that
-//!             it calls asserts what must hold, and never returns in silence.
-//! READ NEXT   election.rs → replication.rs → read.rs → snapshot.rs → membership.rs → transfer.rs
+//! Mixing protocol logic with I/O makes it easy to break the rules in Figure 2, for example by
+//! replying before data is on disk, checking a term after using it, or reading a clock midway
+//! through a step. This server is a plain value that does no I/O and never reads a clock. Its
+//! methods fill in an [`Output`], which tells the caller what to send, what to persist and which
+//! timers to set.
+//!
+//! Each handler first discards input that it can ignore, such as a stale message or timer. The
+//! functions that it calls then assert their preconditions instead of returning silently.
+//!
+//! # Rules
+//!
+//! The caller must process an [`Output`] in this order:
+//!
+//! 1. Unless `hard_state` is set, messages for which [`Message::is_promise`] is false may be sent
+//!    immediately. This lets the leader write to disk in parallel with its followers
+//!    [thesis §10.2.1].
+//! 2. Write the hard state, the snapshot and the log, in that order, and sync.
+//! 3. Send the remaining messages and call [`Raft::persisted`].
+//! 4. Apply the entries from [`Raft::next_to_apply`] and serve the reads from [`Raft::take_reads`].
+//!
+//! Read `election.rs`, `replication.rs`, `read.rs`, `snapshot.rs`, `membership.rs` and
+//! `transfer.rs` next.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,7 +33,7 @@ use super::{
     Command, Configuration, Entry, Index, Leader, Log, LogId, Message, Options, Payload, Term,
 };
 
-/// One server [raft fig. 2].
+/// A Raft server [raft fig. 2].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Raft<C> {
     pub(super) id: NodeId,
@@ -42,53 +49,54 @@ pub struct Raft<C> {
     // Volatile state on all servers.
     pub(super) commit_index: Index,
     pub(super) last_applied: Index,
-    /// The role. Leaders have their volatile state in it, so that no other role can use it.
+    /// The current role. Volatile leader state is stored here so that no other role can access it.
     pub(super) role: Role,
-    /// A leader was heard within the minimum election timeout. Also true after a start, because one
-    /// may have been heard before [thesis §4.2.3].
+    /// Whether this server has heard from a leader within the minimum election timeout. Starts as
+    /// true, because it may have heard from one just before restarting [thesis §4.2.3].
     pub(super) leader_alive: bool,
     /// The last entry that is on disk.
     pub(super) durable: Index,
-    /// Every configuration in the log, by the index of its entry. The first is the snapshot's.
+    /// Each configuration in the log and its index. The first one comes from the snapshot.
     pub(super) configurations: Vec<(Index, Configuration)>,
-    /// A snapshot that has arrived in part.
+    /// A partially received snapshot.
     pub(super) incoming: Option<(LogId, Vec<u8>)>,
 }
 
-/// The role of a server, with the state that only this role has.
+/// A server's role, along with any role-specific state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Role {
-    /// It answers requests of others.
+    /// Responds to requests from leaders and candidates.
     Follower {
-        /// The leader that it follows, if known.
+        /// The current leader, if known.
         leader: Option<NodeId>,
     },
-    /// It asks whether it could win an election [thesis §9.6].
+    /// Checks whether it could win an election before starting one [thesis §9.6].
     PreCandidate {
-        /// The servers that have said yes, itself included.
+        /// The servers that have granted a pre-vote, including this one.
         votes: BTreeSet<NodeId>,
     },
-    /// It wants to lead [raft §5.2].
+    /// Campaigns to become the leader [raft §5.2].
     Candidate {
-        /// The servers that have voted for it, itself included.
+        /// The servers that have granted a vote, including this one.
         votes: BTreeSet<NodeId>,
     },
-    /// It leads.
+    /// Accepts commands and replicates the log.
     Leader(Box<Leader>),
 }
 
-/// The server's requests to its caller; see the rules above. Several calls may add to one.
+/// The I/O that the caller must perform, in the order described at the top of `server.rs`. One
+/// value can accumulate the output of several calls.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Output<C> {
     /// Messages to send, in order.
     pub send: Vec<(NodeId, Message<C>)>,
-    /// The term or the vote has changed: write both.
+    /// Persist the term and vote, because at least one has changed.
     pub hard_state: bool,
-    /// There is a new snapshot: write it, and delete the entries that it covers.
+    /// Persist the new snapshot and delete the entries that it covers.
     pub snapshot: bool,
-    /// The log has changed from this index on: truncate it there, and write the new entries.
+    /// Truncate the stored log at this index and write the new entries.
     pub log_from: Option<Index>,
-    /// Replace the state machine by the one from the snapshot.
+    /// Restore the state machine from the snapshot.
     pub restore: bool,
     /// Restart the election timer.
     pub election: Option<Patience>,
@@ -96,36 +104,36 @@ pub struct Output<C> {
     pub heartbeat: bool,
 }
 
-/// The time to wait for a leader, in election timeouts.
+/// The duration to set the election timer to.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Patience {
-    /// One timeout. Until then, a leader that was heard counts as alive.
+    /// Exactly one election timeout, during which the leader is assumed to be alive.
     Whole,
-    /// A random part of a timeout after `Whole`, so that elections seldom collide [raft §5.2].
+    /// A random fraction of a timeout, which follows `Whole` to avoid split votes [raft §5.2].
     Rest,
-    /// One timeout and a random part of another.
+    /// A random duration between one and two election timeouts.
     Both,
 }
 
-/// The error of a request to a server that does not lead, or is handing over the leadership.
+/// The error returned when a server is not the leader or is transferring leadership.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct NotLeader {
     /// The server to ask instead, if known.
     pub leader: Option<NodeId>,
 }
 
-/// The state of the machine after an entry. It replaces all entries up to that one.
+/// A snapshot of the state machine, which replaces all entries up to `last_included`.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Snapshot {
     /// The last entry that it covers.
     pub last_included: LogId,
     /// The configuration as of that entry.
     pub configuration: Configuration,
-    /// The state of the machine.
+    /// The serialized state machine.
     pub data: Vec<u8>,
 }
 
-/// Of a large state, a trace shows only the size.
+/// Prints only the size of large snapshots, to keep traces short.
 impl std::fmt::Debug for Snapshot {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let mut shown = f.debug_struct("Snapshot");
@@ -140,34 +148,34 @@ impl std::fmt::Debug for Snapshot {
 }
 
 impl Snapshot {
-    /// The first snapshot on every server of a new cluster: it contains only the configuration.
+    /// Creates the initial snapshot for a new cluster, which contains only the configuration.
     pub fn initial(configuration: Configuration) -> Self {
         Self { configuration, ..Self::default() }
     }
 }
 
-/// The data on a server's disk when it starts.
+/// The state that a server recovers from disk at startup.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Recovered<L> {
-    /// The last term in which it took part.
+    /// The latest term that the server has seen.
     pub current_term: Term,
     /// Its vote in that term.
     pub voted_for: Option<NodeId>,
-    /// The last snapshot; on first boot [`Snapshot::initial`].
+    /// The latest snapshot, or [`Snapshot::initial`] on first boot.
     pub snapshot: Snapshot,
     /// The entries.
     pub log: L,
 }
 
 impl Role {
-    /// The state of a leader, for code that only a leader runs.
+    /// Returns the leader state. Panics in any other role.
     #[track_caller]
     pub(super) fn as_leader(&self) -> &Leader {
         let Self::Leader(leader) = self else { panic!("only a leader does this") };
         leader
     }
 
-    /// The same, to change it.
+    /// Returns the leader state mutably. Panics in any other role.
     #[track_caller]
     pub(super) fn as_leader_mut(&mut self) -> &mut Leader {
         let Self::Leader(leader) = self else { panic!("only a leader does this") };
@@ -197,7 +205,7 @@ impl<C> Output<C> {
 }
 
 impl<C: Command> Output<C> {
-    /// Adds a message. A story cites the caller for it.
+    /// Queues a message, recording the caller's source location for the failure timeline.
     #[track_caller]
     pub(super) fn post(&mut self, to: NodeId, message: Message<C>) {
         story::queued(to, &message);
@@ -239,7 +247,7 @@ impl<C: Command> Raft<C> {
 
     /// Handles a message.
     pub fn on_message(&mut self, from: NodeId, message: Message<C>, out: &mut Output<C>) {
-        if self.disregards(&message) {
+        if self.should_ignore(&message) {
             return;
         }
         // [raft §5.1] If an RPC request or response contains a larger term: set currentTerm to it,
@@ -262,7 +270,7 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// The next committed entry for the state machine, if there is one. It then counts as applied.
+    /// Returns the next committed entry, if there is one, and marks it as applied.
     pub fn next_to_apply(&mut self) -> Option<(Index, &Entry<C>)> {
         // [raft §5.3] If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied].
         if self.commit_index <= self.last_applied {
@@ -284,8 +292,8 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// Whether a message is of an earlier term. That of a later one cannot be, because
-    /// [`on_message`](Self::on_message) has adopted it.
+    /// Returns whether a message is from an earlier term. It cannot be from a later one, because
+    /// [`on_message`](Self::on_message) has already adopted any higher term.
     #[track_caller]
     pub(super) fn is_stale(&self, term: Term) -> bool {
         assert!(term <= self.current_term, "a later term is adopted first");
@@ -324,7 +332,7 @@ impl<C: Command> Raft<C> {
         self.log.append(entries);
     }
 
-    /// Removes the entry at `from` and all after it.
+    /// Removes the entry at `from` and all that follow it.
     #[track_caller]
     pub(super) fn truncate(&mut self, from: Index, out: &mut Output<C>) {
         story::decided(|| {
@@ -344,7 +352,7 @@ impl<C: Command> Raft<C> {
 
 /// Getters for tests, diagrams and callers.
 impl<C: Command> Raft<C> {
-    /// The id of this server.
+    /// This server's ID.
     pub const fn id(&self) -> NodeId {
         self.id
     }
@@ -407,7 +415,7 @@ impl<C: Command> Raft<C> {
         NotLeader { leader: if self.is_leader() { None } else { self.leader() } }
     }
 
-    /// Whether this server leads.
+    /// Whether this server is the leader.
     pub const fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }

@@ -1,16 +1,19 @@
-//! Client sessions: a command that was sent twice is executed once [thesis §6.3].
+//! Client sessions, which ensure that a retried command is executed only once [thesis §6.3].
 //!
-//! PROBLEM     An answer is lost, the client retries, and the log now has its command twice.
-//! IDEA        The state machine itself remembers its answers, and repeats them. This table is part
-//!             of the state machine's state: every server has the same table, and every snapshot
-//!             contains it.
-//! RULES       1. A session is opened by an entry of the log, and its name is the entry's index.
-//!             2. With each command, a client sends the number of its first command without an
-//!                answer. Older answers are deleted, and older commands ignored.
-//!             3. If there are too many sessions, the one whose last command is the oldest in the
-//!                log ends. So all servers end the same one. Its client gets an error, and its
-//!                commands are not executed.
-//! READ NEXT   machine.rs
+//! If a response is lost and the client retries, the same command can appear in the log twice. The
+//! state machine caches its responses and returns the cached one for a duplicate. The cache is part
+//! of the replicated state, so it is identical on every server and is included in snapshots.
+//!
+//! # Rules
+//!
+//! 1. A session is opened by a log entry, whose index becomes the session ID.
+//! 2. Each command carries the lowest sequence number that the client is still waiting for. Older
+//!    responses are discarded, and older commands are ignored.
+//! 3. When there are too many sessions, the least recently used one expires. Recency is measured by
+//!    log index, so every server evicts the same session. Further commands in that session fail
+//!    without being executed.
+//!
+//! Read `machine.rs` next.
 
 use std::collections::BTreeMap;
 
@@ -23,12 +26,12 @@ use super::Index;
 /// The maximum number of open sessions.
 const SESSIONS_MAX: usize = 64;
 
-/// The owner of a session: one boot of one node.
+/// The owner of a session. A node becomes a new owner each time it restarts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Owner {
     /// The node.
     pub node: NodeId,
-    /// The number of the boot.
+    /// The node's boot count.
     pub boot: u64,
 }
 
@@ -39,16 +42,16 @@ pub struct Sessions<R> {
     pub open: LiteMap<Index, Session<R>>,
 }
 
-/// The state of a session, which is equal on all servers.
+/// A session's replicated state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Session<R> {
     /// The owner.
     pub owner: Owner,
     /// The index of the last command in this session.
     pub last_used: Index,
-    /// The first command whose answer the client may not have.
+    /// The lowest sequence number whose response the client may not have received.
     pub first_open: u64,
-    /// The answers to the commands from there on.
+    /// Cached responses for sequence numbers starting at `first_open`.
     pub answers: BTreeMap<u64, R>,
 }
 
@@ -56,12 +59,12 @@ pub struct Session<R> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Once<R> {
-    /// It was executed, now or earlier. This is the answer.
+    /// The command was executed, now or earlier, with this response.
     Answer(R),
-    /// The client has had the answer, which is deleted.
+    /// The client has already acknowledged the response, so it is no longer cached.
     Forgotten,
-    /// The session has ended. The command was not executed now; it is unknown whether it was
-    /// executed earlier.
+    /// The session has expired. The command was not executed this time, but an earlier attempt may
+    /// have been.
     Expired,
 }
 
@@ -72,8 +75,8 @@ impl<R> Default for Sessions<R> {
 }
 
 impl<R: Clone> Sessions<R> {
-    /// Opens a session for `owner`, for the entry at `index`. Returns its name, or that of the
-    /// session that `owner` already has.
+    /// Opens a session for `owner` with the ID `index`, unless it already has one. Returns the
+    /// session's ID.
     pub fn register(&mut self, index: Index, owner: Owner) -> Index {
         if let Some(session) = self.of(owner) {
             return session;
@@ -100,7 +103,7 @@ impl<R: Clone> Sessions<R> {
         self.open.get(&session).map(|session| session.owner)
     }
 
-    /// The answer to a command, if it was executed before.
+    /// Returns the cached response if the command has already been executed.
     pub fn answer(&self, session: Index, sequence: u64) -> Option<R> {
         self.open.get(&session)?.answers.get(&sequence).cloned()
     }

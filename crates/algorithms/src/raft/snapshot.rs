@@ -1,18 +1,24 @@
-//! Snapshots [raft §7] [thesis §5]: they replace the beginning of the log.
+//! Log compaction with snapshots [raft §7] [thesis §5].
 //!
-//! PROBLEM     The log grows forever. And a follower that was away too long needs entries that no
-//!             server has any more.
-//! IDEA        A server saves the state of its machine, and deletes the entries that led to it. If
-//!             a follower needs these entries, the leader sends it the state, in pieces.
-//! RULES       1. A snapshot covers only applied entries, and contains the configuration.
-//!             2. A snapshot is ignored if all entries that it covers are already committed here.
-//!             3. Later entries stay if the log has the snapshot's last one; else they are removed.
-//!             4. Term and vote belong to the server, and are not part of a snapshot.
-//! MESSAGES    InstallSnapshot; InstallSnapshotReply has the position at which to continue, in case
-//!             a message was lost. The answer to the last piece is an AppendEntriesReply.
-//! CAVEATS     If a leader takes a new snapshot while it is sending one, it starts again with the
-//!             new one.
-//! READ NEXT   configuration.rs → membership.rs
+//! To keep its log from growing forever, a server takes a snapshot of its state machine and
+//! discards the entries that the snapshot covers. If a lagging follower needs those entries, the
+//! leader sends it the snapshot in chunks, using InstallSnapshot. Each reply contains the offset to
+//! resume from, in case a chunk was lost. The last chunk is acknowledged with an
+//! AppendEntriesReply.
+//!
+//! # Rules
+//!
+//! 1. A snapshot covers only applied entries, and includes the configuration.
+//! 2. A follower ignores a snapshot if it has already committed every entry that it covers.
+//! 3. Entries after the snapshot are kept only if the log contains the snapshot's last entry.
+//! 4. The term and vote belong to the individual server and are not part of a snapshot.
+//!
+//! # Limitations
+//!
+//! If the leader takes a new snapshot while sending one, the transfer restarts with the new
+//! snapshot.
+//!
+//! Read `configuration.rs` and `membership.rs` next.
 
 use splitbrain_core::{NodeId, story};
 
@@ -22,7 +28,7 @@ use super::{
 };
 
 impl<C: Command> Raft<C> {
-    /// Replaces all applied entries by the current state of the machine.
+    /// Replaces all applied entries with a snapshot. `data` is the serialized current state.
     pub fn compact(&mut self, data: Vec<u8>, out: &mut Output<C>) {
         let index = self.last_applied; // rule 1
         let term = self.log.term_at(index).expect("the last applied entry is known");
@@ -30,25 +36,25 @@ impl<C: Command> Raft<C> {
         let (_, configuration) =
             self.configurations.iter().rfind(before).expect("the first is the snapshot's");
         let configuration = configuration.clone();
-        self.replace_beginning(
+        self.replace_prefix(
             Snapshot { last_included: LogId { term, index }, configuration, data },
             out,
         );
     }
 
-    /// Like [`compact`](Self::compact), with a snapshot that the caller made of an earlier state.
-    /// Returns the replaced part of the log.
+    /// Like [`compact`](Self::compact), but takes a snapshot of an earlier state. Returns the
+    /// discarded log prefix, or `None` if the snapshot is no newer than the current one.
     ///
     /// # Panics
-    /// If it covers entries that are not applied.
+    /// Panics if the snapshot covers entries that have not been applied.
     pub fn compact_to(&mut self, snapshot: Snapshot, out: &mut Output<C>) -> Option<Log<C>> {
         assert!(snapshot.last_included.index <= self.last_applied, "only applied entries");
         let is_new = snapshot.last_included.index > self.log.base().index;
-        is_new.then(|| self.replace_beginning(snapshot, out))
+        is_new.then(|| self.replace_prefix(snapshot, out))
     }
 
     #[track_caller]
-    fn replace_beginning(&mut self, snapshot: Snapshot, out: &mut Output<C>) -> Log<C> {
+    fn replace_prefix(&mut self, snapshot: Snapshot, out: &mut Output<C>) -> Log<C> {
         story::decided(|| {
             let (covered, last) = (snapshot.last_included.index.0, self.log.last_index().0);
             format!("takes a snapshot up to entry {covered}; its log ends with entry {last}")
@@ -67,7 +73,7 @@ impl<C: Command> Raft<C> {
 
 /// The leader.
 impl<C: Command> Raft<C> {
-    /// Sends the next piece of the snapshot.
+    /// Sends the next snapshot chunk.
     pub(super) fn send_chunk(&mut self, peer: NodeId, out: &mut Output<C>) {
         let last_included = self.snapshot.last_included;
         let mode = &mut self.role.as_leader_mut().follower(peer).mode;
@@ -130,8 +136,8 @@ impl<C: Command> Raft<C> {
         if self.is_stale(request.term) {
             return out.post(from, continue_at(0));
         }
-        self.hear_leader(request.leader_id, out);
-        let reply = match self.take_chunk(request, out) {
+        self.follow_leader(request.leader_id, out);
+        let reply = match self.receive_chunk(request, out) {
             Some(offset) => continue_at(offset),
             None => Message::AppendEntriesReply(AppendEntriesReply {
                 term,
@@ -142,31 +148,31 @@ impl<C: Command> Raft<C> {
         out.post(from, reply);
     }
 
-    /// Adds a piece to the incoming snapshot. Returns the number of bytes so far. `None` if it is
-    /// complete, or if all its entries were already committed here.
-    fn take_chunk(&mut self, request: InstallSnapshot, out: &mut Output<C>) -> Option<usize> {
+    /// Adds a chunk to the incoming snapshot and returns the number of bytes received so far.
+    /// Returns `None` if the snapshot is complete or covers only entries already committed here.
+    fn receive_chunk(&mut self, request: InstallSnapshot, out: &mut Output<C>) -> Option<usize> {
         let last_included = request.last_included;
         if last_included.index <= self.commit_index {
             return None; // rule 2
         }
-        // [raft §7] 2. Create a new snapshot file with the first piece. 5. Discard any other.
-        let arrived = match self.incoming.take() {
-            Some((id, arrived)) if id == last_included => arrived,
+        // [raft §7] 2. Create a new snapshot file for the first chunk. 5. Discard any other.
+        let received = match self.incoming.take() {
+            Some((id, received)) if id == last_included => received,
             _ => Vec::new(),
         };
-        let (_, arrived) = self.incoming.insert((last_included, arrived));
-        if request.offset != arrived.len() {
-            return Some(arrived.len()); // a piece was lost or duplicated: continue from here
+        let (_, received) = self.incoming.insert((last_included, received));
+        if request.offset != received.len() {
+            return Some(received.len()); // a chunk was lost or duplicated, so resume from here
         }
-        arrived.extend_from_slice(&request.data); // [raft §7] 3. Write data at the given offset.
+        received.extend_from_slice(&request.data); // [raft §7] 3. Write data at the given offset.
         if !request.done {
-            return Some(arrived.len()); // [raft §7] 4. Reply and wait for more.
+            return Some(received.len()); // [raft §7] 4. Reply and wait for more.
         }
         let (_, data) = self.incoming.take().expect("the pieces are there");
         let configuration = request.configuration;
         // [raft §7] 6. If there is an entry with the index and term of the snapshot's last one,
         // keep the entries after it. 7. Else discard the entire log.
-        self.replace_beginning(Snapshot { last_included, configuration, data }, out);
+        self.replace_prefix(Snapshot { last_included, configuration, data }, out);
         // [raft §7] 8. Reset the state machine using the snapshot's contents.
         self.commit_index = last_included.index;
         self.last_applied = last_included.index;

@@ -1,14 +1,18 @@
-//! Transfer of leadership [thesis §3.10].
+//! Leadership transfer [thesis §3.10].
 //!
-//! PROBLEM     If a leader is shut down, its clients wait for an election timeout. And no other
-//!             server may start an election while the leader is alive.
-//! IDEA        The leader stops accepting commands, brings one follower up to date, and asks it to
-//!             start an election at once. The log of that candidate is as good as any, so it wins.
-//! RULES       1. During a transfer nothing is added to the log, because the target must catch up.
-//!             2. It ends after two election timeouts at most, because the target may be dead.
-//!             3. The target sets `transfer` in its request, and skips the pre-vote. Otherwise the
-//!                voters would protect the leader that wants to go.
-//! READ NEXT   session.rs
+//! Shutting down the leader leaves clients waiting for an election timeout, but no other server can
+//! normally start an election while the leader is alive. To hand over without that delay, the
+//! leader stops accepting commands, brings a follower up to date, and tells it to campaign
+//! immediately. That follower's log is at least as up-to-date as any other, so it can win.
+//!
+//! # Rules
+//!
+//! 1. The leader appends nothing during a transfer, so that the target can catch up.
+//! 2. The transfer is aborted after at most two election timeouts, in case the target is down.
+//! 3. The target skips the pre-vote and sets `transfer` in its vote requests. Otherwise, voters
+//!    would ignore it because they are still hearing from the old leader.
+//!
+//! Read `session.rs` next.
 
 use splitbrain_core::NodeId;
 
@@ -17,14 +21,14 @@ use super::leader::Transfer;
 use super::{Command, Message, NotLeader, Output, Raft, Role, TimeoutNow};
 
 impl<C: Command> Raft<C> {
-    /// Begins the transfer to `target`, a voter.
+    /// Starts transferring leadership to `target`, which must be a voter.
     ///
     /// # Errors
-    /// If this server does not lead.
+    /// Returns [`NotLeader`] if this server is not the leader.
     pub fn transfer(&mut self, target: NodeId, out: &mut Output<C>) -> Result<(), NotLeader> {
-        let known = self.configuration().voters.contains(&target) && target != self.id;
+        let is_eligible = self.configuration().voters.contains(&target) && target != self.id;
         let Role::Leader(leader) = &mut self.role else { return Err(self.not_leader()) };
-        if known && leader.transfer.is_none() {
+        if is_eligible && leader.transfer.is_none() {
             leader.transfer = Some(Transfer { target, overdue: false });
             leader.has_handed_over = true;
             self.continue_transfer(target, out);
@@ -32,7 +36,7 @@ impl<C: Command> Raft<C> {
         Ok(())
     }
 
-    /// Continues after a follower has stored more: an up-to-date target is asked to take over.
+    /// Sends TimeoutNow if `peer` is the transfer target and has caught up.
     pub(super) fn continue_transfer(&self, peer: NodeId, out: &mut Output<C>) {
         let leader = self.role.as_leader();
         let target = leader.transfer.as_ref().map(|transfer| transfer.target);
@@ -43,8 +47,8 @@ impl<C: Command> Raft<C> {
         }
     }
 
-    /// Counts an election timeout of the leader: the second one ends the transfer.
-    pub(super) fn age_transfer(&mut self) {
+    /// Records an election timeout on the leader, and aborts the transfer on the second one.
+    pub(super) fn tick_transfer(&mut self) {
         let leader = self.role.as_leader_mut();
         let overdue = leader.transfer.as_ref().is_some_and(|transfer| transfer.overdue);
         if overdue {

@@ -1,9 +1,10 @@
-//! The vocabulary of Figure 2, as types: terms, indexes, entries.
+//! Raft's basic types: terms, indexes and log entries.
 //!
-//! PROBLEM     In the paper all of them are numbers, so an index in place of a term compiles.
-//! IDEA        Give each a type of its own. An entry's term and index belong together, so they form
-//!             a [`LogId`], whose order is the paper's "more up-to-date".
-//! READ NEXT   log.rs → message.rs → server.rs
+//! Terms and indexes are plain numbers in the paper. Giving them separate types turns mixing them
+//! up into a compile error. Together they form a [`LogId`], whose ordering matches the paper's
+//! definition of "more up-to-date".
+//!
+//! Read `log.rs`, `message.rs` and `server.rs` next.
 
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ impl Term {
     }
 }
 
-/// The position of an entry in the log; the first is 1 [raft fig. 2].
+/// The position of an entry in the log, starting at 1 [raft fig. 2].
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
@@ -44,7 +45,7 @@ impl Index {
     /// The previous index.
     ///
     /// # Panics
-    /// If the index is zero, which has no previous one.
+    /// Panics if the index is zero.
     #[must_use]
     pub const fn previous(self) -> Self {
         assert!(self.0 > 0, "nothing comes before index 0");
@@ -52,11 +53,10 @@ impl Index {
     }
 }
 
-/// The permanent name of an entry: two logs with an entry of this name have equal entries up to
-/// there [raft §5.3]. Zero and zero is the position before the first entry.
+/// Uniquely identifies a log entry. Two logs that contain the same ID are identical up to that
+/// entry [raft §5.3]. Term 0 and index 0 represent the position before the first entry.
 ///
-/// The order is that of "more up-to-date": by term, and by index if the terms are equal
-/// [raft §5.4.1].
+/// IDs are ordered by term and then by index, so a greater ID is "more up-to-date" [raft §5.4.1].
 ///
 /// ```
 /// # use splitbrain_algorithms::raft::{Index, LogId, Term};
@@ -73,7 +73,7 @@ pub struct LogId {
     pub index: Index,
 }
 
-/// One entry of the log.
+/// A log entry.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Entry<C> {
     /// The term of the leader that created the entry.
@@ -86,11 +86,11 @@ pub struct Entry<C> {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Payload<C> {
-    /// Nothing: the first entry of each leader [raft §8].
+    /// The no-op that each leader appends at the start of its term [raft §8].
     Noop,
     /// A command for the state machine.
     Command(C),
-    /// The members of the cluster from here on [raft §6].
+    /// A new cluster configuration [raft §6].
     Configuration(Box<Configuration>),
 }
 
@@ -103,20 +103,21 @@ pub trait Command: Data {
 /// The parameters that may differ between correct implementations of Raft.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Options {
-    /// Ask whether an election can be won before it starts [thesis §9.6].
+    /// Whether to run a pre-vote before starting an election [thesis §9.6].
     pub pre_vote: bool,
-    /// A leader without a majority steps down [thesis §6.2], and a server that hears a leader gives
-    /// no votes [thesis §4.2.3].
+    /// Whether a leader steps down when it loses its quorum [thesis §6.2], and servers ignore vote
+    /// requests while they are hearing from a leader [thesis §4.2.3].
     pub check_quorum: bool,
-    /// The maximum bytes of commands in one message, which has at least one entry in any case.
+    /// The maximum size in bytes of the entries in one message. A single entry may exceed it.
     pub message_bytes: u64,
-    /// The maximum number of entries on their way to one follower [thesis §10.2.1].
+    /// The maximum number of entries in flight to each follower [thesis §10.2.1].
     pub window_entries: u64,
-    /// The maximum number of bytes on their way to one follower.
+    /// The maximum number of bytes in flight to each follower.
     pub window_bytes: u64,
-    /// The number of bytes of a snapshot in one message [raft §7].
+    /// The size of a snapshot chunk in bytes [raft §7].
     pub chunk_bytes: usize,
-    /// The time after a round of heartbeats in which reads need no other round [thesis §6.4.1]:
-    /// shorter than the election timeout, by as much as clocks may differ. `None` for no leases.
+    /// How long the leader may serve reads after a heartbeat round without starting another
+    /// [thesis §6.4.1]. This must be shorter than the election timeout by at least the maximum
+    /// clock drift. `None` disables leases.
     pub lease: Option<Duration>,
 }

@@ -1,7 +1,7 @@
-//! Raft: the rules of the paper, one test each, by section.
+//! Tests for the rules in the Raft paper, organized by section.
 //!
-//! The list is the one that etcd's `raft_paper_test.go` cites; the tests are ours. They call a
-//! server directly, without a network or timers.
+//! They cover the same rules as etcd's `raft_paper_test.go`, but were written independently. They
+//! call a server directly, without a network or timers.
 
 mod cluster;
 mod labs;
@@ -67,21 +67,21 @@ impl Server {
         Self { raft, out: Output::default() }
     }
 
-    /// A follower that no longer hears a leader.
+    /// Creates a follower that has stopped hearing from its leader.
     fn follower(servers: u16, term: u64, log: &[u64]) -> Self {
         let mut server = Self::new(servers, term, log);
         server.raft.on_election_timeout(&mut server.out);
         server
     }
 
-    /// A candidate of the term after `term`.
+    /// Creates a candidate in term `term + 1`.
     fn candidate(servers: u16, term: u64, log: &[u64]) -> Self {
         let mut server = Self::follower(servers, term, log);
         server.raft.on_election_timeout(&mut server.out);
         server
     }
 
-    /// The leader of the term after `term`; its first entry is in its log and sent.
+    /// Creates a leader in term `term + 1` that has appended and sent its no-op.
     fn leader(servers: u16, term: u64, log: &[u64]) -> Self {
         let mut server = Self::candidate(servers, term, log);
         for voter in 1..=servers / 2 {
@@ -187,7 +187,7 @@ fn stored(term: u64, index: u64) -> Message<Number> {
     })
 }
 
-/// A follower's answer, from the only message that it has sent.
+/// Returns the result from a follower's only reply.
 fn answer(sent: &Sent) -> Appended {
     match sent[..] {
         [(_, Message::AppendEntriesReply(reply))] => reply.result,
@@ -213,23 +213,23 @@ fn appends(sent: &Sent) -> Vec<(u16, &AppendEntries<Number>)> {
 
 /// [raft fig. 2]
 #[test]
-fn the_map_of_figure_2_leads_to_every_rule() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/raft");
+fn figure_2_table_points_to_existing_code() {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/raft");
     let map = include_str!("../../src/raft.rs").split("```").nth(1).expect("there is a map");
-    let mut places = 0;
+    let mut rows = 0;
     for line in map.lines().skip(1) {
         let mut words = line.split_whitespace().rev();
         let (Some(item), Some(file)) = (words.next(), words.next()) else { continue };
-        let text = std::fs::read_to_string(folder.join(file)).expect("the file is there");
+        let text = std::fs::read_to_string(directory.join(file)).expect("the file is there");
         let there = [format!("fn {item}("), format!("pub struct {item}")];
         assert!(there.iter().any(|start| text.contains(start)), "{item} is not in {file}");
-        places += 1;
+        rows += 1;
     }
-    assert!(places > 15, "{places} places");
+    assert!(rows > 15, "{rows} rows");
 }
 
 #[test]
-fn s5_1_a_follower_takes_over_a_later_term() {
+fn s5_1_follower_adopts_higher_term() {
     let mut server = Server::new(3, 1, &[]);
     server.receive(1, append(2, id(0, 0), &[], 0));
     assert_eq!(server.term(), 2);
@@ -237,21 +237,21 @@ fn s5_1_a_follower_takes_over_a_later_term() {
 }
 
 #[test]
-fn s5_1_a_candidate_takes_over_a_later_term_and_follows() {
+fn s5_1_candidate_steps_down_on_higher_term() {
     let mut server = Server::candidate(3, 1, &[]);
     server.receive(1, append(3, id(0, 0), &[], 0));
     assert_eq!((server.term(), server.raft.leader()), (3, Some(NodeId(1))));
 }
 
 #[test]
-fn s5_1_a_leader_takes_over_a_later_term_and_follows() {
+fn s5_1_leader_steps_down_on_higher_term() {
     let mut server = Server::leader(3, 1, &[]);
     server.receive(1, append(3, id(0, 0), &[], 0));
     assert_eq!((server.term(), server.raft.leader()), (3, Some(NodeId(1))));
 }
 
 #[test]
-fn s5_1_a_message_of_an_earlier_term_is_refused() {
+fn s5_1_stale_term_is_rejected() {
     let mut server = Server::new(3, 5, &[1]);
     let sent = server.receive(1, append(4, id(1, 1), &[4], 1));
     assert_eq!(answer(&sent), Appended::Stale);
@@ -293,18 +293,18 @@ fn starts_election(mut server: Server, term: u64) {
 }
 
 #[test]
-fn s5_2_a_follower_that_hears_no_leader_starts_an_election() {
+fn s5_2_follower_starts_election_on_timeout() {
     starts_election(Server::follower(3, 1, &[1]), 2);
 }
 
 #[test]
-fn s5_2_a_candidate_that_hears_nothing_starts_another_election() {
+fn s5_2_candidate_restarts_election_on_timeout() {
     starts_election(Server::candidate(3, 1, &[1]), 3);
 }
 
 #[test]
 fn s5_2_a_majority_of_votes_elects() {
-    for (servers, votes, refusals, elected) in [
+    for (servers, votes, rejections, elected) in [
         (1, 0, 0, true),
         (3, 1, 0, true),
         (3, 1, 1, true),
@@ -318,7 +318,7 @@ fn s5_2_a_majority_of_votes_elects() {
         for voter in 1..=votes {
             server.receive(voter, vote(1, true));
         }
-        for voter in votes + 1..=votes + refusals {
+        for voter in votes + 1..=votes + rejections {
             server.receive(voter, vote(1, false));
         }
         assert_eq!(server.raft.is_leader(), elected, "{votes} of {servers}");
@@ -338,7 +338,7 @@ fn s5_2_a_follower_votes_once_per_term() {
     for (voted, candidate, grants) in [(1, 1, true), (1, 2, false), (2, 2, true)] {
         let mut server = Server::follower(3, 0, &[]);
         assert!(granted(&server.receive(voted, ask_vote(1, voted, id(0, 0)))));
-        assert_eq!(server.out.election, Some(Patience::Both), "whoever votes goes on waiting");
+        assert_eq!(server.out.election, Some(Patience::Both), "voting resets the timer");
         assert_eq!(granted(&server.receive(candidate, ask_vote(1, candidate, id(0, 0)))), grants);
     }
 }
@@ -352,7 +352,7 @@ fn s5_2_a_candidate_follows_the_leader_of_its_term_or_a_later_one() {
     }
 }
 
-/// The ranges from which a node draws its election timer, until it stands for election.
+/// Fires the election timer repeatedly and returns the timeout ranges that the node sets.
 fn election_timers(stage: &mut Stage<RaftKv>, times: usize) -> Vec<(u64, u64)> {
     let mut spans = Vec::new();
     for _ in 0..times {
@@ -381,7 +381,7 @@ fn s5_2_a_candidates_election_timeout_is_random() {
     assert!(again.iter().all(|(low, high)| high - low >= 200_000_000), "{spans:?}");
 }
 
-/// The number of clusters, of 100 with five servers, whose first election fails.
+/// Counts how many of 100 five-server runs fail to elect a leader on the first attempt.
 fn conflicts(before: impl Fn(&mut cluster::Cluster)) -> usize {
     let conflict = |seed: &u64| {
         let mut cluster = cluster::Cluster::new(5, PAPER, *seed);
@@ -427,7 +427,7 @@ fn s5_3_a_leader_appends_and_sends_to_all() {
 }
 
 #[test]
-fn s5_3_a_leader_commits_what_a_majority_stores_and_says_so() {
+fn s5_3_leader_commits_on_majority_and_announces_it() {
     let mut server = Server::settled(3);
     server.propose([7]);
     assert_eq!(server.applied(), [0u64; 0]);
@@ -439,7 +439,7 @@ fn s5_3_a_leader_commits_what_a_majority_stores_and_says_so() {
 }
 
 #[test]
-fn s5_3_every_majority_commits_and_nothing_less() {
+fn s5_3_commit_requires_a_majority() {
     for (servers, acknowledge, commits) in [
         (1, &[][..], true),
         (3, &[], false),
@@ -474,7 +474,7 @@ fn s5_3_a_leader_counts_its_own_copy_when_it_is_on_disk() {
 }
 
 #[test]
-fn s5_3_what_comes_before_is_committed_with_it() {
+fn s5_3_commit_includes_preceding_entries() {
     for log in [&[][..], &[2], &[1, 2], &[1]] {
         let mut server = Server::leader(3, 2, log);
         server.propose([7]);
@@ -498,7 +498,7 @@ fn s5_3_a_follower_applies_what_the_leader_has_committed() {
 
 /// [raft fig. 2]
 #[test]
-fn s5_3_a_follower_commits_only_what_the_message_vouches_for() {
+fn s5_3_follower_commits_only_up_to_last_new_entry() {
     let mut server = Server::new(3, 2, &[1, 1]);
     server.receive(1, append(2, id(1, 1), &[], 2));
     assert_eq!(server.commit(), 1, "its second entry may not be the leader's");
@@ -507,7 +507,7 @@ fn s5_3_a_follower_commits_only_what_the_message_vouches_for() {
 }
 
 #[test]
-fn s5_3_a_follower_checks_the_entry_before() {
+fn s5_3_follower_checks_previous_entry() {
     for (prev, expected) in [
         (id(0, 0), Appended::Match(Index(0))),
         (id(1, 1), Appended::Match(Index(1))),
@@ -539,7 +539,7 @@ fn s5_3_a_follower_removes_conflicts_and_appends_the_rest() {
 
 /// [raft fig. 7] The followers a to f, and the leader of term 8.
 #[test]
-fn s5_3_a_leader_brings_the_followers_of_figure_7_into_line() {
+fn s5_3_leader_repairs_the_logs_in_figure_7() {
     let leader_log = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
     for follower_log in [
         &[1, 1, 1, 4, 4, 5, 5, 6, 6][..],
@@ -574,7 +574,7 @@ fn s5_3_a_leader_brings_the_followers_of_figure_7_into_line() {
 }
 
 #[test]
-fn s5_4_1_a_candidate_shows_its_last_entry() {
+fn s5_4_1_vote_request_includes_last_entry() {
     for log in [&[2][..], &[1, 2]] {
         let sent = Server::follower(3, 2, log).time_out();
         let last = id(2, log.len() as u64);
@@ -583,7 +583,7 @@ fn s5_4_1_a_candidate_shows_its_last_entry() {
 }
 
 #[test]
-fn s5_4_1_a_voter_refuses_a_log_that_is_behind_its_own() {
+fn s5_4_1_voter_rejects_outdated_log() {
     for (log, candidate, grants) in [
         (&[1][..], id(1, 1), true),
         (&[1], id(1, 2), true),
@@ -612,7 +612,7 @@ fn s5_4_2_only_entries_of_the_current_term_are_committed_by_counting() {
 
 /// [raft §8]
 #[test]
-fn s8_a_new_leader_adds_an_entry_that_says_nothing() {
+fn s8_new_leader_appends_a_noop() {
     let server = Server::leader(3, 4, &[1]);
     let (index, entry) = server.raft.log().tail(Index(2)).next().expect("there is one");
     assert_eq!((index, entry), (Index(2), &Entry { term: Term(5), payload: Payload::Noop }));

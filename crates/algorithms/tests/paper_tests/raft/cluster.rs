@@ -1,5 +1,5 @@
-//! A cluster of bare servers in virtual time, for scenarios: a bad network, crashes, and a check of
-//! Figure 3 after every step.
+//! A test cluster of Raft servers in virtual time, with network faults and crashes. It checks the
+//! properties in Figure 3 after every step.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ const HEARTBEAT: u64 = 60;
 
 /// Servers, their disks and the network between them.
 pub(super) struct Cluster {
-    seats: Vec<Seat>,
+    hosts: Vec<Host>,
     options: Options,
     now: u64,
     events: BTreeMap<(u64, u64), Event>,
@@ -36,7 +36,7 @@ pub(super) struct Cluster {
     pub(super) bytes: u64,
 }
 
-struct Seat {
+struct Host {
     raft: Option<Raft<Number>>,
     boot: u64,
     said: Said,
@@ -67,11 +67,11 @@ impl Cluster {
         Self::with(servers, servers, options, seed)
     }
 
-    /// Creates this number of servers, of which the first `members` take part at the start.
+    /// Creates `servers` servers, of which the first `members` form the initial configuration.
     pub(super) fn with(servers: u16, members: u16, options: Options, seed: u64) -> Self {
         let snapshot = Snapshot::initial(Configuration::of((0..members).map(NodeId)));
         let disk = Disk { current_term: Term(0), voted_for: None, snapshot, log: Vec::new() };
-        let seat = |_| Seat {
+        let host = |_| Host {
             raft: None,
             boot: 0,
             said: Said::default(),
@@ -82,7 +82,7 @@ impl Cluster {
             heartbeat: 0,
         };
         let mut cluster = Self {
-            seats: (0..servers).map(seat).collect(),
+            hosts: (0..servers).map(host).collect(),
             options,
             now: 0,
             events: BTreeMap::new(),
@@ -101,24 +101,24 @@ impl Cluster {
     }
 
     pub(super) fn servers(&self) -> u16 {
-        u16::try_from(self.seats.len()).expect("was a u16")
+        u16::try_from(self.hosts.len()).expect("was a u16")
     }
 
     pub(super) fn start(&mut self, server: u16) {
-        let seat = &mut self.seats[usize::from(server)];
-        let Disk { current_term, voted_for, snapshot, log } = seat.disk.clone();
-        seat.applied = numbers(&snapshot.data);
-        seat.said = Said::default();
-        seat.boot += 1;
+        let host = &mut self.hosts[usize::from(server)];
+        let Disk { current_term, voted_for, snapshot, log } = host.disk.clone();
+        host.applied = numbers(&snapshot.data);
+        host.said = Said::default();
+        host.boot += 1;
         let mut out = Output::default();
         let found = Recovered { current_term, voted_for, snapshot, log };
-        seat.raft = Some(Raft::start(NodeId(server), self.options.clone(), found, &mut out));
-        self.perform(server, out);
+        host.raft = Some(Raft::start(NodeId(server), self.options.clone(), found, &mut out));
+        self.process_output(server, out);
     }
 
     /// Crashes the server: it loses its memory, and keeps its disk.
     pub(super) fn crash(&mut self, server: u16) {
-        self.seats[usize::from(server)].raft = None;
+        self.hosts[usize::from(server)].raft = None;
     }
 
     pub(super) fn disconnect(&mut self, server: u16) {
@@ -134,11 +134,11 @@ impl Cluster {
     }
 
     pub(super) fn is_up(&self, server: u16) -> bool {
-        self.seats[usize::from(server)].raft.is_some()
+        self.hosts[usize::from(server)].raft.is_some()
     }
 
     pub(super) fn raft(&self, server: u16) -> &Raft<Number> {
-        self.seats[usize::from(server)].raft.as_ref().expect("the server is up")
+        self.hosts[usize::from(server)].raft.as_ref().expect("the server is up")
     }
 
     pub(super) fn term(&self, server: u16) -> u64 {
@@ -180,10 +180,10 @@ impl Cluster {
         server: u16,
         call: impl FnOnce(&mut Raft<Number>, &mut Output<Number>) -> R,
     ) -> R {
-        let raft = self.seats[usize::from(server)].raft.as_mut().expect("the server is up");
+        let raft = self.hosts[usize::from(server)].raft.as_mut().expect("the server is up");
         let mut out = Output::default();
         let result = call(raft, &mut out);
-        self.perform(server, out);
+        self.process_output(server, out);
         result
     }
 
@@ -198,11 +198,11 @@ impl Cluster {
     }
 
     pub(super) fn reads(&self, server: u16) -> &[u64] {
-        &self.seats[usize::from(server)].reads
+        &self.hosts[usize::from(server)].reads
     }
 
     pub(super) fn applied(&self, server: u16) -> Vec<u64> {
-        self.seats[usize::from(server)].applied.iter().map(|(_, number)| *number).collect()
+        self.hosts[usize::from(server)].applied.iter().map(|(_, number)| *number).collect()
     }
 
     /// The number of servers that have applied the number.
@@ -227,7 +227,7 @@ impl Cluster {
         panic!("{number} is not agreed on by {servers} servers");
     }
 
-    /// Runs the cluster for this time.
+    /// Runs the cluster for `millis` milliseconds.
     pub(super) fn run(&mut self, millis: u64) {
         let end = self.now + millis;
         while let Some(first) = self.events.first_entry() {
@@ -250,55 +250,55 @@ impl Cluster {
                 }
             }
             Event::Election { server, boot, armed } => {
-                let seat = &self.seats[usize::from(server)];
-                if seat.raft.is_some() && (seat.boot, seat.election) == (boot, armed) {
+                let host = &self.hosts[usize::from(server)];
+                if host.raft.is_some() && (host.boot, host.election) == (boot, armed) {
                     self.call(server, Raft::on_election_timeout);
                 }
             }
             Event::Heartbeat { server, boot, armed } => {
-                let seat = &self.seats[usize::from(server)];
-                if seat.raft.is_some() && (seat.boot, seat.heartbeat) == (boot, armed) {
+                let host = &self.hosts[usize::from(server)];
+                if host.raft.is_some() && (host.boot, host.heartbeat) == (boot, armed) {
                     self.call(server, Raft::on_heartbeat_timeout);
                 }
             }
         }
     }
 
-    /// Executes a server's output. Its disk takes no time.
-    fn perform(&mut self, server: u16, mut out: Output<Number>) {
+    /// Processes a server's output. Disk writes complete instantly.
+    fn process_output(&mut self, server: u16, mut out: Output<Number>) {
         let now = Time::from_nanos(self.now * 1_000_000);
         loop {
-            let seat = &mut self.seats[usize::from(server)];
-            let Some(raft) = &mut seat.raft else { return };
+            let host = &mut self.hosts[usize::from(server)];
+            let Some(raft) = &mut host.raft else { return };
             raft.flush(now, &mut out);
             let changed = out.log_from;
-            seat.disk.write(raft, &out);
+            host.disk.write(raft, &out);
             let mut next = Output::default();
             if out.needs_disk() {
                 raft.persisted(raft.log().last_id(), &mut next);
             }
             if out.restore {
-                seat.applied = numbers(&raft.snapshot().data);
+                host.applied = numbers(&raft.snapshot().data);
             }
             let mut facts = Vec::new();
-            seat.said.look(raft, changed, |fact| facts.push(fact));
+            host.said.look(raft, changed, |fact| facts.push(fact));
             while let Some((index, entry)) = raft.next_to_apply() {
                 if let Payload::Command(Number(number)) = entry.payload {
-                    seat.applied.push((index, number));
+                    host.applied.push((index, number));
                 }
-                let prefix = seat.applied.len() as u64;
+                let prefix = host.applied.len() as u64;
                 facts.push(Fact::Agree("applied so many", index.0, prefix));
             }
             let since = raft.last_applied().0 - raft.log().base().index.0;
             if self.compact_after.is_some_and(|after| since >= after) {
-                raft.compact(bytes(&seat.applied), &mut next);
+                raft.compact(bytes(&host.applied), &mut next);
             }
-            seat.reads.extend(raft.take_reads());
+            host.reads.extend(raft.take_reads());
             for fact in facts {
                 self.board.take(fact).unwrap_or_else(|why| panic!("{why} at {} ms", self.now));
             }
             self.board.leader_completeness(raft).unwrap_or_else(|why| panic!("{why}"));
-            self.carry_out(server, out);
+            self.dispatch(server, out);
             if next == Output::default() {
                 break;
             }
@@ -307,9 +307,9 @@ impl Cluster {
     }
 
     /// Sets timers and sends messages.
-    fn carry_out(&mut self, server: u16, out: Output<Number>) {
+    fn dispatch(&mut self, server: u16, out: Output<Number>) {
         self.sequence += 1;
-        let (armed, boot) = (self.sequence, self.seats[usize::from(server)].boot);
+        let (armed, boot) = (self.sequence, self.hosts[usize::from(server)].boot);
         let t = ELECTION_TIMEOUT;
         let wait = match out.election {
             Some(Patience::Whole) => Some(t),
@@ -318,13 +318,13 @@ impl Cluster {
             None => None,
         };
         if let Some(wait) = wait {
-            self.seats[usize::from(server)].election = armed;
+            self.hosts[usize::from(server)].election = armed;
             self.events.insert((self.now + wait, armed), Event::Election { server, boot, armed });
         }
         if out.heartbeat {
             self.sequence += 1;
             let armed = self.sequence;
-            self.seats[usize::from(server)].heartbeat = armed;
+            self.hosts[usize::from(server)].heartbeat = armed;
             let event = Event::Heartbeat { server, boot, armed };
             self.events.insert((self.now + HEARTBEAT, armed), event);
         }
@@ -357,7 +357,7 @@ impl Disk {
     }
 }
 
-/// The bytes of the numbers in a message. All other bytes are overhead.
+/// Returns a message's payload size in bytes, excluding overhead.
 fn size(message: &Message<Number>) -> u64 {
     match message {
         Message::AppendEntries(append) => 8 * append.entries.len() as u64,

@@ -1,5 +1,7 @@
-//! The tests of MIT's course 6.5840 for Raft, as scenarios in virtual time. The names are theirs,
-//! the scenarios ours. Minutes there are a moment here, with the same result each time.
+//! Scenarios modeled on the Raft tests from MIT's 6.5840 course.
+//!
+//! The test names come from the course, but the scenarios are our own. They run in virtual time, so
+//! they are fast and deterministic.
 
 use splitbrain_core::{Ratio, Rng};
 
@@ -23,7 +25,7 @@ fn unreliable(cluster: &mut Cluster) {
     cluster.delay = 27;
 }
 
-/// A leader stays while its heartbeats are faster than election timeouts [raft §5.6].
+/// Leadership is stable as long as heartbeats arrive within the election timeout [raft §5.6].
 #[test]
 fn lab_3a_initial_election() {
     in_clusters(3, |cluster, _| {
@@ -385,26 +387,26 @@ fn lab_3c_unreliable_churn() {
     });
 }
 
-/// The faults during snapshots.
+/// The fault to inject in a snapshot test.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Trouble {
+enum Fault {
     Disconnect,
     Crash,
 }
 
 /// A server repeatedly misses so many entries that it needs a snapshot.
-fn snapshots(cluster: &mut Cluster, rng: &mut Rng, trouble: Option<Trouble>) {
+fn snapshots(cluster: &mut Cluster, rng: &mut Rng, fault: Option<Fault>) {
     cluster.compact_after = Some(10);
     cluster.agree(1_000, 3);
     for round in 0..15 {
         let leader = cluster.wait_for_leader();
         let victim = if rng.below(3) == 0 { leader } else { cluster.followers(leader)[0] };
-        match trouble {
-            Some(Trouble::Disconnect) => cluster.disconnect(victim),
-            Some(Trouble::Crash) => cluster.crash(victim),
+        match fault {
+            Some(Fault::Disconnect) => cluster.disconnect(victim),
+            Some(Fault::Crash) => cluster.crash(victim),
             None => {}
         }
-        let enough = if trouble.is_some() { 2 } else { 3 };
+        let enough = if fault.is_some() { 2 } else { 3 };
         cluster.agree(round * 100, enough);
         for number in 1..15 {
             if let Some(leader) = cluster.leader() {
@@ -413,9 +415,9 @@ fn snapshots(cluster: &mut Cluster, rng: &mut Rng, trouble: Option<Trouble>) {
             }
         }
         cluster.agree(round * 100 + 50, enough);
-        match trouble {
-            Some(Trouble::Disconnect) => cluster.connect(victim),
-            Some(Trouble::Crash) => cluster.start(victim),
+        match fault {
+            Some(Fault::Disconnect) => cluster.connect(victim),
+            Some(Fault::Crash) => cluster.start(victim),
             None => {}
         }
         cluster.agree(round * 100 + 60, 3);
@@ -430,27 +432,27 @@ fn lab_3d_snapshot_basic() {
 
 #[test]
 fn lab_3d_snapshot_install() {
-    in_clusters(3, |cluster, rng| snapshots(cluster, rng, Some(Trouble::Disconnect)));
+    in_clusters(3, |cluster, rng| snapshots(cluster, rng, Some(Fault::Disconnect)));
 }
 
 #[test]
 fn lab_3d_snapshot_install_unreliable() {
     in_clusters(3, |cluster, rng| {
         unreliable(cluster);
-        snapshots(cluster, rng, Some(Trouble::Disconnect));
+        snapshots(cluster, rng, Some(Fault::Disconnect));
     });
 }
 
 #[test]
 fn lab_3d_snapshot_install_crash() {
-    in_clusters(3, |cluster, rng| snapshots(cluster, rng, Some(Trouble::Crash)));
+    in_clusters(3, |cluster, rng| snapshots(cluster, rng, Some(Fault::Crash)));
 }
 
 #[test]
 fn lab_3d_snapshot_install_unreliable_crash() {
     in_clusters(3, |cluster, rng| {
         unreliable(cluster);
-        snapshots(cluster, rng, Some(Trouble::Crash));
+        snapshots(cluster, rng, Some(Fault::Crash));
     });
 }
 

@@ -1,8 +1,8 @@
-//! The tests of MIT's course 6.5840 for services on Raft: its fourth lab, a replicated state
-//! machine and a key-value store. The names are theirs, the scenarios ours.
+//! Scenarios modeled on lab 4 of MIT's 6.5840 course, which builds a key-value store on Raft.
 //!
-//! The course tests the state machine alone (4A), then the store without snapshots (4B), then with
-//! them (4C). Our store always takes snapshots, so 4C checks that it did.
+//! The test names come from the course, but the scenarios are our own. The course tests the state
+//! machine alone (4A), then the store without snapshots (4B) and with them (4C). Our store always
+//! takes snapshots, so the 4C tests check that it did.
 
 use splitbrain_algorithms::raft::{Execute, Index, KvCommand, Machine, Owner, RaftKv, Timer};
 use splitbrain_algorithms::viewstamped::ViewstampedKv;
@@ -85,7 +85,7 @@ fn lab_4a_restart_replay() {
     });
 }
 
-/// A client of a server that is cut off for good gets an error in the end.
+/// Clients of a permanently partitioned server eventually get an error.
 #[test]
 fn lab_4a_shutdown() {
     let mut stage = Stage::<RaftKv>::boot(0, 3);
@@ -94,7 +94,7 @@ fn lab_4a_shutdown() {
     assert_eq!(ends, 10);
 }
 
-/// Commands in progress when all servers stop may be executed or not, but once and in order.
+/// Commands in flight when all servers crash are executed at most once, and in order.
 #[test]
 fn lab_4a_restart_submit() {
     in_clusters(3, |cluster, rng| {
@@ -107,8 +107,8 @@ fn lab_4a_restart_submit() {
         restart_all(cluster);
         cluster.agree(200, 3);
         let applied = cluster.applied(0);
-        let under_way = applied.len() as u64 - 102;
-        all_applied(cluster, (0..101 + under_way).chain([200]));
+        let in_flight = applied.len() as u64 - 102;
+        all_applied(cluster, (0..101 + in_flight).chain([200]));
     });
 }
 
@@ -137,11 +137,11 @@ struct Test {
     partitions: bool,
 }
 
-const CALM: Test =
+const FAULT_FREE: Test =
     Test { clients: 5, servers: 5, unreliable: false, restarts: false, partitions: false };
 
 impl Test {
-    /// Checks several clusters. Returns their total cost.
+    /// Checks several runs and returns their combined metrics.
     fn passes(self) -> Metrics {
         let mut metrics = Metrics::default();
         for seed in 0..5 {
@@ -195,8 +195,8 @@ fn crash(node: NodeId, at: u64) -> Injection {
     Injection { at: Time::ZERO + ms(at), lasts: ms(150), fault }
 }
 
-/// Runs the store in this cluster, and asserts that its history is linearizable and that all
-/// clients get an answer in the end.
+/// Runs the recipe and asserts that the history is linearizable and that every client eventually
+/// gets a response.
 fn survives<N: Node<Api = LinKv>>(recipe: &Recipe) -> Metrics {
     let judging = Judging { judge: |history, _| LinKv::judge(history), write: |_| String::new() };
     let store: &dyn Subject = &Hosted::<N>::new("raft", judging);
@@ -207,31 +207,31 @@ fn survives<N: Node<Api = LinKv>>(recipe: &Recipe) -> Metrics {
 
 #[test]
 fn lab_4b_basic() {
-    Test { clients: 1, ..CALM }.passes();
+    Test { clients: 1, ..FAULT_FREE }.passes();
 }
 
 /// Commands do not wait for heartbeats: they take at most a third of the heartbeat interval.
 #[test]
 fn lab_4b_4c_speed() {
-    let metrics = Test { clients: 1, servers: 3, ..CALM }.passes();
+    let metrics = Test { clients: 1, servers: 3, ..FAULT_FREE }.passes();
     assert!(metrics.latency.quantile(1, 2).is_some_and(|median| median < 20_000_000));
 }
 
 #[test]
 fn lab_4b_concurrent() {
-    CALM.passes();
+    FAULT_FREE.passes();
 }
 
 #[test]
 fn lab_4b_unreliable() {
-    Test { unreliable: true, ..CALM }.passes();
+    Test { unreliable: true, ..FAULT_FREE }.passes();
 }
 
-/// The leader is cut off. The others continue, and its clients get their answers after the
-/// partition.
+/// The majority makes progress while the leader is partitioned. The old leader's clients get their
+/// responses once the partition heals.
 #[test]
 fn lab_4b_one_partition() {
-    let config = Config { timeout: ms(5_000), ..CALM.config() };
+    let config = Config { timeout: ms(5_000), ..FAULT_FREE.config() };
     for seed in 0..5 {
         let mut recipe = Recipe::draw("raft", "lin-kv", config.clone(), seed);
         let cut = Cut::Isolate(Target::Role("leader".into()));
@@ -256,8 +256,8 @@ fn lab_4b_one_partition() {
     }
 }
 
-/// Clients that do not wait for one another: some request comes every 20 ms. The others elect a new
-/// leader, and all their clients get their answers soon.
+/// With an open-loop load of one request every 20 ms, the majority still elects a new leader and
+/// responds promptly.
 #[test]
 fn a_steady_load_does_not_delay_the_next_leader() {
     steady::<RaftKv>("leader");
@@ -265,7 +265,7 @@ fn a_steady_load_does_not_delay_the_next_leader() {
 }
 
 fn steady<N: Node<Api = LinKv>>(leader: &str) {
-    let config = Config { clients: 100, timeout: ms(5_000), ..CALM.config() };
+    let config = Config { clients: 100, timeout: ms(5_000), ..FAULT_FREE.config() };
     let mut recipe = Recipe::draw("raft", "lin-kv", config, 0);
     let cut = Cut::Isolate(Target::Role(leader.into()));
     let fault = Fault::Partition { cut, mode: CutMode::Drop };
@@ -281,52 +281,52 @@ fn steady<N: Node<Api = LinKv>>(leader: &str) {
         })
         .collect();
     let metrics = survives::<N>(&recipe);
-    // One in five asks the node that is cut off.
+    // One in five clients contacts the partitioned node.
     let most = metrics.latency.quantile(3, 4);
     assert!(most.is_some_and(|most| most < 1_000_000_000), "{leader}: {most:?} ns");
 }
 
 #[test]
 fn lab_4b_many_partitions_one_client() {
-    Test { clients: 1, partitions: true, ..CALM }.passes();
+    Test { clients: 1, partitions: true, ..FAULT_FREE }.passes();
 }
 
 #[test]
 fn lab_4b_many_partitions_many_clients() {
-    Test { partitions: true, ..CALM }.passes();
+    Test { partitions: true, ..FAULT_FREE }.passes();
 }
 
 #[test]
 fn lab_4b_persist_one_client() {
-    Test { clients: 1, restarts: true, ..CALM }.passes();
+    Test { clients: 1, restarts: true, ..FAULT_FREE }.passes();
 }
 
 #[test]
 fn lab_4b_persist_concurrent() {
-    Test { restarts: true, ..CALM }.passes();
+    Test { restarts: true, ..FAULT_FREE }.passes();
 }
 
 #[test]
 fn lab_4b_persist_concurrent_unreliable() {
-    Test { restarts: true, unreliable: true, ..CALM }.passes();
+    Test { restarts: true, unreliable: true, ..FAULT_FREE }.passes();
 }
 
 #[test]
 fn lab_4b_persist_partition() {
-    Test { restarts: true, partitions: true, ..CALM }.passes();
+    Test { restarts: true, partitions: true, ..FAULT_FREE }.passes();
 }
 
-const ALL_WRONG: Test =
+const ALL_FAULTS: Test =
     Test { clients: 5, servers: 5, unreliable: true, restarts: true, partitions: true };
 
 #[test]
 fn lab_4b_persist_partition_unreliable() {
-    ALL_WRONG.passes();
+    ALL_FAULTS.passes();
 }
 
 #[test]
 fn lab_4b_persist_partition_unreliable_linearizable() {
-    Test { clients: 15, servers: 7, ..ALL_WRONG }.passes();
+    Test { clients: 15, servers: 7, ..ALL_FAULTS }.passes();
 }
 
 /// Many more commands than the log keeps: the rest is in snapshots.
@@ -339,7 +339,7 @@ fn passes_with_snapshots(test: Test) {
 /// A server misses more entries than the others still have. Then the others need this server.
 #[test]
 fn lab_4c_snapshot_rpc() {
-    let test = Test { clients: 3, servers: 3, ..CALM };
+    let test = Test { clients: 3, servers: 3, ..FAULT_FREE };
     for seed in 0..5 {
         let mut recipe = Recipe::draw("raft", "lin-kv", test.config(), seed);
         let isolate = |node: u16, at: u64| {
@@ -352,7 +352,7 @@ fn lab_4c_snapshot_rpc() {
     }
 }
 
-/// A snapshot has the state and the last answers, but not all earlier answers.
+/// A snapshot contains the state and only the most recent responses.
 #[test]
 fn lab_4c_snapshot_size() {
     let mut machine = Machine::default();
@@ -368,30 +368,30 @@ fn lab_4c_snapshot_size() {
 
 #[test]
 fn lab_4c_snapshot_recover() {
-    passes_with_snapshots(Test { clients: 1, restarts: true, ..CALM });
+    passes_with_snapshots(Test { clients: 1, restarts: true, ..FAULT_FREE });
 }
 
 #[test]
 fn lab_4c_snapshot_recover_many_clients() {
-    passes_with_snapshots(Test { clients: 20, restarts: true, ..CALM });
+    passes_with_snapshots(Test { clients: 20, restarts: true, ..FAULT_FREE });
 }
 
 #[test]
 fn lab_4c_snapshot_unreliable() {
-    passes_with_snapshots(Test { unreliable: true, ..CALM });
+    passes_with_snapshots(Test { unreliable: true, ..FAULT_FREE });
 }
 
 #[test]
 fn lab_4c_snapshot_unreliable_recover() {
-    passes_with_snapshots(Test { unreliable: true, restarts: true, ..CALM });
+    passes_with_snapshots(Test { unreliable: true, restarts: true, ..FAULT_FREE });
 }
 
 #[test]
 fn lab_4c_snapshot_unreliable_recover_concurrent_partition() {
-    passes_with_snapshots(ALL_WRONG);
+    passes_with_snapshots(ALL_FAULTS);
 }
 
 #[test]
 fn lab_4c_snapshot_unreliable_recover_concurrent_partition_linearizable() {
-    passes_with_snapshots(Test { clients: 15, servers: 7, ..ALL_WRONG });
+    passes_with_snapshots(Test { clients: 15, servers: 7, ..ALL_FAULTS });
 }

@@ -1,4 +1,4 @@
-//! The thesis' additions to the paper, one test per rule, by section.
+//! Tests for the extensions in Ongaro's thesis, organized by section.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -32,7 +32,7 @@ fn s9_6_a_pre_vote_changes_neither_term_nor_vote() {
 }
 
 #[test]
-fn s9_6_whoever_would_win_stands_for_election() {
+fn s9_6_winning_pre_vote_starts_election() {
     let mut server = Server::with(THESIS, 3, 4, &[4]);
     server.time_out();
     server.time_out();
@@ -50,7 +50,7 @@ fn s9_6_whoever_would_win_stands_for_election() {
 }
 
 #[test]
-fn s9_6_a_refusal_tells_those_who_are_behind_their_term() {
+fn s9_6_rejected_pre_vote_updates_stale_term() {
     let mut server = Server::with(THESIS, 3, 4, &[4]);
     server.time_out();
     server.time_out();
@@ -73,7 +73,7 @@ fn s9_6_a_server_that_was_away_does_not_depose_the_leader() {
 }
 
 #[test]
-fn s4_2_3_whoever_hears_a_leader_gives_no_vote_and_takes_no_term() {
+fn s4_2_3_vote_request_is_ignored_while_leader_is_alive() {
     let mut server = Server::with(THESIS, 3, 1, &[]);
     server.receive(1, append(1, id(0, 0), &[], 0));
     assert_eq!(server.receive(2, ask_vote(7, 2, id(5, 5))), []);
@@ -83,7 +83,7 @@ fn s4_2_3_whoever_hears_a_leader_gives_no_vote_and_takes_no_term() {
 }
 
 #[test]
-fn s6_4_1_whoever_has_just_started_may_have_heard_a_leader_before() {
+fn s6_4_1_vote_request_is_ignored_right_after_restart() {
     let mut server = Server::with(THESIS, 3, 1, &[]);
     assert_eq!(server.receive(2, ask_vote(7, 2, id(5, 5))), []);
 }
@@ -99,7 +99,7 @@ fn s6_2_a_leader_without_a_majority_steps_down() {
 }
 
 #[test]
-fn s3_10_a_leader_hands_over_to_whoever_is_up_to_date() {
+fn s3_10_transfer_waits_for_target_to_catch_up() {
     let mut server = Server::settled(3);
     server.raft.propose([Number(7)], &mut server.out).expect("it leads");
     server.raft.transfer(NodeId(1), &mut server.out).expect("it leads");
@@ -138,7 +138,7 @@ fn s6_4_a_read_waits_for_a_round_that_began_after_it() {
     assert_eq!(server.raft.take_reads(), [7]);
 }
 
-/// A follower's refusal has the current term, even if the heartbeat is from an earlier one.
+/// A follower's rejection carries the current term, even if the heartbeat is from an earlier one.
 #[test]
 fn s6_4_a_round_of_an_earlier_term_confirms_no_read() {
     let mut server = Server::settled(3);
@@ -183,7 +183,7 @@ fn s6_4_1_a_lease_answers_reads_at_once_until_it_ends() {
 }
 
 #[test]
-fn s6_4_1_the_only_voter_forgets_the_rounds_of_its_leases() {
+fn s6_4_1_sole_voter_discards_confirmed_rounds() {
     let lease = Some(Duration::from_millis(120));
     let mut cluster = Cluster::new(1, Options { lease, ..THESIS }, 4);
     cluster.agree(1, 1);
@@ -229,7 +229,7 @@ fn s7_a_snapshot_replaces_what_it_covers_and_keeps_what_follows() {
 }
 
 #[test]
-fn s6_3_a_command_that_comes_twice_is_carried_out_once() {
+fn s6_3_duplicate_command_is_executed_once() {
     let mut sessions = Sessions::default();
     let owner = |node| Owner { node: NodeId(node), boot: 1 };
     let session = sessions.register(Index(3), owner(0));
@@ -250,7 +250,7 @@ fn s6_3_a_command_that_comes_twice_is_carried_out_once() {
 }
 
 #[test]
-fn s6_3_the_session_that_was_used_longest_ago_ends() {
+fn s6_3_least_recently_used_session_expires() {
     let mut sessions = Sessions::default();
     let owner = |boot| Owner { node: NodeId(0), boot };
     let first = sessions.register(Index(1), owner(1));
@@ -262,7 +262,7 @@ fn s6_3_the_session_that_was_used_longest_ago_ends() {
 }
 
 #[test]
-fn s6_3_a_snapshot_holds_the_answers() {
+fn s6_3_snapshot_includes_cached_responses() {
     let mut machine = Machine::default();
     let owner = Owner { node: NodeId(2), boot: 3 };
     machine.apply(Index(1), KvCommand::Register(owner));
@@ -280,7 +280,7 @@ fn s6_3_a_snapshot_holds_the_answers() {
 }
 
 #[test]
-fn s7_whoever_needs_what_is_gone_is_sent_the_snapshot() {
+fn s7_follower_that_needs_compacted_entries_gets_snapshot() {
     let mut server = Server::settled(3);
     server.propose(2..10);
     server.receive(1, stored(1, 9));
@@ -301,7 +301,7 @@ fn s7_whoever_needs_what_is_gone_is_sent_the_snapshot() {
 }
 
 #[test]
-fn s10_2_1_a_leader_sends_on_without_waiting_up_to_its_window() {
+fn s10_2_1_leader_pipelines_up_to_its_window() {
     let mut server = Server::settled(3);
     let options = Options { window_entries: 4, ..PAPER };
     let mut small = Server::with(options, 3, 0, &[]);
@@ -366,7 +366,7 @@ fn s4_1_one_change_at_a_time() {
 
 /// (Ongaro 2015, on raft-dev)
 #[test]
-fn s4_1_no_change_before_an_entry_of_the_own_term_is_committed() {
+fn s4_1_change_requires_commit_in_current_term() {
     let mut server = Server::leader(3, 1, &[1]);
     let change = server.raft.change(nodes([0, 1]), &nodes([]), &mut server.out);
     assert_eq!(change.ok(), Some(false));
@@ -416,7 +416,7 @@ fn s4_3_a_configuration_survives_in_a_snapshot() {
 }
 
 #[test]
-fn the_bytes_of_a_snapshot_arrive_although_messages_are_lost() {
+fn snapshot_transfer_survives_message_loss() {
     for seed in 0..20 {
         let mut cluster = Cluster::new(3, THESIS, seed);
         cluster.compact_after = Some(5);
@@ -457,7 +457,7 @@ fn removed_and_deposed() -> Server {
 }
 
 #[test]
-fn s4_2_2_a_server_stands_for_election_until_its_removal_is_committed() {
+fn s4_2_2_server_campaigns_until_its_removal_is_committed() {
     let mut server = removed_and_deposed();
     let sent = server.time_out();
     assert!(matches!(sent[..], [(1, Message::RequestVote(_))]), "{sent:?}");
@@ -467,7 +467,7 @@ fn s4_2_2_a_server_stands_for_election_until_its_removal_is_committed() {
 }
 
 #[test]
-fn s6_2_a_removed_server_names_no_leader_that_it_no_longer_hears() {
+fn s6_2_removed_server_forgets_silent_leader() {
     let mut server = removed_and_deposed();
     server.receive(1, append(2, id(1, 3), &[], 3));
     assert_eq!(server.raft.leader(), Some(NodeId(1)));
@@ -476,8 +476,7 @@ fn s6_2_a_removed_server_names_no_leader_that_it_no_longer_hears() {
     assert_eq!(server.raft.leader(), None);
 }
 
-/// [thesis §5.1.2] With a fixed distance between snapshots, their cost would grow with the square
-/// of the store.
+/// [thesis §5.1.2] With a fixed snapshot interval, the total cost would be quadratic in store size.
 #[test]
 fn a_large_store_takes_fewer_snapshots() {
     let snapshots = |keys: u64| {
