@@ -1,40 +1,43 @@
-//! ABD: a register that survives the loss of any minority, with many readers and many writers.
+//! ABD, a multi-reader, multi-writer register that tolerates the failure of any minority.
 //!
-//! PROBLEM     Some machines are dead, others are only slow or cut off, and nobody can tell which.
-//!             Still all clients, whichever node they ask, must see one register per key: a read
-//!             returns the value of the last write, and once a read has returned a value, no later
-//!             read returns an older one.
-//! IDEA        Any two majorities share a node. So read from a majority, write to a majority, and
-//!             wait for no particular node. Every value has a stamp; the larger stamp marks the
-//!             newer value (Attiya et al. 1995). With many writers, a stamp needs the writer's name
-//!             to break ties, and a writer must first ask for the largest stamp (Lynch and
-//!             Shvartsman 1997).
-//! RULES       1. A write asks a majority for the newest stamp, and sends its value with a larger
-//!                one to a majority ("read-impose write-consult-majority" [cachin2011 §4.4]).
-//!             2. A read asks a majority for the newest value, and sends it to a majority before it
-//!                returns it. Otherwise a later read could ask a majority that does not have this
-//!                value yet.
-//!             3. A replica replaces its copy only by a newer one.
-//!             4. No two writes have the same stamp. The coordinator is its own first replica: it
-//!                stores a version before it sends it, and chooses a stamp above its own copy. So
-//!                neither two of its clients nor two of its boots can get the same stamp.
-//!             5. A replica has a version on disk before it confirms it [cachin2011 §4.5]. The
-//!                answers of a majority must still be true after all of them have crashed.
-//!             6. An answer counts once per replica, and only for its own phase. The name of a
-//!                phase is never reused, not even after a restart.
-//! MESSAGES    Query  { phase, key }            to all: which version do you have?
-//!             Update { phase, key, version }   to all: store this version if it is newer
-//!             Answer { phase, held }           back: this is the version I have now
-//! COST        Two round trips and 4(n - 1) messages for each write and each read; a sync per
-//!             replica that stores a new version.
-//! CAVEATS     There is no compare-and-set, and there cannot be: registers have consensus number 1,
-//!             and compare-and-set solves consensus among any number of processes (Herlihy 1991).
-//!             The answer is "not supported"; Raft and Paxos support it.
-//!             Without a majority a request waits, and is retried until there is one; its client
-//!             will have given up. Waiting requests and the log grow without bound. A replica whose
-//!             synced disk was damaged breaks rule 5: it must first learn all keys from a majority
-//!             of the others before it may answer.
-//! READ NEXT   primary_backup.rs for the failures of a system that does not ask a majority
+//! Nodes may be down, slow or partitioned, and it is impossible to tell which. Each key must still
+//! behave like a single register, whichever node a client contacts. A read returns the latest
+//! write, and once it has returned a value, no later read returns an older one.
+//!
+//! Any two majorities overlap, so ABD reads from and writes to a majority without waiting for any
+//! particular node. Every value has a timestamp that determines which one is newer
+//! (Attiya et al. 1995). To support multiple writers, a writer first queries for the highest
+//! timestamp, and ties are broken by writer ID (Lynch and Shvartsman 1997).
+//!
+//! Each read or write takes two round trips and 4(n - 1) messages, plus a sync on every replica
+//! that stores a new version.
+//!
+//! # Rules
+//!
+//! 1. A write queries a majority for the highest timestamp, then stores its value on a majority
+//!    with a higher one ("read-impose write-consult-majority" [cachin2011 §4.4]).
+//! 2. A read queries a majority for the newest value and writes it back to a majority before
+//!    returning. Otherwise, a later read could reach a majority that does not have the value yet.
+//! 3. A replica overwrites its copy only with a newer version.
+//! 4. No two writes share a timestamp. The coordinator stores each version locally before sending
+//!    it, and picks a timestamp higher than its own copy's. This keeps timestamps unique across
+//!    concurrent clients and restarts.
+//! 5. A replica persists a version before acknowledging it [cachin2011 §4.5], so that it survives
+//!    even if the whole majority crashes.
+//! 6. Each replica's response counts once, and only for the phase that it belongs to. Phase IDs are
+//!    never reused, even after a restart.
+//!
+//! # Limitations
+//!
+//! Compare-and-set requests fail with "not supported". Registers have consensus number 1, whereas
+//! compare-and-set solves consensus for any number of processes (Herlihy 1991), so it needs a
+//! protocol such as Raft or Paxos.
+//!
+//! A request is retried until a majority is reachable, even after its client has given up. Pending
+//! requests and the log grow without bound. A replica that loses synced data violates rule 5, and
+//! would have to recover every key from a majority of the others before responding again.
+//!
+//! See `primary_backup.rs` for what goes wrong without quorums.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -44,30 +47,30 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time to wait for a majority before the remaining replicas are asked again.
-const RETRY: Duration = ms(200);
+/// How long to wait for a majority before resending to the replicas that have not responded.
+const RETRY_INTERVAL: Duration = ms(200);
 
-/// A replica of all keys, and the coordinator of its clients' requests.
+/// A replica of every key, which also coordinates the requests that it receives from clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Abd {
-    /// This replica's copy of every key. All of it is on disk.
+    /// This replica's version of each key, all of which are also on disk.
     copies: BTreeMap<u64, Version>,
-    /// The requests in progress, by their current phase.
+    /// The operations in progress, keyed by their current phase.
     open: BTreeMap<Phase, Operation>,
-    /// The name of the last phase.
+    /// The ID of the most recently started phase.
     phase: Phase,
 }
 
-/// A value and its stamp, which orders all writes of a key.
+/// A timestamped value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Version {
-    /// The stamp: it decides which of two versions is newer.
+    /// The timestamp, which determines which of two versions is newer.
     pub stamp: Stamp,
     /// The value of the register.
     pub value: u64,
 }
 
-/// The order of versions: by the counter, and by the writer if the counters are equal.
+/// A logical timestamp, ordered by counter and then by writer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stamp {
     /// One more than the largest counter that its writer had seen.
@@ -76,12 +79,12 @@ pub struct Stamp {
     pub writer: NodeId,
 }
 
-/// The name of one round trip of one coordinator.
+/// Identifies one of a coordinator's round trips.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Phase {
-    /// The coordinator's boot: after a restart it does not wait for answers to earlier phases.
+    /// The coordinator's boot number, which lets it ignore responses from before a restart.
     pub boot: u64,
-    /// The number of the phase in that boot.
+    /// The phase's sequence number within that boot.
     pub number: u64,
 }
 
@@ -89,35 +92,35 @@ pub struct Phase {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Which version do you have?
+    /// Asks a replica for its current version.
     Query {
-        /// The name of the phase, for the answer.
+        /// The phase ID, which is echoed in the response.
         phase: Phase,
         /// The key.
         key: u64,
     },
-    /// Store this version if it is newer than yours.
+    /// Asks a replica to store a version if it is newer than its own.
     Update {
-        /// The name of the phase, for the answer.
+        /// The phase ID, which is echoed in the response.
         phase: Phase,
         /// The key.
         key: u64,
         /// The version.
         version: Version,
     },
-    /// This is the version I have now.
+    /// The response to `Query` or `Update`, with the replica's current version.
     Answer {
-        /// The phase that is answered.
+        /// The phase ID from the request.
         phase: Phase,
         /// The version, unless the key was never written.
         held: Option<Version>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Ask the replicas again that have not answered in this phase.
+    /// Resends a phase's request to the replicas that have not responded.
     Retry(Phase),
 }
 
@@ -128,7 +131,7 @@ struct Operation {
     key: u64,
     goal: Goal,
     step: Step,
-    /// The replicas that have answered in this phase.
+    /// The replicas that have responded in this phase.
     answered: BTreeSet<NodeId>,
 }
 
@@ -140,9 +143,9 @@ enum Goal {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Step {
-    /// Look for the newest version; this is the newest so far.
+    /// Querying a majority. Holds the newest version seen so far.
     Query(Option<Version>),
-    /// Send this version to a majority.
+    /// Storing this version on a majority.
     Update(Version),
 }
 
@@ -177,7 +180,7 @@ impl Node for Abd {
                 cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() });
             }
             Message::Update { phase, key, version } => {
-                self.keep(cx, key, version);
+                self.store_if_newer(cx, key, version);
                 cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() });
             }
             Message::Answer { phase, held } => self.on_answer(cx, from, phase, held),
@@ -186,10 +189,10 @@ impl Node for Abd {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(phase): Timer) {
         if let Some(operation) = self.open.get(&phase) {
-            for silent in cx.peers().filter(|peer| !operation.answered.contains(peer)) {
-                cx.send(silent, operation.message(phase));
+            for replica in cx.peers().filter(|peer| !operation.answered.contains(peer)) {
+                cx.send(replica, operation.message(phase));
             }
-            cx.set_timer(Timer::Retry(phase), RETRY);
+            cx.set_timer(Timer::Retry(phase), RETRY_INTERVAL);
         }
     }
 
@@ -208,39 +211,39 @@ impl Node for Abd {
 
 /// The replica.
 impl Abd {
-    /// Replaces the copy by a newer version. When this returns, the node may confirm that its copy
-    /// is at least as new as `version`.
-    fn keep(&mut self, cx: &mut Context<Self>, key: u64, version: Version) {
+    /// Stores `version` if it is newer than the local copy. Once this returns, it is safe to
+    /// acknowledge the update.
+    fn store_if_newer(&mut self, cx: &mut Context<Self>, key: u64, version: Version) {
         if self.copies.get(&key).is_none_or(|held| held.stamp < version.stamp) {
-            self.copies.insert(key, version); // only ever a newer one
+            self.copies.insert(key, version); // never go back to an older version
             cx.disk.append((key, version));
-            cx.sync(); // on disk before the answer
+            cx.sync(); // persist before acknowledging
         }
     }
 }
 
 /// The coordinator.
 impl Abd {
-    /// Begins a read or a write: asks for the newest version.
+    /// Starts the first phase of a read or write, which finds the newest version.
     fn query(&mut self, cx: &mut Context<Self>, request: RequestId, key: u64, goal: Goal) {
         let step = Step::Query(self.copies.get(&key).copied());
-        self.begin(cx, Operation { request, key, goal, step, answered: BTreeSet::new() });
+        self.start_phase(cx, Operation { request, key, goal, step, answered: BTreeSet::new() });
     }
 
-    /// Ends a read or a write: sends the version to a majority.
+    /// Starts the second phase of a read or write, which stores a version on a majority.
     fn update(&mut self, cx: &mut Context<Self>, mut operation: Operation, version: Version) {
-        self.keep(cx, operation.key, version); // rule 4
+        self.store_if_newer(cx, operation.key, version); // rule 4
         operation.step = Step::Update(version);
         operation.answered.clear(); // rule 6
-        self.begin(cx, operation);
+        self.start_phase(cx, operation);
     }
 
-    /// Sends the next step of the operation to all. This node counts as the first answer.
-    fn begin(&mut self, cx: &mut Context<Self>, operation: Operation) {
+    /// Broadcasts the operation's next request and counts this node as the first response.
+    fn start_phase(&mut self, cx: &mut Context<Self>, operation: Operation) {
         self.phase.number += 1;
         let phase = self.phase;
         cx.broadcast(operation.message(phase));
-        cx.set_timer(Timer::Retry(phase), RETRY);
+        cx.set_timer(Timer::Retry(phase), RETRY_INTERVAL);
         self.open.insert(phase, operation);
         self.on_answer(cx, cx.id(), phase, None);
     }
@@ -267,7 +270,7 @@ impl Abd {
         }
     }
 
-    /// Continues after a majority has answered.
+    /// Advances an operation once a majority has responded.
     fn next_step(&mut self, cx: &mut Context<Self>, operation: Operation) {
         let request = operation.request;
         match (operation.step, operation.goal) {

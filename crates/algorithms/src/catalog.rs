@@ -1,28 +1,30 @@
-//! The nodes of this library by name, for programs that link them all. The build script makes the
-//! list from their descriptions in `nodes/`.
+//! A catalog of this library's nodes, for programs that link all of them.
+//!
+//! The build script generates the list from the descriptions in `nodes/`.
 
 /// The description of a built-in node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// The node's name: `broadcast`. A patched copy has a name like `broadcast/no-retry`.
+    /// The node's name, such as `broadcast`, or `broadcast/no-retry` for a patched version.
     pub name: &'static str,
     /// Whether the node is correct, and why it is in the catalog.
     pub kind: Kind,
-    /// One line: how the node works or, for an incorrect node, its mistake.
+    /// A one-line description of how the node works, or of its bug.
     pub summary: &'static str,
     /// The source of the algorithm or of the bug.
     pub source: &'static str,
-    /// The ids of the findings that show the bug; one of them must appear. Empty without a bug.
+    /// The IDs of the findings that reveal the bug, at least one of which must be reported. Empty
+    /// for a correct node.
     pub breaks: &'static [&'static str],
 }
 
-/// The consistency models that the node `name` promises, if they are not those of its workload.
+/// Returns the consistency models that a node guarantees, if they differ from its workload's.
 pub fn promises(name: &str) -> &'static [&'static str] {
     let node = name.split('/').next().unwrap_or(name);
     PROMISES.iter().find(|(known, _)| *known == node).map_or(&[], |(_, models)| models)
 }
 
-/// The reason why a node is in the catalog.
+/// Why a node is in the catalog.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
     /// An algorithm as published. The tests must accept it.
@@ -54,9 +56,9 @@ macro_rules! nodes {
 
         const PROMISES: &[(&str, &[&str])] = &[$(($name, &$promises)),*];
 
-        /// Calls the macro `visit` once, with a `"name" => Type;` for every built-in node in the
-        /// order of [`CATALOG`](crate::CATALOG). So a program can use each of the types without a
-        /// list of its own.
+        /// Invokes the `visit` macro once, passing `"name" => Type;` for every built-in node in
+        /// [`CATALOG`](crate::CATALOG) order. This lets a program use every node type without
+        /// maintaining its own list.
         ///
         /// ```
         /// use splitbrain_core::{Node, workload::Workload};

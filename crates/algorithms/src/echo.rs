@@ -1,17 +1,15 @@
-//! Echo: the smallest node.
+//! Echo, the simplest possible node.
 //!
-//! PROBLEM     A client sends a text and expects it back. Nothing else happens here: the file shows
-//!             how a node is called, how it answers, and what a test looks like.
-//! IDEA        The answer depends on the request alone, so the node needs no state.
-//! RULES       Answer every request once, with its own text, to the client that sent it.
-//! MESSAGES    none between nodes
-//! CAVEATS     A node without state survives every fault. The nodes that follow have state.
-//! READ NEXT   unique_ids.rs, where a node must remember one number
+//! A client sends a string, and the node responds exactly once with the same string. This shows how
+//! a node receives requests and replies to them. The response depends only on the request, so the
+//! node needs no state, sends no messages to its peers, and tolerates every fault.
+//!
+//! Read `unique_ids.rs` next, in which a node has to remember one number.
 
 use splitbrain_core::workload::echo::{self, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId};
 
-/// A node that answers each request with the text of the request.
+/// A node that echoes each request back to the client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Echo;
 

@@ -1,14 +1,17 @@
-//! Elections without votes: the node with the largest number leads.
+//! Leader election without voting, in which the node with the highest ID wins.
 //!
-//! PROBLEM     One node must do a task that only one node may do. When it fails, another must take
-//!             over, and all nodes must learn which one.
-//! IDEA        Nodes have numbers anyway, so let the numbers decide. Then an election only has to
-//!             find out which nodes are up.
-//! CAVEATS     Whether a node is up is a guess, and two nodes may lead at once, because no majority
-//!             was asked. So the task of a leader here stays correct with two leaders. For other
-//!             tasks, use raft/election.rs.
-//! READ NEXT   bully.rs (nodes fail, and timeouts detect it) → ring.rs (no node fails, and n
-//!             messages may be enough)
+//! Some tasks should run on only one node. When that node fails, another must take over, and
+//! everyone must learn which one. Since nodes already have unique IDs, an election only needs to
+//! find the highest ID that is still up.
+//!
+//! # Limitations
+//!
+//! Failure detection is unreliable and these algorithms use no quorum, so two nodes can be leader
+//! at once. The task in these examples remains correct if that happens. If yours does not, see
+//! `raft/election.rs`.
+//!
+//! Start with `bully.rs`, which detects failures with timeouts. Then read `ring.rs`, which assumes
+//! that nodes never fail and can elect a leader with as few as n messages.
 
 pub mod bully;
 pub mod ring;

@@ -1,25 +1,26 @@
-//! A lock that expires: leases, and the fencing tokens that make them safe.
+//! Leases, which are locks that expire, and the fencing tokens that make them safe.
 //!
-//! PROBLEM     Only one node at a time may write to a store. The lock holder may die, so the lock
-//!             must become free again after a while.
-//! IDEA        The lock is granted for a limited time: a lease [gray1989 §2]. But its holder, or
-//!             its clock, may be slow. Then it writes although another node already has the lock.
-//!             So each lease has a number larger than all earlier ones, a *fencing token*, and the
-//!             store refuses a write if it has seen a larger token (Kleppmann 2016).
-//! RULES       1. The lock is granted again only when the last lease has expired by the clock of
-//!                the node that granted it.
-//!             2. Tokens only grow, even over restarts.
-//!             3. The store refuses a token smaller than the largest it has seen.
-//!             4. A holder whose lease has expired by its own clock stops writing. This avoids
-//!                useless work; only rule 3 makes the lock safe.
-//! MESSAGES    Acquire                      to n1: may I have the lock?
-//!             Granted { token, until_ns }  back, or Busy if another node has it
-//!             Store   { token, value }     to n1, which is the store, too
-//!             Stored  { ok }               back
-//! CAVEATS     There is no queue: if the lock is taken, the client gets an error. The lock service
-//!             and the store are one node here, so the lease is not really needed; real systems
-//!             separate the two. The value is kept in memory.
-//! READ NEXT   paxos.rs for a lock service that survives the loss of its machine
+//! Only one node at a time may write to a store. Because the lock holder might crash, the lock is
+//! granted as a *lease* that expires [gray1989 §2]. However, a holder that pauses or has a slow
+//! clock may still write after the lock has passed to another node. Each lease therefore has an
+//! increasing number called a *fencing token*, and the store rejects a write if it has already seen
+//! a higher token (Kleppmann 2016).
+//!
+//! # Rules
+//!
+//! 1. The lock service grants a new lease only after the previous one has expired on its own clock.
+//! 2. Tokens always increase, even across restarts.
+//! 3. The store rejects any token lower than the highest one it has seen.
+//! 4. A holder stops writing once its own clock says that the lease has expired. This only avoids
+//!    wasted work. Safety comes from rule 3.
+//!
+//! # Limitations
+//!
+//! There is no wait queue, so a client gets an error if the lock is taken. The value is kept only
+//! in memory. Here, n1 is both the lock service and the store, so it would not really need leases.
+//! In real systems, the two are separate.
+//!
+//! See `paxos.rs` for the consensus that a fault-tolerant lock service needs.
 
 use std::time::Duration;
 
@@ -31,16 +32,16 @@ use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time,
 pub const LEASE: Duration = ms(20);
 
 /// The lock service, which is also the store.
-const LENDER: NodeId = NodeId(0);
+const SERVER: NodeId = NodeId(0);
 
-/// On n1 the lock service and the store, elsewhere a writer.
+/// A node that acts as the lock service and store on n1, and as a writer elsewhere.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Lease {
-    /// On the lock service: the end of the last lease, by its own clock.
+    /// When the latest lease expires, according to the lock service's clock.
     lent_until: Time,
-    /// On the store: the largest token seen, and the value.
+    /// The highest token that the store has seen, and the stored value.
     stored: (u64, Option<u64>),
-    /// On a writer: the client's request, and the value to write.
+    /// A writer's pending client request and the value to write.
     wants: Option<(RequestId, u64)>,
 }
 
@@ -48,27 +49,27 @@ pub struct Lease {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// May I have the lock?
+    /// Requests a lease from the lock service.
     Acquire,
-    /// Yes.
+    /// Grants a lease.
     Granted {
-        /// The number of the lease.
+        /// The lease's fencing token.
         token: u64,
-        /// The end of the lease by the lock service's clock, in nanoseconds.
+        /// When the lease expires, in nanoseconds on the lock service's clock.
         until_ns: u64,
     },
-    /// Another node has the lock.
+    /// Denies a lease because the lock is taken.
     Busy,
-    /// Write this value.
+    /// Asks the store to write a value.
     Store {
-        /// The number of the writer's lease.
+        /// The writer's fencing token.
         token: u64,
         /// The value.
         value: u64,
     },
     /// The result of a write.
     Stored {
-        /// Whether the value is written.
+        /// Whether the write was accepted.
         ok: bool,
     },
 }
@@ -77,22 +78,22 @@ impl Node for Lease {
     type Api = LinKv;
     type Message = Message;
     type Timer = ();
-    /// The last token.
+    /// The most recently issued token.
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        // Rule 1: the end of the last lease is unknown after a restart, so wait for a full lease.
+        // Rule 1: a restart loses the last lease's expiry time, so wait a full lease period.
         let lent_until = if *cx.disk.get() > 0 { cx.now() + LEASE } else { Time::ZERO };
         Self { lent_until, stored: (*cx.disk.get(), None), wants: None } // rule 3
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
-            Request::Write { value, .. } if cx.id() != LENDER && self.wants.is_none() => {
+            Request::Write { value, .. } if cx.id() != SERVER && self.wants.is_none() => {
                 self.wants = Some((id, value));
-                cx.send(LENDER, Message::Acquire);
+                cx.send(SERVER, Message::Acquire);
             }
-            Request::Read { .. } if cx.id() == LENDER => match self.stored.1 {
+            Request::Read { .. } if cx.id() == SERVER => match self.stored.1 {
                 Some(value) => cx.reply(id, Response::ReadOk { value }),
                 None => cx.reply_error(id, ErrorCode::KEY_DOES_NOT_EXIST, "no such key"),
             },
@@ -102,7 +103,7 @@ impl Node for Lease {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Acquire => self.lend(cx, from),
+            Message::Acquire => self.grant(cx, from),
             Message::Store { token, value } => self.store(cx, from, token, value),
             Message::Granted { token, until_ns } => self.write(cx, token, until_ns),
             Message::Stored { ok: true } => {
@@ -126,7 +127,7 @@ impl Node for Lease {
 
 /// The lock service, and the store.
 impl Lease {
-    fn lend(&mut self, cx: &mut Context<Self>, to: NodeId) {
+    fn grant(&mut self, cx: &mut Context<Self>, to: NodeId) {
         let now = cx.now();
         if now < self.lent_until {
             cx.send(to, Message::Busy); // rule 1
@@ -156,7 +157,7 @@ impl Lease {
     fn write(&mut self, cx: &mut Context<Self>, token: u64, until_ns: u64) {
         let Some((_, value)) = self.wants else { return };
         if cx.now() < Time::from_nanos(until_ns) {
-            cx.send(LENDER, Message::Store { token, value });
+            cx.send(SERVER, Message::Store { token, value });
         } else {
             self.give_up(cx); // rule 4
         }

@@ -1,19 +1,26 @@
-//! The reference library: each algorithm in one file or folder, with citations of its paper.
+//! Reference implementations of distributed algorithms, with citations to their papers.
 //!
-//! PROBLEM     A paper proves an algorithm correct. A program must also survive crashes that erase
-//!             its memory, retransmit messages, and answer clients that have given up. Most bugs
-//!             arise on the way from the paper to the program.
-//! IDEA        One file per algorithm, readable from top to bottom, without switches for planted
-//!             bugs. Each citation stands next to its rule's code; `papers.toml` explains its key.
-//! RULES       Every file or folder imports from `splitbrain-core`, and refers to this library by
-//!             its full name. So `splitbrain-builder` can copy it and plant one bug in the copy,
-//!             which the judges must notice. All nodes here survive the faults of their workload,
-//!             except `primary_backup` and `three_phase_commit`, which are broken by design.
-//! CAVEATS     A disk may lose unsynced data. Only `viewstamped` claims to survive damage to synced
-//!             data (bit rot). No node that uses its disk claims to survive a wiped one.
-//! READ NEXT   in the order of the list: echo.rs → unique_ids.rs → perfect.rs → time.rs → … →
-//!             abd.rs → replicated.rs → raft.rs → transactions.rs → proof_of_work.rs →
-//!             kademlia.rs → signature.rs → pbft.rs → proof_of_stake.rs → contracts.rs
+//! A paper proves an algorithm correct, but an implementation must also recover from crashes,
+//! retransmit lost messages and handle clients that time out. Most bugs come from that gap. Each
+//! algorithm here has its own file or directory and can be read from top to bottom. Citations
+//! appear next to the code for each rule, and their keys are listed in `papers.toml`.
+//!
+//! The code contains no switches for planted bugs. Instead, `splitbrain-builder` copies a module
+//! and patches in a bug that the checkers must detect. To make that possible, modules import from
+//! `splitbrain-core` and refer to this library by its full name.
+//!
+//! # Fault tolerance
+//!
+//! Every node tolerates the faults of its workload, except for `primary_backup` and
+//! `three_phase_commit`, which are broken by design. A disk may lose unsynced data. Only
+//! `viewstamped` is designed to survive corruption of synced data, and no node that uses its disk
+//! is designed to survive having it wiped.
+//!
+//! # Reading order
+//!
+//! Start with `echo`, `unique_ids`, `perfect` and `time`, and follow the module list below to
+//! `abd`. Then read `replicated`, `raft`, `transactions`, `proof_of_work`, `kademlia`, `signature`,
+//! `pbft`, `proof_of_stake` and `contracts`.
 
 extern crate self as splitbrain_algorithms;
 

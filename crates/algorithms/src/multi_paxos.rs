@@ -1,38 +1,36 @@
-//! Multi-Paxos: a log whose entries are chosen by Paxos, with one proposer for all of them.
+//! Multi-Paxos, a replicated log in which a single leader proposes every entry.
 //!
-//! PROBLEM     Paxos chooses a single value, in two round trips, and two proposers may outbid each
-//!             other forever. A log needs a value for each of its places, one after another.
-//! IDEA        Run one instance of Paxos for each place. All instances share the numbers of
-//!             proposals. So one question, "what have you accepted, anywhere?", is phase 1 for all
-//!             instances, even future ones. The proposer with a majority of answers is the leader.
-//!             After that, each entry needs only phase 2, one round trip [lamport2001 §3].
-//! RULES       1. An acceptor that has promised a number accepts no proposal with a smaller one, in
-//!                any instance [lamport2001 §2.2].
-//!             2. A new leader repeats the proposals that a majority reported: in each instance the
-//!                proposal with the highest number. All chosen values are among them.
-//!             3. If there is a gap before a reported proposal, the new leader proposes a no-op for
-//!                it. Entries are applied in order, and no other node would fill the gap
-//!                [lamport2001 §3].
-//!             4. Promises and accepted proposals are on disk before anyone learns of them, and a
-//!                number is on disk before it is used [lamport2001 §2.5].
-//!             5. An instance is chosen when a majority has accepted the same proposal. The leader
-//!                informs the others. If their own proposal has the leader's number, it is the
-//!                chosen one; otherwise they ask for the entry [lamport2001 §2.3].
-//!             6. A node that hears no leader for a while tries to become one. This time is random,
-//!                so that two nodes seldom try at once [lamport2001 §2.4].
-//! MESSAGES    Prepare  { number, after }                   to all: promise this number
-//!             Promise  { number, accepted }                back: my proposals after that instance
-//!             Accept   { number, after, entries, chosen }  to all: accept these; I am the leader
-//!             Accepted { number, after, count }            back
-//!             Refuse   { number }                          back: I have promised a larger one
-//!             Learn    { after }                           to the leader: I lack chosen entries
-//!             Chosen   { after, entries }                  back
-//! COST        A round trip for each entry, and a sync on each node.
-//! CAVEATS     The log grows without bound, and a new leader that has just restarted gets all of
-//!             it: see raft/snapshot.rs. A node that can send but not receive deposes one leader
-//!             after another; Raft's pre-vote solves that. An acceptor whose synced disk was
-//!             damaged breaks rule 4, and must be replaced by a node with another name.
-//! READ NEXT   viewstamped.rs → raft.rs
+//! Basic Paxos takes two round trips to choose one value, and competing proposers can preempt each
+//! other forever. Multi-Paxos runs one Paxos instance per log index, with all instances sharing the
+//! same proposal numbers. A single Prepare then serves as phase 1 for every instance, including
+//! future ones. The proposer that receives promises from a majority becomes the leader. From then
+//! on, each entry needs only phase 2, which takes one round trip and one sync per node
+//! [lamport2001 §3].
+//!
+//! # Rules
+//!
+//! 1. An acceptor never accepts a proposal numbered lower than one it has promised, in any instance
+//!    [lamport2001 §2.2].
+//! 2. For each instance, a new leader re-proposes the highest-numbered proposal that the majority
+//!    reported. This preserves every chosen value.
+//! 3. The new leader fills any gaps with no-ops. Entries are applied in order, and no other node
+//!    would fill them [lamport2001 §3].
+//! 4. Promises, accepted proposals and proposal numbers are persisted before other nodes rely on
+//!    them [lamport2001 §2.5].
+//! 5. An entry is chosen once a majority has accepted the same proposal, and the leader then
+//!    notifies the followers. A follower that accepted it under the leader's number already has the
+//!    chosen entry. Any other follower must fetch it [lamport2001 §2.3].
+//! 6. A node that stops hearing from a leader tries to become one. The timeout is randomized so
+//!    that two nodes rarely try at once [lamport2001 §2.4].
+//!
+//! # Limitations
+//!
+//! The log grows without bound, and a newly restarted leader must receive all of it. See
+//! `raft/snapshot.rs` for log compaction. A node that can send but not receive disrupts one leader
+//! after another, which Raft solves with Pre-Vote. An acceptor that loses synced data violates
+//! rule 4 and must be replaced by a node with a different ID.
+//!
+//! Read `viewstamped.rs` and `raft.rs` next.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -44,14 +42,14 @@ use splitbrain_algorithms::raft::Index;
 use splitbrain_algorithms::replicated::{Agreement, Cx, Entry, Replicated};
 use splitbrain_core::{NodeId, Shapes, Wal, ms};
 
-/// The time between two heartbeats. Each repeats the entries that are not chosen yet.
-const HEARTBEAT: Duration = ms(60);
-/// The time without a leader after which a node tries to become one.
-const SILENCE: RangeInclusive<Duration> = ms(250)..=ms(500);
+/// How often the leader sends heartbeats, which also resend any entries that are not yet chosen.
+const HEARTBEAT_INTERVAL: Duration = ms(60);
+/// How long a node waits to hear from a leader before trying to become one.
+const ELECTION_TIMEOUT: RangeInclusive<Duration> = ms(250)..=ms(500);
 /// The maximum number of entries in one message.
 const ENTRIES_MAX: u64 = 64;
 
-/// A key-value store on a log of [`MultiPaxos`].
+/// A key-value store replicated with [`MultiPaxos`].
 pub type MultiPaxosKv = Replicated<MultiPaxos>;
 
 /// The proposer, acceptor and learner of all instances.
@@ -75,15 +73,15 @@ pub type Proposal = (Number, Entry);
 /// The state of the proposer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Role {
-    /// Inactive: another node leads, or should lead.
+    /// Not proposing, because another node is leading or trying to.
     Follower,
-    /// Phase 1: the nodes that have promised, and the newest reported proposal of each instance.
+    /// In phase 1, collecting promises and the highest-numbered proposal for each instance.
     Candidate { promises: BTreeSet<NodeId>, newest: BTreeMap<Index, Proposal> },
-    /// Phase 2: the nodes that have accepted, by instance.
+    /// In phase 2, tracking which nodes have accepted each instance.
     Leader { acceptors: BTreeMap<Index, BTreeSet<NodeId>> },
 }
 
-/// The register of the disk. Accepted proposals are in the log.
+/// The persistent state that is stored alongside the log of accepted proposals.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Durable {
     boot: u64,
@@ -94,23 +92,23 @@ pub struct Durable {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Promise to accept nothing with a smaller number, in any instance.
+    /// Phase 1a: asks acceptors to promise not to accept lower numbers in any instance.
     Prepare {
-        /// The number.
+        /// The proposal number.
         number: Number,
         /// The sender knows the chosen entries of all instances up to this one.
         after: Index,
     },
-    /// I promise it.
+    /// Phase 1b: makes that promise to the proposer.
     Promise {
         /// The promised number.
         number: Number,
         /// The proposals that the sender has accepted in later instances.
         accepted: Vec<(Index, Proposal)>,
     },
-    /// Accept these entries, one in each of the next instances.
+    /// Phase 2a: proposes entries for consecutive instances. Also serves as a heartbeat.
     Accept {
-        /// Their number.
+        /// The proposal number.
         number: Number,
         /// The instance before the first entry.
         after: Index,
@@ -119,26 +117,26 @@ pub enum Message {
         /// All instances up to this one are chosen.
         chosen: Index,
     },
-    /// I have accepted the entries.
+    /// Phase 2b: tells the leader that the entries were accepted.
     Accepted {
-        /// Their number.
+        /// The proposal number.
         number: Number,
         /// The instance before the first entry.
         after: Index,
         /// The number of entries.
         count: u64,
     },
-    /// I have promised a larger number.
+    /// Rejects a request because the acceptor has promised a higher number.
     Refuse {
         /// The promised number.
         number: Number,
     },
-    /// Which entries were chosen?
+    /// Asks the leader for chosen entries that the sender is missing.
     Learn {
         /// The last instance that the sender knows.
         after: Index,
     },
-    /// These entries were chosen.
+    /// The reply to `Learn`.
     Chosen {
         /// The instance before the first entry.
         after: Index,
@@ -147,12 +145,12 @@ pub enum Message {
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// There was no message from a leader for too long.
+    /// Fires when this node has not heard from a leader within the election timeout.
     Silence,
-    /// On the leader: send a heartbeat.
+    /// Fires when the leader's next heartbeat is due.
     Heartbeat,
 }
 
@@ -166,8 +164,8 @@ impl Agreement for MultiPaxos {
         let accepted: BTreeMap<_, _> = cx.disk.log().iter().cloned().collect(); // the last one wins
         let (boot, chosen, leader, role) = (boot + 1, Index(0), None, Role::Follower);
         let node = Self { boot, promised, accepted, chosen, leader, role };
-        node.write(cx);
-        cx.set_timer(Timer::Silence.into(), SILENCE);
+        node.persist(cx);
+        cx.set_timer(Timer::Silence.into(), ELECTION_TIMEOUT);
         node
     }
 
@@ -176,7 +174,7 @@ impl Agreement for MultiPaxos {
             Message::Prepare { number, .. } | Message::Accept { number, .. }
                 if Some(number) < self.promised =>
             {
-                // [lamport2001 §2.2] Rule 1. The answer tells the proposer to stop.
+                // [lamport2001 §2.2] Rule 1. The rejection tells the proposer to stop.
                 if let Some(number) = self.promised {
                     cx.send(from, Message::Refuse { number }.into());
                 }
@@ -208,7 +206,7 @@ impl Agreement for MultiPaxos {
     fn on_timer(&mut self, cx: &mut Cx<Self>, timer: Timer) {
         match timer {
             Timer::Silence => self.prepare(cx), // rule 6
-            Timer::Heartbeat => self.repeat(cx),
+            Timer::Heartbeat => self.send_heartbeat(cx),
         }
     }
 
@@ -222,7 +220,7 @@ impl Agreement for MultiPaxos {
 
     fn propose(&mut self, cx: &mut Cx<Self>, entries: Vec<Entry>) {
         let last = self.accepted.last_key_value().map_or(self.chosen, |(index, _)| *index);
-        self.offer(cx, last, entries);
+        self.send_accept(cx, last, entries);
     }
 
     fn decided(&self, index: Index) -> Option<&Entry> {
@@ -260,11 +258,11 @@ impl MultiPaxos {
         }
     }
 
-    /// Follows the proposer with this number, and promises to accept no smaller one.
+    /// Becomes a follower and promises not to accept any proposal lower than `number`.
     fn follow(&mut self, cx: &mut Cx<Self>, number: Number) {
         if self.promised < Some(number) {
             self.promised = Some(number);
-            self.write(cx);
+            self.persist(cx);
         }
         self.leader = None;
         if self.role != Role::Follower {
@@ -272,27 +270,27 @@ impl MultiPaxos {
             cx.role("follower");
             cx.cancel_timer(Timer::Heartbeat.into());
         }
-        cx.set_timer(Timer::Silence.into(), SILENCE);
+        cx.set_timer(Timer::Silence.into(), ELECTION_TIMEOUT);
     }
 
-    /// Accepts entries. When this returns, others may learn of it.
+    /// Accepts and persists entries. Once this returns, it is safe to acknowledge them.
     fn accept(&mut self, cx: &mut Cx<Self>, number: Number, after: Index, entries: Vec<Entry>) {
         for (index, entry) in (after.0 + 1..).map(Index).zip(entries) {
-            self.keep(cx, index, (number, entry));
+            self.store(cx, index, (number, entry));
         }
         cx.sync(); // [lamport2001 §2.5] rule 4
     }
 
-    fn keep(&mut self, cx: &mut Cx<Self>, index: Index, proposal: Proposal) {
+    fn store(&mut self, cx: &mut Cx<Self>, index: Index, proposal: Proposal) {
         if self.accepted.get(&index) != Some(&proposal) {
             cx.disk.append((index, proposal.clone()));
             self.accepted.insert(index, proposal);
         }
     }
 
-    /// Saves the promise. When this returns, it may be sent, and the number used.
+    /// Persists the promised number, which must happen before it is sent in any message.
     #[track_caller]
-    fn write(&self, cx: &mut Cx<Self>) {
+    fn persist(&self, cx: &mut Cx<Self>) {
         cx.disk.set(Durable { boot: self.boot, promised: self.promised });
         cx.sync(); // [lamport2001 §2.5] rule 4
     }
@@ -300,12 +298,12 @@ impl MultiPaxos {
 
 /// The learner.
 impl MultiPaxos {
-    /// Handles the news that all instances up to `chosen` are chosen. The leader's own proposals in
-    /// these instances are the chosen ones.
+    /// Learns that all instances up to `chosen` are decided. A local entry is known to be the
+    /// chosen one only if it was accepted under the leader's `number`.
     fn learn(&mut self, cx: &mut Cx<Self>, number: Number, chosen: Index) {
         while self.chosen < chosen {
             let next = self.chosen.next();
-            if self.accepted.get(&next).is_none_or(|(under, _)| *under != number) {
+            if self.accepted.get(&next).is_none_or(|(ballot, _)| *ballot != number) {
                 // [lamport2001 §2.3] rule 5
                 return cx.send(number.proposer, Message::Learn { after: self.chosen }.into());
             }
@@ -313,12 +311,12 @@ impl MultiPaxos {
         }
     }
 
-    /// Stores chosen entries. Their numbers do not matter, because no other entries can ever be
-    /// chosen there. A majority has them on disk.
+    /// Stores chosen entries, regardless of their proposal numbers, because no other entry can be
+    /// chosen in those instances. No sync is needed, since a majority already has them on disk.
     fn on_chosen(&mut self, cx: &mut Cx<Self>, after: Index, entries: Vec<Proposal>) {
         for (index, proposal) in (after.0 + 1..).map(Index).zip(entries) {
             if index == self.chosen.next() {
-                self.keep(cx, index, proposal);
+                self.store(cx, index, proposal);
                 self.chosen = index;
             }
         }
@@ -327,19 +325,19 @@ impl MultiPaxos {
 
 /// The proposer.
 impl MultiPaxos {
-    /// Phase 1, for all instances at once.
+    /// Starts phase 1 for all instances at once.
     fn prepare(&mut self, cx: &mut Cx<Self>) {
         let round = self.promised.map_or(0, |number| number.round) + 1;
         let number = Number { round, proposer: cx.id() };
         self.promised = Some(number);
-        self.write(cx);
+        self.persist(cx);
         let after = self.chosen;
         let newest = self.accepted.clone().split_off(&after.next());
         self.leader = None;
         self.role = Role::Candidate { promises: BTreeSet::from([cx.id()]), newest };
         cx.role("candidate");
         cx.broadcast(Message::Prepare { number, after }.into());
-        cx.set_timer(Timer::Silence.into(), SILENCE);
+        cx.set_timer(Timer::Silence.into(), ELECTION_TIMEOUT);
         self.lead_if_promised(cx);
     }
 
@@ -357,14 +355,14 @@ impl MultiPaxos {
         promises.insert(from);
         for (index, proposal) in accepted {
             // [lamport2001 §2.2] rule 2
-            if newest.get(&index).is_none_or(|(under, _)| *under < proposal.0) {
+            if newest.get(&index).is_none_or(|(ballot, _)| *ballot < proposal.0) {
                 newest.insert(index, proposal);
             }
         }
         self.lead_if_promised(cx);
     }
 
-    /// Phase 2, once a majority has promised.
+    /// Becomes the leader and starts phase 2 if a majority has promised.
     fn lead_if_promised(&mut self, cx: &mut Cx<Self>) {
         let Role::Candidate { promises, newest } = &mut self.role else { return };
         if promises.len() < cx.majority() {
@@ -372,21 +370,23 @@ impl MultiPaxos {
         }
         let mut newest = std::mem::take(newest);
         let last = newest.last_key_value().map_or(self.chosen, |(index, _)| *index);
-        let mut again = |index| newest.remove(&Index(index)).map(|(_, entry)| entry);
+        let mut reported = |index| newest.remove(&Index(index)).map(|(_, entry)| entry);
         // [lamport2001 §3] rule 3
-        let entries = (self.chosen.0 + 1..=last.0).map(|index| again(index).unwrap_or(Entry::Noop));
+        let entries =
+            (self.chosen.0 + 1..=last.0).map(|index| reported(index).unwrap_or(Entry::Noop));
         let entries = entries.collect();
         self.leader = Some(cx.id());
         self.role = Role::Leader { acceptors: BTreeMap::new() };
         cx.role("leader");
         cx.cancel_timer(Timer::Silence.into());
-        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
-        self.offer(cx, self.chosen, entries);
+        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT_INTERVAL);
+        self.send_accept(cx, self.chosen, entries);
     }
 
-    /// Phase 2 for new entries after an instance. All disks write in parallel.
+    /// Runs phase 2 for the instances following `after`. Broadcasting first lets all nodes write to
+    /// disk in parallel.
     #[track_caller]
-    fn offer(&mut self, cx: &mut Cx<Self>, after: Index, entries: Vec<Entry>) {
+    fn send_accept(&mut self, cx: &mut Cx<Self>, after: Index, entries: Vec<Entry>) {
         let Some(number) = self.promised else { return };
         let (chosen, count) = (self.chosen, entries.len() as u64);
         cx.broadcast(Message::Accept { number, after, entries: entries.clone(), chosen }.into());
@@ -416,19 +416,19 @@ impl MultiPaxos {
         acceptors.retain(|index, _| *index > self.chosen);
     }
 
-    /// Sends a heartbeat, with all entries that may not have arrived.
-    fn repeat(&mut self, cx: &mut Cx<Self>) {
+    /// Sends a heartbeat that includes the entries not yet chosen, in case they were lost.
+    fn send_heartbeat(&mut self, cx: &mut Cx<Self>) {
         let (Some(number), after, chosen) = (self.promised, self.chosen, self.chosen) else {
             return;
         };
         let open = self.accepted.range(after.next()..).take(entries_max(cx));
         let entries = open.map(|(_, (_, entry))| entry.clone()).collect();
         cx.broadcast(Message::Accept { number, after, entries, chosen }.into());
-        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT_INTERVAL);
     }
 }
 
-/// The most entries in one message.
+/// Returns the configured limit on entries per message.
 fn entries_max(cx: &Cx<MultiPaxos>) -> usize {
     usize::try_from(cx.parameter("entries-max", ENTRIES_MAX)).unwrap_or(usize::MAX)
 }

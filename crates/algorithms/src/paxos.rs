@@ -1,31 +1,30 @@
-//! Paxos: nodes that crash choose one value, once, over a network that loses messages.
+//! Single-decree Paxos, which chooses one value despite crashes and message loss.
 //!
-//! PROBLEM     Several nodes propose values. One value is to be chosen, and never another one
-//!             afterwards, although no node knows which nodes are up or which messages were lost.
-//! IDEA        Each proposal has a unique number. Before a proposer sends its value, it asks a
-//!             majority to promise to accept nothing with a smaller number, and to report what they
-//!             have accepted so far. If a value may already have been chosen, a node of that
-//!             majority has accepted it. Then the proposer proposes that value in place of its own
-//!             [lamport2001 §2.2].
-//! RULES       1. An acceptor that has promised a number accepts no proposal with a smaller one
-//!                (P1a).
-//!             2. A majority reports the proposals that it has accepted. The proposer proposes the
-//!                value of the one with the highest number; if there is none, its own value (P2c).
-//!             3. A value is chosen when a majority has accepted the same proposal.
-//!             4. Promises and accepted proposals are on disk before anyone learns of them
-//!                [lamport2001 §2.5]. So is the number of a proposal, because its proposer must
-//!                never use it twice.
-//! MESSAGES    Prepare  { number }            to all: promise this number
-//!             Promise  { number, accepted }  back: promised; I have accepted this so far
-//!             Accept   { number, proposal }  to all: accept this proposal
-//!             Accepted { number }            back
-//!             Chosen   { number, proposal }  to all: this value is chosen
-//! CAVEATS     There is only one value: a write to a cell that can be written once. A second write
-//!             waits forever, and a read waits until its node knows the value. So this node is for
-//!             the explorer. It is not for the simulator, which demands an answer to each request.
-//!             Two proposers may outbid each other forever; only a leader guarantees progress
-//!             [lamport2001 §2.4].
-//! READ NEXT   abd.rs, a register on majorities that needs no consensus
+//! Several nodes may propose values. At most one value may ever be chosen, even though no node
+//! knows which peers are up or which messages were lost.
+//!
+//! Each proposal has a unique number, also called a ballot. In phase 1, the proposer asks a
+//! majority of acceptors to promise to reject lower numbers and to report what they have already
+//! accepted. If a value could have been chosen, at least one of them has accepted it. In phase 2,
+//! the proposer then proposes that value instead of its own [lamport2001 §2.2].
+//!
+//! # Rules
+//!
+//! 1. An acceptor never accepts a proposal numbered lower than one it has promised (P1a).
+//! 2. The proposer uses the value of the highest-numbered proposal reported by the majority, or its
+//!    own value if none was reported (P2c).
+//! 3. A value is chosen once a majority has accepted the same proposal.
+//! 4. Acceptors persist promises and accepted proposals before responding [lamport2001 §2.5].
+//!    Proposers persist their proposal numbers too, so that they never reuse one.
+//!
+//! # Limitations
+//!
+//! This node is a write-once register. A second write waits forever, and a read gets a response
+//! only if the node has learned the value. It is therefore meant for the explorer rather than the
+//! simulator, which expects a response to every request. Two proposers can also preempt each other
+//! forever, so guaranteeing progress requires a leader [lamport2001 §2.4].
+//!
+//! See `abd.rs` for a quorum-based register that does not need consensus.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -34,8 +33,8 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time a proposer waits for a majority before it tries a larger number.
-const RETRY: Duration = ms(200);
+/// The minimum time that a proposer waits for a majority before retrying with a higher number.
+const RETRY_TIMEOUT: Duration = ms(200);
 
 /// A proposer, acceptor and learner in one node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -44,9 +43,9 @@ pub struct Paxos {
     number: Number,
     /// The last proposal that this node has accepted.
     accepted: Option<Accepted>,
-    /// The proposer's proposal.
+    /// The value that this node is proposing, if any.
     proposal: Option<Proposal>,
-    /// The nodes that have promised the proposer's number, each with its accepted proposal.
+    /// The promises received in phase 1, each with the acceptor's last accepted proposal.
     promises: BTreeMap<NodeId, Option<Accepted>>,
     /// The nodes that have accepted the proposer's proposal.
     acceptors: BTreeSet<NodeId>,
@@ -54,16 +53,16 @@ pub struct Paxos {
     chosen: bool,
 }
 
-/// The number of a proposal: larger than all numbers that its proposer knew.
+/// A proposal number, or ballot. A proposer picks one that is higher than any it has seen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Number {
-    /// The main part of the number.
+    /// The round, which is compared first.
     pub round: u32,
     /// The proposer, so that no two proposers ever use the same number.
     pub proposer: NodeId,
 }
 
-/// A value, and the client to answer when it is chosen.
+/// A proposed value and the client request to respond to if it is chosen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Proposal {
     /// The client's request.
@@ -75,7 +74,7 @@ pub struct Proposal {
 /// An accepted proposal, with its number.
 pub type Accepted = (Number, Proposal);
 
-/// The state that an acceptor must not forget: its promise, and the proposal it has accepted.
+/// An acceptor's persistent state: its promise and its last accepted proposal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ledger {
     number: Number,
@@ -92,43 +91,43 @@ impl Default for Ledger {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Promise to accept nothing with a smaller number.
+    /// Phase 1a: asks every acceptor to promise not to accept lower-numbered proposals.
     Prepare {
-        /// The number.
+        /// The proposal number.
         number: Number,
     },
-    /// I promise it.
+    /// Phase 1b: makes that promise to the proposer.
     Promise {
         /// The promised number.
         number: Number,
         /// The last proposal that the sender has accepted.
         accepted: Option<Accepted>,
     },
-    /// Accept this proposal.
+    /// Phase 2a: asks every acceptor to accept a proposal.
     Accept {
-        /// Its number.
+        /// The proposal number.
         number: Number,
         /// The value.
         proposal: Proposal,
     },
-    /// I have accepted it.
+    /// Phase 2b: tells the proposer that its proposal was accepted.
     Accepted {
-        /// The number of the proposal.
+        /// The proposal number.
         number: Number,
     },
-    /// This value is chosen.
+    /// Announces the chosen value to every learner.
     Chosen {
-        /// The number of its proposal.
+        /// The proposal number.
         number: Number,
         /// The value.
         proposal: Proposal,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// No majority has answered yet: try a larger number.
+    /// Retries with a higher number if no value has been chosen yet.
     Retry,
 }
 
@@ -201,13 +200,13 @@ impl Node for Paxos {
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         let name = |number: Number| format!("{}.{}", number.round, number.proposer);
-        let words = |accepted: Option<Accepted>| match accepted {
+        let describe = |accepted: Option<Accepted>| match accepted {
             Some((number, proposal)) => format!("x={} in {}", proposal.value, name(number)),
             None => "nothing".to_owned(),
         };
         let promised = if self.number.round == 0 { "nothing".into() } else { name(self.number) };
         shapes.value("promised", promised);
-        shapes.value("accepted", words(self.accepted));
+        shapes.value("accepted", describe(self.accepted));
         if let Some((_, proposal)) = self.accepted.filter(|_| self.chosen) {
             shapes.value("chosen", format!("x={}", proposal.value));
         }
@@ -216,21 +215,21 @@ impl Node for Paxos {
 
 /// The acceptor.
 impl Paxos {
-    /// Promises to accept nothing with a smaller number.
+    /// Promises not to accept any lower-numbered proposal.
     fn promise(&mut self, cx: &mut Context<Self>, number: Number) {
         self.number = number;
-        self.write(cx);
+        self.persist(cx);
     }
 
     fn accept(&mut self, cx: &mut Context<Self>, number: Number, proposal: Proposal) {
         self.number = number;
         self.accepted = Some((number, proposal));
-        self.write(cx);
+        self.persist(cx);
     }
 
-    /// Saves the acceptor's state. When this returns, others may learn of it (rule 4).
+    /// Persists the acceptor's state, which must happen before it is sent to anyone (rule 4).
     #[track_caller]
-    fn write(&self, cx: &mut Context<Self>) {
+    fn persist(&self, cx: &mut Context<Self>) {
         cx.disk.set(Ledger { number: self.number, accepted: self.accepted });
         cx.sync();
     }
@@ -247,14 +246,14 @@ impl Paxos {
 
 /// The proposer.
 impl Paxos {
-    /// Phase 1: asks all nodes for promises, and gives the node's own.
+    /// Phase 1: promises a new proposal number locally and asks the other nodes to do the same.
     fn prepare(&mut self, cx: &mut Context<Self>) {
         let number = Number { round: self.number.round + 1, proposer: cx.id() };
         self.promise(cx, number);
         self.promises = BTreeMap::from([(cx.id(), self.accepted)]);
         self.acceptors.clear();
         cx.broadcast(Message::Prepare { number });
-        cx.set_timer(Timer::Retry, RETRY..RETRY * 2);
+        cx.set_timer(Timer::Retry, RETRY_TIMEOUT..RETRY_TIMEOUT * 2);
     }
 
     /// Phase 2: sends the proposal, once a majority has promised.
@@ -264,7 +263,7 @@ impl Paxos {
         if self.promises.len() != cx.majority() {
             return;
         }
-        // A reported value beats our own, and the highest ballot beats the others.
+        // Adopt the value with the highest ballot, or use our own if none was reported.
         let newest = self.promises.values().flatten().max_by_key(|(number, _)| number);
         let proposal = newest.map_or(own, |(_, proposal)| *proposal);
         self.proposal = Some(proposal);

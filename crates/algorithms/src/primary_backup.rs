@@ -1,34 +1,34 @@
-//! Primary and backups with heartbeats: the first design that most people write. BROKEN BY DESIGN.
+//! Naive primary-backup replication with heartbeats. **This design is intentionally broken.**
 //!
-//! PROBLEM     One machine is a single point of failure. A second one should have a copy of the
-//!             data, and take over when the first one dies.
-//! IDEA        One node is the primary: it answers all clients, sends every write to the backups,
-//!             and sends heartbeats. A backup that gets no heartbeat for a while assumes that the
-//!             primary is dead, and becomes the primary. If two primaries meet, the one with the
-//!             lower number stays. The other becomes its backup, and replaces its own data by a
-//!             copy of the primary's.
-//! RULES       These rules seem to be enough:
-//!             1. Before the client gets its answer, a write is on the primary's disk and on its
-//!                way to the backups.
-//!             2. Only the primary answers clients, so they all see one order of events.
-//!             3. Backups take over one after another: the lower the number, the sooner.
-//! MESSAGES    Heartbeat          primary to all: I am up
-//!             Put { key, value } primary to all: store this write
-//!             Join               backup to a new primary: what did I miss?
-//!             Copy { table }     back: the whole table
-//! WRONG       *Silence is not death.* To the backups, a primary that is cut off or slow looks
-//!             exactly like a dead one. One backup takes over while the old primary still answers
-//!             clients. Now both sides believe that they are in charge: this is the split brain
-//!             that gives this project its name (Bailis and Kingsbury 2014). When the two sides
-//!             meet again, one of them throws away writes that it had acknowledged. This happens
-//!             because two primaries break rule 2. And rule 1 is too weak: "on its way" is not
-//!             "arrived". So even without a partition, if a primary dies at the wrong moment,
-//!             acknowledged writes are lost with it.
-//! THE CURE    Neither a longer timeout nor a better detector helps: no timeout can tell a slow
-//!             node from a dead one. A primary must know that a majority has a write before it
-//!             acknowledges it, and an old primary must get no majority once a new one has begun.
-//!             abd.rs has no primary at all; Raft and Viewstamped Replication have one per term.
-//! READ NEXT   abd.rs; views/primary.rs, the same design with a service that names the primary
+//! To avoid a single point of failure, most people first try something like this. One node is the
+//! primary, which serves all clients and sends writes and heartbeats to the backups. A backup that
+//! stops receiving heartbeats assumes that the primary is dead and takes over. If two primaries
+//! meet, the one with the higher ID steps down and replaces its data with the other's. These rules
+//! look sufficient:
+//!
+//! 1. The primary persists a write and sends it to the backups before acknowledging it.
+//! 2. Only the primary serves clients, so they all see the same order of events.
+//! 3. Backups take over one at a time, because lower IDs have shorter timeouts.
+//!
+//! # Why it fails
+//!
+//! A slow or partitioned primary looks exactly like a dead one, so a backup can take over while the
+//! old primary is still serving clients. Both now believe that they are in charge, which defeats
+//! rule 2. This is the *split brain* that gives this project its name (Bailis and Kingsbury 2014).
+//! When the two reconnect, one of them discards writes that it has acknowledged.
+//!
+//! Rule 1 is also too weak, because a write that was sent may never arrive. Even without a
+//! partition, a badly timed crash of the primary loses acknowledged writes.
+//!
+//! # How to fix it
+//!
+//! No timeout or failure detector can distinguish a slow node from a dead one. Instead, a primary
+//! must wait for a majority to store a write before acknowledging it, and an old primary must be
+//! unable to reach a majority once a new one has taken over. Raft and Viewstamped Replication do
+//! this with one primary per term.
+//!
+//! See `abd.rs` for a design with no primary, and `views/primary.rs` for one in which a service
+//! appoints it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,10 +38,10 @@ use splitbrain_core::workload::key_name;
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two heartbeats of the primary.
-const HEARTBEAT: Duration = ms(50);
-/// The silence after which the first node takes over. The second waits twice as long, and so on.
-const SILENCE: Duration = ms(300);
+/// How often the primary sends heartbeats.
+const HEARTBEAT_INTERVAL: Duration = ms(50);
+/// How long n1 waits for a heartbeat before taking over. n2 waits twice as long, and so on.
+const FAILOVER_TIMEOUT: Duration = ms(300);
 
 /// A replica of the table, which may be the primary.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -56,30 +56,30 @@ pub struct PrimaryBackup {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// I am the primary, and I am up.
+    /// Tells the other nodes that the sender is the primary and is alive.
     Heartbeat,
-    /// Store this write.
+    /// Replicates a write to the backups.
     Put {
         /// The key that was written.
         key: u64,
         /// Its new value.
         value: u64,
     },
-    /// You are my primary now; what did I miss?
+    /// Sent by a backup to request a new primary's data.
     Join,
-    /// The whole table.
+    /// The reply to `Join`, with the full table.
     Copy {
         /// The primary's table.
         table: BTreeMap<u64, u64>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// On the primary: send a heartbeat.
+    /// Fires when the primary's next heartbeat is due.
     Heartbeat,
-    /// On a backup: the primary has been silent for too long.
+    /// Fires on a backup that has not received a heartbeat in time.
     Silence,
 }
 
@@ -93,7 +93,7 @@ impl Node for PrimaryBackup {
     fn start(cx: &mut Context<Self>) -> Self {
         let node = Self { primary: None, table: cx.disk.get().clone() };
         cx.role("backup");
-        node.listen(cx);
+        node.reset_failover_timer(cx);
         node
     }
 
@@ -106,8 +106,8 @@ impl Node for PrimaryBackup {
             cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, text);
             return;
         }
-        let held = self.table.get(&request.key()).copied();
-        match (request, held) {
+        let current = self.table.get(&request.key()).copied();
+        match (request, current) {
             (Request::Write { key, value }, _) => {
                 self.put(cx, key, value);
                 cx.reply(id, Response::WriteOk);
@@ -148,7 +148,7 @@ impl Node for PrimaryBackup {
         match timer {
             Timer::Heartbeat => {
                 cx.broadcast(Message::Heartbeat);
-                cx.set_timer(Timer::Heartbeat, HEARTBEAT);
+                cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
             }
             Timer::Silence => self.take_over(cx),
         }
@@ -173,15 +173,15 @@ impl PrimaryBackup {
         cx.note("no heartbeat: I take over");
         self.primary = Some(cx.id());
         cx.broadcast(Message::Heartbeat);
-        cx.set_timer(Timer::Heartbeat, HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
     }
 
     fn on_heartbeat(&mut self, cx: &mut Context<Self>, from: NodeId) {
-        let in_charge = self.primary == Some(cx.id());
-        if in_charge && cx.id() < from {
-            return; // it will get my heartbeat and step down
+        let is_primary = self.primary == Some(cx.id());
+        if is_primary && cx.id() < from {
+            return; // the other primary will step down when it gets our heartbeat
         }
-        if in_charge {
+        if is_primary {
             cx.role("backup");
             cx.note("another primary with a lower number: I step down and take its data");
             cx.cancel_timer(Timer::Heartbeat);
@@ -190,11 +190,11 @@ impl PrimaryBackup {
             self.primary = Some(from);
             cx.send(from, Message::Join);
         }
-        self.listen(cx);
+        self.reset_failover_timer(cx);
     }
 
-    /// Waits for the next heartbeat. The higher this node's number, the longer it waits.
-    fn listen(&self, cx: &mut Context<Self>) {
-        cx.set_timer(Timer::Silence, SILENCE * (u32::from(cx.id().0) + 1));
+    /// Restarts the wait for a heartbeat. Nodes with higher IDs wait longer.
+    fn reset_failover_timer(&self, cx: &mut Context<Self>) {
+        cx.set_timer(Timer::Silence, FAILOVER_TIMEOUT * (u32::from(cx.id().0) + 1));
     }
 }

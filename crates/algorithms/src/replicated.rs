@@ -1,24 +1,25 @@
-//! State machine replication: a store on many nodes, built on any algorithm that agrees on a log.
+//! State machine replication, which builds a key-value store on any log consensus algorithm.
 //!
-//! PROBLEM     An algorithm makes several nodes agree on a sequence of entries. Clients want a
-//!             store: it must answer on every node, and execute each request once.
-//! IDEA        A store is a function of its commands. If all nodes begin with the same state, and
-//!             apply the same commands in the same order, their states stay equal, and any of them
-//!             can replace another [schneider1990 §2]. So every algorithm that agrees on a log
-//!             gives a store. Here the algorithm is an [`Agreement`], and this node does the rest.
-//! RULES       1. An entry is applied when it can no longer change, and no entry before it can
-//!                change either.
-//!             2. Reads are entries too: a leader may have been replaced without knowing it.
-//!             3. A request that is in the log twice is executed once (raft/session.rs).
-//!             4. Only the leader answers. Without an answer, a clerk asks again, perhaps another
-//!                node (raft/clerk.rs).
-//! MESSAGES    Ask   { boot, asks }    clerk to leader: its clients' requests
-//!             Told  { boot, told }    back
-//!             Agree { .. }            the messages of the agreement
-//! CAVEATS     A read costs as much as a write. raft/read.rs shows how to read without the log. A
-//!             restarted node applies all entries again; snapshots (raft/snapshot.rs) would prevent
-//!             that.
-//! READ NEXT   multi_paxos.rs → viewstamped.rs → raft.rs
+//! Consensus gives nodes the same sequence of entries, but clients want a store that accepts
+//! requests on any node and executes each one once. If all replicas start in the same state and
+//! apply the same deterministic commands in the same order, they stay identical and can stand in
+//! for each other [schneider1990 §2]. An [`Agreement`] provides the log, and [`Replicated`] does
+//! the rest.
+//!
+//! # Rules
+//!
+//! 1. An entry is applied only once it and all earlier entries are committed.
+//! 2. Reads also go through the log, because a leader may have been replaced without knowing it.
+//! 3. A request that appears in the log twice is executed only once (see `raft/session.rs`).
+//! 4. Only the leader responds. A clerk that gets no response retries, possibly with another node
+//!    (see `raft/clerk.rs`).
+//!
+//! # Limitations
+//!
+//! Reads cost as much as writes, and a restarted node must replay the whole log. See `raft/read.rs`
+//! and `raft/snapshot.rs` for solutions.
+//!
+//! Read `multi_paxos.rs`, `viewstamped.rs` and `raft.rs` next.
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
@@ -34,19 +35,19 @@ use splitbrain_core::{
 };
 use splitbrain_core::{ms, us};
 
-/// The rule that all nodes assert together.
+/// An invariant that is checked across all nodes.
 const ONE_ENTRY: &str = "one entry for each place in the log: place {subject} has entry #{value}";
 
-/// The time a clerk waits before it asks again.
-const ASK_AGAIN: Duration = ms(150);
-/// The time in which requests are collected, so that one message and one sync serve many.
-const GATHER: Duration = us(500);
+/// How long a clerk waits before retrying.
+const RETRY_INTERVAL: Duration = ms(150);
+/// How long requests are batched, so that they can share one message and one sync.
+const BATCH_DELAY: Duration = us(500);
 
-/// An algorithm that makes nodes agree on a log. Its handlers are those of a [`Node`].
+/// A consensus algorithm for a replicated log. Its handlers mirror those of a [`Node`].
 pub trait Agreement: Clone + Eq + Hash + Debug + Sized + 'static {
-    /// The messages of the algorithm.
+    /// The algorithm's message type.
     type Message: Data;
-    /// The timers of the algorithm.
+    /// The algorithm's timer type.
     type Timer: Data;
     /// The data that must survive a crash.
     type Disk: Disk;
@@ -60,40 +61,39 @@ pub trait Agreement: Clone + Eq + Hash + Debug + Sized + 'static {
     /// Handles an expired timer.
     fn on_timer(&mut self, cx: &mut Cx<Self>, timer: Self::Timer);
 
-    /// The number of the node's current boot, which is unique.
+    /// Returns the node's boot number, which must differ after every restart.
     fn boot(&self) -> u64;
 
-    /// The leader, as far as this node knows. If it is the node itself, it may
-    /// [`propose`](Self::propose).
+    /// Returns the leader, if known. Only the leader may call [`propose`](Self::propose).
     fn leader(&self) -> Option<NodeId>;
 
-    /// Proposes entries for the log. They may get into it later, or never.
+    /// Proposes entries for the log. There is no guarantee that they will be committed.
     fn propose(&mut self, cx: &mut Cx<Self>, entries: Vec<Entry>);
 
-    /// The entry at `index`, if neither it nor any entry before it can change any more.
+    /// Returns the entry at `index` if it and all earlier entries are committed.
     fn decided(&self, index: Index) -> Option<&Entry>;
 
-    /// Names the state that pictures draw, as [`Node::show_shapes`] does.
+    /// Describes the state to show in diagrams, like [`Node::show_shapes`].
     fn show_shapes(&self, shapes: &mut Shapes) {
         let _ = shapes;
     }
 }
 
-/// The context of an agreement.
+/// The context passed to an [`Agreement`]'s handlers.
 pub type Cx<A> = Context<Replicated<A>>;
 
-/// An entry of the log.
+/// A log entry.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Entry {
-    /// Nothing: it fills a gap in the log.
+    /// A no-op that fills a gap in the log.
     Noop,
-    /// A client's request, and the clerk that waits for the answer.
+    /// A client request and the clerk that is waiting for its response.
     Asked(Owner, Ask),
 }
 
 impl Entry {
-    /// The entry in a few characters, for pictures of a log.
+    /// Formats the entry as a short label for log diagrams.
     pub fn words(&self) -> String {
         match self {
             Self::Noop => "no-op".to_owned(),
@@ -103,7 +103,7 @@ impl Entry {
     }
 }
 
-/// A replica of the store, and the clerk of its clients.
+/// A replica of the store, with a clerk that forwards client requests to the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replicated<A: Agreement> {
     agreement: A,
@@ -119,7 +119,7 @@ pub struct Replicated<A: Agreement> {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message<M> {
-    /// A message of the agreement.
+    /// A message for the consensus algorithm.
     Agree(M),
     /// A request from a clerk to the leader.
     Ask {
@@ -128,16 +128,16 @@ pub enum Message<M> {
         /// The requests.
         asks: Vec<Ask>,
     },
-    /// An answer from the leader to a clerk.
+    /// A response from the leader to a clerk.
     Told {
         /// The boot number from the request.
         boot: u64,
-        /// The answer.
+        /// The response.
         told: Told,
     },
 }
 
-/// Shows a message of the agreement under its own name.
+/// Formats consensus messages without the enclosing `Agree(..)` variant.
 impl<M: Debug> Debug for Message<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -158,18 +158,18 @@ impl<M> From<M> for Message<M> {
     }
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer<T> {
-    /// A timer of the agreement.
+    /// A timer set by the consensus algorithm.
     Agree(T),
-    /// Propose the collected entries.
+    /// Proposes the batched entries.
     Propose,
-    /// Ask the leader again.
+    /// Retries the clerk's pending requests.
     AskAgain,
 }
 
-/// Shows a timer of the agreement under its own name.
+/// Formats consensus timers without the enclosing `Agree(..)` variant.
 impl<T: Debug> Debug for Timer<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -202,9 +202,9 @@ impl<A: Agreement> Node for Replicated<A> {
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         let asks = self.clerk.take(id, request);
         self.ask(cx, asks);
-        // If each request started the timer again, it would never expire under a steady load.
+        // Resetting the timer on every request would keep it from firing under steady load.
         if self.clerk.waiting() == 1 {
-            cx.set_timer(Timer::AskAgain, ASK_AGAIN);
+            cx.set_timer(Timer::AskAgain, RETRY_INTERVAL);
         }
     }
 
@@ -238,7 +238,7 @@ impl<A: Agreement> Node for Replicated<A> {
 
 /// The replica.
 impl<A: Agreement> Replicated<A> {
-    /// The agreement, for tests.
+    /// Returns the consensus state, for tests.
     pub const fn agreement(&self) -> &A {
         &self.agreement
     }
@@ -247,13 +247,13 @@ impl<A: Agreement> Replicated<A> {
         for ask in asks {
             let leader = self.agreement.leader();
             if leader != Some(cx.id()) {
-                return tell(cx, owner, Told::NotLeader(leader)); // rule 4
+                return respond(cx, owner, Told::NotLeader(leader)); // rule 4
             }
-            match self.known(&ask) {
-                Some(told) => tell(cx, owner, told),
+            match self.cached_response(&ask) {
+                Some(told) => respond(cx, owner, told),
                 None => {
                     if self.gathered.is_empty() {
-                        cx.set_timer(Timer::Propose, GATHER);
+                        cx.set_timer(Timer::Propose, BATCH_DELAY);
                     }
                     self.gathered.push(Entry::Asked(owner, ask)); // rule 2
                 }
@@ -261,8 +261,8 @@ impl<A: Agreement> Replicated<A> {
         }
     }
 
-    /// The answer to a request that was executed before. It needs no new entry in the log.
-    fn known(&self, ask: &Ask) -> Option<Told> {
+    /// Returns the response to a request that has already been executed and needs no new log entry.
+    fn cached_response(&self, ask: &Ask) -> Option<Told> {
         match ask {
             Ask::Read { .. } => None,
             Ask::Command(KvCommand::Register(owner)) => {
@@ -275,22 +275,22 @@ impl<A: Agreement> Replicated<A> {
         }
     }
 
-    /// Applies all entries that can no longer change (rule 1).
+    /// Applies all newly committed entries (rule 1).
     fn apply(&mut self, cx: &mut Context<Self>) {
         while let Some(entry) = self.agreement.decided(self.applied.next()).cloned() {
             self.applied = self.applied.next();
             let (content, _) = Fingerprint::of(&entry);
             cx.agree(ONE_ENTRY, self.applied.0, content);
             if let Entry::Asked(owner, ask) = entry {
-                let told = self.carry_out(ask);
+                let told = self.execute(ask);
                 if self.agreement.leader() == Some(cx.id()) {
-                    tell(cx, owner, told); // rule 4
+                    respond(cx, owner, told); // rule 4
                 }
             }
         }
     }
 
-    fn carry_out(&mut self, ask: Ask) -> Told {
+    fn execute(&mut self, ask: Ask) -> Told {
         match ask {
             Ask::Read { sequence, key } => {
                 Told::Done(sequence, Once::Answer(self.machine.read(key)))
@@ -319,7 +319,7 @@ impl<A: Agreement> Replicated<A> {
             cx.reply_error(id, ErrorCode::TIMEOUT, "no leader answers");
         }
         if !asks.is_empty() {
-            cx.set_timer(Timer::AskAgain, ASK_AGAIN);
+            cx.set_timer(Timer::AskAgain, RETRY_INTERVAL);
         }
         self.ask(cx, asks);
     }
@@ -340,6 +340,6 @@ impl<A: Agreement> Replicated<A> {
 }
 
 #[track_caller]
-fn tell<A: Agreement>(cx: &mut Cx<A>, Owner { node, boot }: Owner, told: Told) {
+fn respond<A: Agreement>(cx: &mut Cx<A>, Owner { node, boot }: Owner, told: Told) {
     cx.send(node, Message::Told { boot, told });
 }

@@ -1,27 +1,31 @@
-//! Signatures: values that only their signer can make, and that everybody can check.
+//! Simulated digital signatures, which only the signer can create but anyone can verify.
 //!
-//! PROBLEM     A node that lies may pass on what others have said, and change it. So the others
-//!             must see who really said it.
-//! IDEA        In a simulation, no cryptography is needed. The type [`Signed`] can only be made
-//!             with the [`Key`] of the signer, and a node only gets its own key. A liar can make a
-//!             value with a false signature, but everybody sees that it is false.
-//! RULES       1. Nobody can sign for another node.
-//!             2. A node can sign two statements that contradict each other.
-//! CAVEATS     Outside a simulation, a signature is a number, such as one of Ed25519 (the crate
-//!             `ed25519-dalek`). Here it is only a flag that says whether it is genuine, so on a
-//!             real network anybody could forge it.
+//! A Byzantine node can tamper with the messages that it relays, so receivers need to verify who
+//! wrote them. A simulation needs no cryptography for this. Creating a valid [`Signed`] value
+//! requires the signer's [`Key`], and each node can obtain only its own key. A node can forge a
+//! signature, but the forgery always fails verification.
+//!
+//! # Rules
+//!
+//! 1. A node cannot sign on behalf of another node.
+//! 2. A node can equivocate by signing two contradictory statements.
+//!
+//! # Limitations
+//!
+//! A signature here is just a flag, so anyone could forge it on a real network. Real systems use a
+//! scheme such as Ed25519 (see the `ed25519-dalek` crate).
 
 use std::fmt::{self, Debug};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{Context, Node, NodeId};
 
-/// The secret with which a node signs.
+/// A node's private signing key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Key(NodeId);
 
 impl Key {
-    /// The key of this node.
+    /// Returns the current node's key.
     pub const fn of<N: Node>(cx: &Context<N>) -> Self {
         Self(cx.id())
     }
@@ -41,17 +45,17 @@ pub struct Signed<T> {
 }
 
 impl<T> Signed<T> {
-    /// A value with a false signature: all that a liar can make in the name of another node.
+    /// Creates a value that claims to be signed by another node, but fails verification.
     pub const fn forged(by: NodeId, value: T) -> Self {
         Self { by, value, is_genuine: false }
     }
 
-    /// The signer and the value, if the signature is genuine.
+    /// Returns the signer and the value if the signature is valid.
     pub fn verified(&self) -> Option<(NodeId, &T)> {
         self.is_genuine.then_some((self.by, &self.value))
     }
 
-    /// The value, whoever has written it.
+    /// Returns the value without checking the signature.
     pub const fn unverified(&self) -> &T {
         &self.value
     }

@@ -1,20 +1,25 @@
-//! A register with a single copy: the behaviour that every replicated register imitates.
+//! An unreplicated register, whose behavior every replicated register tries to imitate.
 //!
-//! PROBLEM     Replicas should behave like one copy. How does one copy behave?
-//! IDEA        One node, n1, holds the value and answers requests. The other nodes pass requests on
-//!             to it, and pass the answers back.
-//! RULES       1. Only n1 reads and writes the value.
-//!             2. A client gets its answer after n1 has executed the request, not before.
-//! CAVEATS     n1 is a single point of failure, and keeps the value in memory.
-//! READ NEXT   abd.rs, which looks the same to clients and survives failures
+//! One node, n1, stores the value and executes all requests. The other nodes forward requests to it
+//! and relay its responses.
+//!
+//! # Rules
+//!
+//! 1. Only n1 reads or writes the value.
+//! 2. A client receives a response only after n1 has executed its request.
+//!
+//! # Limitations
+//!
+//! n1 is a single point of failure and keeps the value only in memory. See `abd.rs` for a register
+//! that looks the same to clients but tolerates failures.
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain_core::{Context, ErrorCode, Node, NodeId, RequestId, Shapes};
 
-const HOLDER: NodeId = NodeId(0);
+const OWNER: NodeId = NodeId(0);
 
-/// The holder of the copy on n1, or a gateway to it.
+/// A node that stores the register on n1, and acts as a proxy elsewhere.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct SingleCopy {
     value: Option<u64>,
@@ -24,16 +29,16 @@ pub struct SingleCopy {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// A client's request, for the holder.
+    /// Forwards a client request to n1.
     Pass {
-        /// The client's request id.
+        /// The client's request ID.
         id: RequestId,
         /// The request.
         request: Request,
     },
-    /// The holder's answer.
+    /// The reply to `Pass`.
     Back {
-        /// The client's request id.
+        /// The client's request ID.
         id: RequestId,
         /// The value, if there was one to read.
         value: Option<u64>,
@@ -53,21 +58,21 @@ impl Node for SingleCopy {
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
-        if cx.id() == HOLDER {
-            let wrote = self.act(&request);
-            Self::answer(cx, id, self.value, wrote);
+        if cx.id() == OWNER {
+            let wrote = self.execute(&request);
+            Self::respond(cx, id, self.value, wrote);
         } else {
-            cx.send(HOLDER, Message::Pass { id, request }); // rule 1
+            cx.send(OWNER, Message::Pass { id, request }); // rule 1
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Pass { id, request } => {
-                let wrote = self.act(&request);
+                let wrote = self.execute(&request);
                 cx.send(from, Message::Back { id, value: self.value, wrote });
             }
-            Message::Back { id, value, wrote } => Self::answer(cx, id, value, wrote), // rule 2
+            Message::Back { id, value, wrote } => Self::respond(cx, id, value, wrote), // rule 2
         }
     }
 
@@ -78,7 +83,7 @@ impl Node for SingleCopy {
 
 impl SingleCopy {
     /// Executes a request. Returns whether it was a write.
-    fn act(&mut self, request: &Request) -> bool {
+    fn execute(&mut self, request: &Request) -> bool {
         match request {
             Request::Write { value, .. } => {
                 self.value = Some(*value);
@@ -89,7 +94,7 @@ impl SingleCopy {
     }
 
     #[track_caller]
-    fn answer(cx: &mut Context<Self>, id: RequestId, value: Option<u64>, wrote: bool) {
+    fn respond(cx: &mut Context<Self>, id: RequestId, value: Option<u64>, wrote: bool) {
         match value {
             _ if wrote => cx.reply(id, Response::WriteOk),
             Some(value) => cx.reply(id, Response::ReadOk { value }),

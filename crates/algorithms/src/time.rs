@@ -1,13 +1,13 @@
-//! Time without trust in clocks: the order of events, and the error of a clock.
+//! Logical clocks, event ordering and clock synchronization.
 //!
-//! PROBLEM     No two clocks agree, and any of them may jump. Yet programs order events by the
-//!             times that these clocks show, and lose updates that way.
-//! IDEA        What matters is not when an event happened, but which events could have caused it.
-//!             Counters show this. One number per event gives an order that respects causes. One
-//!             number per node also tells causes from concurrent events. One vector per node shows
-//!             what all nodes know. A machine's clock may still help, if nothing relies on it.
-//! READ NEXT   lamport.rs → conversation.rs → mutual_exclusion.rs → vector.rs → dotted.rs →
-//!             matrix.rs → hybrid.rs → hybrid_ids.rs → offset.rs → snapshot.rs
+//! Physical clocks never agree exactly and can jump at any time, so programs that order events by
+//! wall-clock time can lose updates. Logical clocks use counters to track causality instead. A
+//! Lamport clock orders causes before their effects, a vector clock also detects concurrent events,
+//! and a matrix clock tracks what every node knows. Physical time is still useful, as long as
+//! correctness does not depend on it.
+//!
+//! Read `lamport.rs`, `conversation.rs`, `mutual_exclusion.rs`, `vector.rs`, `dotted.rs`,
+//! `matrix.rs`, `hybrid.rs`, `hybrid_ids.rs`, `offset.rs` and `snapshot.rs` next.
 
 pub mod conversation;
 pub mod dotted;

@@ -1,30 +1,38 @@
-//! Unique ids: each id is new in the whole cluster, and no node asks another for it.
+//! Globally unique IDs, generated without coordination.
 //!
-//! PROBLEM     Every request must be answered at once with an id that no node has used before. This
-//!             must also work on a node that is cut off from all others, or that has just lost its
-//!             memory in a crash.
-//! IDEA        Make collisions impossible by construction. An id has three parts, and two ids
-//!             differ in at least one: the node's name differs between nodes, the boot number
-//!             between two boots of one node, and the counter between two ids of one boot.
-//! RULES       1. The boot number is on disk, synced, before the first id of that boot is used.
-//!             2. The counter grows with every id.
-//! MESSAGES    none between nodes: an answer that needs no other node is available in any partition
-//! COST        One sync per boot, none per id. A timestamp would save the sync but be wrong: a wall
-//!             clock may show the same time twice [rfc9562 §6.1]. Random bits would save it too,
-//!             and the risk of a collision would depend on their number [rfc9562 §6.7].
-//! CAVEATS     If the disk loses a synced boot number, ids repeat. To survive that, draw the boot
-//!             number at random from 64 bits instead.
-//! READ NEXT   broadcast/flooding.rs, where nodes send messages to each other
+//! A node must respond to every request immediately with an ID that has never been used, even if it
+//! is partitioned or has just restarted. Each ID has three parts, which together make collisions
+//! impossible. The node ID distinguishes nodes, a boot number distinguishes restarts of the same
+//! node, and a counter distinguishes IDs within one boot. Nodes never exchange messages, so they
+//! stay available during any partition.
+//!
+//! # Rules
+//!
+//! 1. The boot number is synced to disk before the first ID of that boot is issued.
+//! 2. The counter is incremented for every ID.
+//!
+//! # Cost
+//!
+//! The only cost is one sync per boot. A timestamp would avoid the sync, but a wall clock can show
+//! the same time twice [rfc9562 §6.1]. Random IDs would also avoid it, with a collision risk that
+//! depends on the number of bits [rfc9562 §6.7].
+//!
+//! # Limitations
+//!
+//! IDs repeat if the disk loses a synced boot number. To tolerate that, use a random 64-bit boot
+//! number instead.
+//!
+//! Read `broadcast/flooding.rs` next, in which nodes send messages to each other.
 
 use splitbrain_core::workload::unique_ids::{self, Id, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
-/// A node that builds ids from its name, its boot number and a counter.
+/// A node that builds IDs from its node ID, its boot number and a counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct UniqueIds {
     /// The number of times this node has started, including this start.
     boot: u64,
-    /// The number of ids created since the last start.
+    /// The number of IDs generated since the last restart.
     given: u64,
 }
 

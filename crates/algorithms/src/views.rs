@@ -1,16 +1,18 @@
-//! Views: numbered lists of the members, in order. If one service decides on them, a store works
-//! even with a single remaining replica.
+//! Replication with a view service, which keeps a store available with as few as one replica.
 //!
-//! PROBLEM     A primary falls silent, and another node replaces it. But the first one was only cut
-//!             off, and still answers clients: primary_backup.rs. No node can find out alone
-//!             whether it is still the primary.
-//! IDEA        Let one service decide, and number its decisions, the views. Members refuse messages
-//!             from other views. Then it does not matter whether a silent node is dead: a removed
-//!             node can do no harm, and comes back as a new member.
-//! CAVEATS     The service here is one node, n1, which keeps no data. While it is down, no member
-//!             can be replaced, but everything else works. In practice it is a group with consensus
-//!             (Raft, Paxos): it gets few messages, so it may be slow and careful.
-//! READ NEXT   service.rs → replica.rs → chain.rs → primary.rs
+//! When a silent primary is replaced, it may only be partitioned and still be serving clients, as
+//! in `primary_backup.rs`. No node can tell on its own whether it is still the primary. Here, a
+//! single service decides the membership and publishes it as numbered, ordered lists called
+//! *views*. Members reject messages from other views, so it no longer matters whether a silent node
+//! is really dead. A removed node can do no harm, and rejoins as a new member.
+//!
+//! # Limitations
+//!
+//! The view service is a single node, n1, which stores no client data. While it is down, members
+//! cannot be replaced. In production, it would be replicated with Raft or Paxos. It handles little
+//! traffic, so it can afford the cost of consensus.
+//!
+//! Read `service.rs`, `replica.rs`, `chain.rs` and `primary.rs` next.
 
 pub mod chain;
 pub mod primary;

@@ -1,43 +1,41 @@
-//! Viewstamped Replication: a log that the primary of a view orders; if the primary is silent, a
-//! new view with another primary begins.
+//! Viewstamped Replication, a replicated log with a rotating primary (Liskov and Cowling 2012).
 //!
-//! PROBLEM     One replica must order the requests, and any replica may crash. The next primary
-//!             must know everything that was promised to a client.
-//! IDEA        Number the views, and let the number determine the primary: no election is needed. A
-//!             request is committed when a majority has it. Before a new primary begins, it
-//!             collects the logs of a majority, at least one of which has every committed request.
-//!             It takes the log from the latest view (Liskov and Cowling 2012).
-//! RULES       1. A backup accepts requests only in order. If it lacks some, it asks for them first
-//!                [liskov2012 §4.1].
-//!             2. A request is committed when a majority has it [liskov2012 §4.1].
-//!             3. A replica that wants a new view leaves the old one at once [liskov2012 §4.2].
-//!             4. The new primary takes the log with the latest *normal* view, and among equal
-//!                views the longest one [liskov2012 §4.2]. A long log from an old view may contain
-//!                requests that were never committed.
-//!             5. A replica has requests on disk before it confirms them. (The paper's replicas
-//!                have no disk, so no more than a minority may ever fail at once, not even in a
-//!                power failure. Here all replicas may fail at once.)
-//!             6. A replica whose disk was damaged has forgotten its promises. It does not take
-//!                part until a majority has answered, including the primary of the latest view they
-//!                know [liskov2012 §4.3]. The answers contain its nonce, because an old answer
-//!                could be from before the damage.
-//!             7. A replica that was left behind keeps its log until it has a newer one
-//!                [liskov2012 §5.2], because another replica may need this log in the meantime.
-//!             8. A replica repeats the messages of a view change until the view begins. A view
-//!                change needs many messages, and on a lossy network one of them is usually lost.
-//! MESSAGES    Prepare { view, after, entries, commit }       primary to all: store these
-//!             PrepareOk { view, op }                         back: I have all requests up to `op`
-//!             Commit { view, commit }                        primary to all: a heartbeat
-//!             StartViewChange { view }                       to all: the primary is silent
-//!             DoViewChange { view, state }                   to the new primary: my log
-//!             StartView { view, log, commit }                primary to all: the view begins
-//!             GetState { view, after }, NewState { .. }      I was left behind; and the answer
-//!             Recovery { nonce }, RecoveryResponse { .. }    my disk was damaged; and the answer
-//! COST        A round trip for a request; a sync on the primary, and then one on each backup.
-//! CAVEATS     Logs are sent as a whole and grow forever; section 5 of the paper shortens them. If
-//!             more than a minority have damaged disks, they wait forever: that is better than
-//!             wrong answers. The group never changes; section 7 of the paper changes it.
-//! READ NEXT   raft.rs, which elects a replica with all committed entries, and collects no logs
+//! One replica, the primary, orders all requests. If it fails, its successor must know about every
+//! request that was acknowledged to a client. The replicas move through numbered *views*, and the
+//! view number determines the primary, so no election is needed. Before starting a view, the new
+//! primary collects logs from a majority, at least one of which contains every committed request.
+//!
+//! Each request takes one round trip, a sync on the primary, and then a sync on each backup.
+//!
+//! # Rules
+//!
+//! 1. A backup accepts requests only in order, and fetches any missing ones first
+//!    [liskov2012 §4.1].
+//! 2. A request is committed once a majority has stored it [liskov2012 §4.1].
+//! 3. A replica that starts a view change immediately stops participating in the old view
+//!    [liskov2012 §4.2].
+//! 4. The new primary picks the log with the latest *normal* view, breaking ties by length
+//!    [liskov2012 §4.2]. A longer log from an older view may contain requests that were never
+//!    committed.
+//! 5. A replica persists requests before acknowledging them, so all replicas may crash at once. The
+//!    paper's replicas have no disk, so only a minority of them may fail at a time, even in a power
+//!    outage.
+//! 6. A replica with a damaged disk may have lost requests that it acknowledged. It rejoins only
+//!    after hearing from a majority, including the primary of the latest view they report
+//!    [liskov2012 §4.3]. Responses echo a nonce, because an old response could predate the damage.
+//! 7. A lagging replica keeps its log until it receives a newer one [liskov2012 §5.2], because
+//!    another replica may need that log in the meantime.
+//! 8. A replica retransmits its view change messages until the view starts. A view change takes
+//!    many messages, so a lossy network usually drops at least one.
+//!
+//! # Limitations
+//!
+//! Logs are sent in full and grow without bound, which section 5 of the paper addresses. If more
+//! than a minority of the disks are damaged, the replicas wait forever rather than return incorrect
+//! results. Reconfiguration, from section 7, is not implemented.
+//!
+//! Read `raft.rs` next, which elects a replica that already has every committed entry instead of
+//! collecting logs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -48,12 +46,12 @@ use splitbrain_algorithms::raft::Index;
 use splitbrain_algorithms::replicated::{Agreement, Cx, Entry, Replicated};
 use splitbrain_core::{Damage, NodeId, Shapes, Wal, ms};
 
-/// The time between two heartbeats. Each repeats the requests that are not committed yet.
-const HEARTBEAT: Duration = ms(60);
-/// The silence after which a replica wants the next view.
-const SILENCE: RangeInclusive<Duration> = ms(250)..=ms(500);
+/// How often the primary sends heartbeats, which also resend any uncommitted requests.
+const HEARTBEAT_INTERVAL: Duration = ms(60);
+/// How long a replica waits to hear from the primary before starting a view change.
+const VIEW_TIMEOUT: RangeInclusive<Duration> = ms(250)..=ms(500);
 
-/// A key-value store on a log of [`Viewstamped`].
+/// A key-value store replicated with [`Viewstamped`].
 pub type ViewstampedKv = Replicated<Viewstamped>;
 
 /// A replica of the log.
@@ -61,9 +59,9 @@ pub type ViewstampedKv = Replicated<Viewstamped>;
 pub struct Viewstamped {
     /// The number of replicas.
     replicas: u16,
-    /// The number of this boot, which is also the nonce.
+    /// The boot number, which doubles as the recovery nonce.
     boot: u64,
-    /// The current view, or the one that this replica wants.
+    /// The current view, or the target view during a view change.
     view: u64,
     /// The last view in which the status of this replica was normal.
     normal: u64,
@@ -77,15 +75,16 @@ pub struct Viewstamped {
 /// The status of a replica.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Status {
-    /// It handles requests. The primary also has the last op-number that each backup has confirmed.
+    /// Processing requests. The primary tracks the last op-number that each backup acknowledged.
     Normal { prepared: BTreeMap<NodeId, Index> },
-    /// It wants a new view, as do `wanted_by`. The new primary collects the logs.
+    /// Changing views, along with the replicas in `wanted_by`. The new primary collects their logs
+    /// in `heard`.
     ViewChange { wanted_by: BTreeSet<NodeId>, heard: BTreeMap<NodeId, State> },
-    /// Its disk was damaged, and it asks the others. `responses` has their answers.
+    /// Recovering from disk damage by collecting responses from the other replicas.
     Recovering { responses: BTreeMap<NodeId, (u64, Option<State>)> },
 }
 
-/// A log, with the data for a comparison with other logs.
+/// A replica's log and the metadata needed to compare it with others.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The last view in which its replica's status was normal.
@@ -96,16 +95,15 @@ pub struct State {
     pub commit: Index,
 }
 
-/// A record on disk. Changes that belong together are in one record, so a crash keeps all of them
-/// or none.
+/// A write-ahead log record. Related changes share a record so that they are atomic in a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
     /// These requests were appended to the log.
     Prepared(Vec<Entry>),
-    /// The replica wants this view, and has left the previous one.
+    /// The replica left its previous view and started changing to this one.
     Wanted(u64),
-    /// A view has begun.
+    /// The replica entered a new view.
     Began {
         /// The view.
         view: u64,
@@ -122,7 +120,7 @@ pub enum Record {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Store these requests.
+    /// Sent by the primary to replicate requests.
     Prepare {
         /// The primary's view.
         view: u64,
@@ -133,33 +131,33 @@ pub enum Message {
         /// The op-number of the last committed request.
         commit: Index,
     },
-    /// All requests up to `op` are on my disk.
+    /// Acknowledges that a backup has persisted all requests up to `op`.
     PrepareOk {
         /// The view.
         view: u64,
         /// The op-number.
         op: Index,
     },
-    /// A heartbeat of the primary.
+    /// The primary's heartbeat.
     Commit {
         /// The primary's view.
         view: u64,
         /// The op-number of the last committed request.
         commit: Index,
     },
-    /// The primary is silent, and I want this view.
+    /// Tells all replicas that the sender is changing to a new view.
     StartViewChange {
         /// The view.
         view: u64,
     },
-    /// A majority wants this view, and you are its primary: this is my log.
+    /// Sends a replica's log to the new primary once a majority has joined the view change.
     DoViewChange {
         /// The view.
         view: u64,
         /// The sender's log.
         state: State,
     },
-    /// The view begins with this log.
+    /// Sent by the new primary to start the view with this log.
     StartView {
         /// The view.
         view: u64,
@@ -168,14 +166,14 @@ pub enum Message {
         /// The op-number of the last committed request.
         commit: Index,
     },
-    /// I was left behind: send me the requests that I lack.
+    /// Sent by a lagging replica to request a state transfer.
     GetState {
         /// The view that the sender has heard of.
         view: u64,
-        /// The op-number up to which the sender's log is right.
+        /// The op-number up to which the sender's log is known to be correct.
         after: Index,
     },
-    /// These are the requests that you lack.
+    /// The reply to `GetState`, with the missing requests.
     NewState {
         /// The view.
         view: u64,
@@ -186,28 +184,28 @@ pub enum Message {
         /// The op-number of the last committed request.
         commit: Index,
     },
-    /// My disk was damaged: what do you know?
+    /// Sent by a replica with a damaged disk to start recovery.
     Recovery {
-        /// A number that identifies the answers.
+        /// A unique number that matches responses to this recovery attempt.
         nonce: u64,
     },
-    /// This is my state.
+    /// The reply to `Recovery`.
     RecoveryResponse {
         /// The view.
         view: u64,
         /// The nonce from the `Recovery`.
         nonce: u64,
-        /// The whole log, but only from the primary of the view.
+        /// The full log, which only the view's primary includes.
         state: Option<State>,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// The primary is silent, or an answer is missing.
+    /// Fires when the primary goes silent, or when a view change or recovery stalls.
     Silence,
-    /// On the primary: send a heartbeat. During a view change: repeat its messages.
+    /// Triggers the primary's heartbeat, or a retransmission during a view change.
     Heartbeat,
 }
 
@@ -221,7 +219,7 @@ impl Agreement for Viewstamped {
         let damaged = matches!(cx.disk.damage(), Some(Damage::Log { .. } | Damage::Register));
         let before = if damaged {
             cx.disk.append(Record::Forgotten);
-            u64::from(cx.choose(u32::MAX)) << 32 // the boot number may be lost: draw a random one
+            u64::from(cx.choose(u32::MAX)) << 32 // the boot number may be lost, so randomize it
         } else {
             *cx.disk.get()
         };
@@ -236,7 +234,7 @@ impl Agreement for Viewstamped {
             node.replay(record);
         }
         match node.status {
-            Status::Normal { .. } => node.take_part(cx),
+            Status::Normal { .. } => node.assume_role(cx),
             Status::ViewChange { .. } => await_view(cx),
             Status::Recovering { .. } => node.recover(cx),
         }
@@ -255,23 +253,23 @@ impl Agreement for Viewstamped {
             }
             Message::PrepareOk { view, op } => self.on_prepare_ok(cx, from, view, op),
             Message::Commit { view, commit } => {
-                if self.is_in(cx, from, view) {
-                    self.hear_commit(cx, from, commit);
+                if self.check_view(cx, from, view) {
+                    self.learn_commit(cx, from, commit);
                 }
             }
             Message::StartViewChange { view } => self.on_start_view_change(cx, from, view),
             Message::DoViewChange { view, state } => self.on_do_view_change(cx, from, view, state),
             Message::StartView { view, log, commit } => {
-                if self.lacks(view) {
-                    self.begin(cx, view, Index(0), log);
+                if self.missed_view(view) {
+                    self.start_view(cx, view, Index(0), log);
                     self.commit = self.commit.max(commit);
                     cx.send(from, Message::PrepareOk { view, op: self.op() }.into());
                 }
             }
             Message::GetState { view, after } => self.on_get_state(cx, from, view, after),
             Message::NewState { view, after, entries, commit } => {
-                if self.lacks(view) {
-                    self.begin(cx, view, after, entries);
+                if self.missed_view(view) {
+                    self.start_view(cx, view, after, entries);
                     self.commit = self.commit.max(commit);
                 } else {
                     self.on_prepare(cx, from, view, after, entries, commit);
@@ -286,10 +284,10 @@ impl Agreement for Viewstamped {
 
     fn on_timer(&mut self, cx: &mut Cx<Self>, timer: Timer) {
         match (timer, &self.status) {
-            (Timer::Heartbeat, Status::ViewChange { .. }) => self.repeat_view_change(cx),
-            (Timer::Heartbeat, _) => self.repeat(cx),
+            (Timer::Heartbeat, Status::ViewChange { .. }) => self.resend_view_change(cx),
+            (Timer::Heartbeat, _) => self.send_heartbeat(cx),
             (Timer::Silence, Status::Recovering { .. }) => self.recover(cx),
-            (Timer::Silence, _) => self.want(cx, self.view + 1), // [liskov2012 §4.2]
+            (Timer::Silence, _) => self.start_view_change(cx, self.view + 1), // [liskov2012 §4.2]
         }
     }
 
@@ -309,31 +307,31 @@ impl Agreement for Viewstamped {
     }
 
     fn decided(&self, index: Index) -> Option<&Entry> {
-        self.log[..place(self.commit).min(self.log.len())].get(place(index) - 1)
+        self.log[..log_len(self.commit).min(self.log.len())].get(log_len(index) - 1)
     }
 
     fn show_shapes(&self, shapes: &mut Shapes) {
-        // An entry has no view of its own: the whole log is that of the last normal view.
+        // Entries do not record a view, so label them all with the last normal view.
         let entries = self.log.iter().map(|entry| (self.normal, entry.words()));
         shapes.value("view", self.view);
         shapes.log("log", 1, entries, self.commit.0);
     }
 }
 
-/// An op-number as a length of the log.
-fn place(op: Index) -> usize {
+/// Converts an op-number to the length of the log that ends with it.
+fn log_len(op: Index) -> usize {
     usize::try_from(op.0).unwrap_or(usize::MAX)
 }
 
-/// Sets the timers of a view change.
+/// Sets the retransmission timer and the timeout for a view change.
 fn await_view(cx: &mut Cx<Viewstamped>) {
-    cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
-    cx.set_timer(Timer::Silence.into(), SILENCE);
+    cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT_INTERVAL);
+    cx.set_timer(Timer::Silence.into(), VIEW_TIMEOUT);
 }
 
-/// All replicas.
+/// Logic shared by the primary and the backups.
 impl Viewstamped {
-    /// The primary of a view: the replicas take turns, in the order of their names.
+    /// Returns the primary for `view`. The role rotates through the replicas in ID order.
     fn primary(&self, view: u64) -> NodeId {
         NodeId(u16::try_from(view % u64::from(self.replicas)).unwrap_or(0))
     }
@@ -343,29 +341,29 @@ impl Viewstamped {
         Index(self.log.len() as u64)
     }
 
-    /// Whether this view has begun without this replica.
-    const fn lacks(&self, view: u64) -> bool {
+    /// Returns whether this replica has yet to enter `view`.
+    const fn missed_view(&self, view: u64) -> bool {
         view > self.view || view == self.view && matches!(self.status, Status::ViewChange { .. })
     }
 
-    /// Handles a sign of life from the primary of `view`. Returns whether this replica is in that
-    /// view. If the view has begun without this replica, it asks for the requests that it lacks.
-    fn is_in(&mut self, cx: &mut Cx<Self>, from: NodeId, view: u64) -> bool {
+    /// Checks the view of a message from a primary, and returns whether this replica is in it. If
+    /// it missed the start of that view, it requests a state transfer.
+    fn check_view(&mut self, cx: &mut Cx<Self>, from: NodeId, view: u64) -> bool {
         if view < self.view {
             return false; // [liskov2012 §4.2] rule 3
         }
         if self.primary(view) != cx.id() {
-            cx.set_timer(Timer::Silence.into(), SILENCE);
+            cx.set_timer(Timer::Silence.into(), VIEW_TIMEOUT);
         }
-        if self.lacks(view) {
-            // [liskov2012 §5.2] rule 7: committed requests are right, the rest stays for now
+        if self.missed_view(view) {
+            // [liskov2012 §5.2] Rule 7: trust only the committed prefix, but keep the rest for now.
             cx.send(from, Message::GetState { view, after: self.commit }.into());
             return false;
         }
         true
     }
 
-    /// Appends requests to the log. When this returns, they may be confirmed.
+    /// Appends and persists requests. Once this returns, it is safe to acknowledge them.
     fn append(&mut self, cx: &mut Cx<Self>, entries: Vec<Entry>) {
         if !entries.is_empty() {
             self.log.extend(entries.iter().cloned());
@@ -374,25 +372,25 @@ impl Viewstamped {
         }
     }
 
-    /// Begins a view: keeps the requests up to `after`, and replaces all later ones by `entries`.
+    /// Enters a view, keeping the log up to `after` and replacing the rest with `entries`.
     #[track_caller]
-    fn begin(&mut self, cx: &mut Cx<Self>, view: u64, after: Index, entries: Vec<Entry>) {
-        let record = Record::Began { view, keep: place(after), entries };
+    fn start_view(&mut self, cx: &mut Cx<Self>, view: u64, after: Index, entries: Vec<Entry>) {
+        let record = Record::Began { view, keep: log_len(after), entries };
         self.replay(&record);
         cx.disk.append(record);
         cx.sync(); // rule 5
-        self.take_part(cx);
+        self.assume_role(cx);
     }
 
-    fn take_part(&self, cx: &mut Cx<Self>) {
+    fn assume_role(&self, cx: &mut Cx<Self>) {
         if self.primary(self.view) == cx.id() {
             cx.role("primary");
             cx.cancel_timer(Timer::Silence.into());
-            cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
+            cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT_INTERVAL);
         } else {
             cx.role("backup");
             cx.cancel_timer(Timer::Heartbeat.into());
-            cx.set_timer(Timer::Silence.into(), SILENCE);
+            cx.set_timer(Timer::Silence.into(), VIEW_TIMEOUT);
         }
     }
 
@@ -426,17 +424,17 @@ impl Viewstamped {
         entries: Vec<Entry>,
         commit: Index,
     ) {
-        if !self.is_in(cx, from, view) {
+        if !self.check_view(cx, from, view) {
             return;
         }
         if after > self.op() {
             // [liskov2012 §4.1] rule 1
             return cx.send(from, Message::GetState { view, after: self.op() }.into());
         }
-        let known = place(self.op()) - place(after);
+        let known = log_len(self.op()) - log_len(after);
         self.append(cx, entries.into_iter().skip(known).collect());
         cx.send(from, Message::PrepareOk { view, op: self.op() }.into());
-        self.hear_commit(cx, from, commit);
+        self.learn_commit(cx, from, commit);
     }
 
     fn on_prepare_ok(&mut self, cx: &mut Cx<Self>, from: NodeId, view: u64, op: Index) {
@@ -449,16 +447,16 @@ impl Viewstamped {
         }
     }
 
-    /// Commits all requests that a majority has: [liskov2012 §4.1] rule 2.
+    /// [liskov2012 §4.1] Commits every request that a majority has stored (rule 2).
     fn advance_commit(&mut self, cx: &Cx<Self>) {
         let Status::Normal { prepared } = &self.status else { return };
         let mut ops: Vec<Index> = prepared.values().copied().chain([self.op()]).collect();
         ops.sort_unstable_by(|one, other| other.cmp(one));
-        let counts = ops.get(cx.majority() - 1).copied();
-        self.commit = counts.unwrap_or_default().max(self.commit);
+        let replicated = ops.get(cx.majority() - 1).copied();
+        self.commit = replicated.unwrap_or_default().max(self.commit);
     }
 
-    fn hear_commit(&mut self, cx: &mut Cx<Self>, from: NodeId, commit: Index) {
+    fn learn_commit(&mut self, cx: &mut Cx<Self>, from: NodeId, commit: Index) {
         if commit > self.op() {
             let (view, after) = (self.view, self.op());
             return cx.send(from, Message::GetState { view, after }.into());
@@ -466,23 +464,23 @@ impl Viewstamped {
         self.commit = self.commit.max(commit);
     }
 
-    /// Sends a heartbeat, with all requests that may not have arrived.
-    fn repeat(&self, cx: &mut Cx<Self>) {
+    /// Sends a heartbeat that includes all uncommitted requests, in case they were lost.
+    fn send_heartbeat(&self, cx: &mut Cx<Self>) {
         let (view, after, commit) = (self.view, self.commit, self.commit);
-        let entries = self.log[place(after)..].to_vec();
+        let entries = self.log[log_len(after)..].to_vec();
         cx.broadcast(if entries.is_empty() {
             Message::Commit { view, commit }.into()
         } else {
             Message::Prepare { view, after, entries, commit }.into()
         });
-        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT_INTERVAL);
     }
 
     /// [liskov2012 §5.2] State transfer.
     fn on_get_state(&self, cx: &mut Cx<Self>, from: NodeId, view: u64, after: Index) {
         let normal = matches!(self.status, Status::Normal { .. });
         if let (true, true, Some(entries)) =
-            (normal, view == self.view, self.log.get(place(after)..))
+            (normal, view == self.view, self.log.get(log_len(after)..))
         {
             let (entries, commit) = (entries.to_vec(), self.commit);
             cx.send(from, Message::NewState { view, after, entries, commit }.into());
@@ -492,32 +490,32 @@ impl Viewstamped {
 
 /// View changes [liskov2012 §4.2].
 impl Viewstamped {
-    /// Leaves the old view, for good, and asks all for a new one.
+    /// Permanently leaves the current view and asks the other replicas to move to `view`.
     #[track_caller]
-    fn want(&mut self, cx: &mut Cx<Self>, view: u64) {
+    fn start_view_change(&mut self, cx: &mut Cx<Self>, view: u64) {
         let record = Record::Wanted(view);
         self.replay(&record);
         cx.disk.append(record);
-        cx.sync(); // [liskov2012 §4.2] rule 3: a crash does not undo this
+        cx.sync(); // [liskov2012 §4.2] rule 3: this must survive a crash
         cx.role("viewless");
         await_view(cx);
         cx.broadcast(Message::StartViewChange { view }.into());
     }
 
-    /// Sends the messages of the view change again: rule 8.
-    fn repeat_view_change(&self, cx: &mut Cx<Self>) {
+    /// Retransmits this replica's view change messages (rule 8).
+    fn resend_view_change(&self, cx: &mut Cx<Self>) {
         let Status::ViewChange { wanted_by, .. } = &self.status else { return };
         let (view, primary) = (self.view, self.primary(self.view));
         cx.broadcast(Message::StartViewChange { view }.into());
         if wanted_by.len() + 1 >= cx.majority() && primary != cx.id() {
             cx.send(primary, Message::DoViewChange { view, state: self.state() }.into());
         }
-        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat.into(), HEARTBEAT_INTERVAL);
     }
 
     fn on_start_view_change(&mut self, cx: &mut Cx<Self>, from: NodeId, view: u64) {
         if view > self.view {
-            self.want(cx, view);
+            self.start_view_change(cx, view);
         }
         let (primary, state) = (self.primary(view), self.state());
         if let Status::ViewChange { wanted_by, .. } = &mut self.status
@@ -532,7 +530,7 @@ impl Viewstamped {
 
     fn on_do_view_change(&mut self, cx: &mut Cx<Self>, from: NodeId, view: u64, state: State) {
         if view > self.view {
-            self.want(cx, view);
+            self.start_view_change(cx, view);
         }
         let own = self.state();
         let Status::ViewChange { heard, .. } = &mut self.status else { return };
@@ -548,12 +546,12 @@ impl Viewstamped {
         // [liskov2012 §4.2] rule 4
         let newest = states.into_iter().max_by_key(|state| (state.normal, state.log.len()));
         let log = newest.map(|state| state.log).unwrap_or_default();
-        self.begin(cx, view, Index(0), log.clone());
+        self.start_view(cx, view, Index(0), log.clone());
         self.commit = self.commit.max(commit);
         cx.broadcast(Message::StartView { view, log, commit }.into());
     }
 
-    /// The log for a new primary.
+    /// Returns the state that this replica sends during a view change or recovery.
     pub fn state(&self) -> State {
         State { normal: self.normal, log: self.log.clone(), commit: self.commit }
     }
@@ -564,7 +562,7 @@ impl Viewstamped {
     fn recover(&self, cx: &mut Cx<Self>) {
         cx.role("recovering");
         cx.broadcast(Message::Recovery { nonce: self.boot }.into());
-        cx.set_timer(Timer::Silence.into(), SILENCE);
+        cx.set_timer(Timer::Silence.into(), VIEW_TIMEOUT);
     }
 
     fn on_recovery(&self, cx: &mut Cx<Self>, from: NodeId, nonce: u64) {
@@ -592,11 +590,11 @@ impl Viewstamped {
         }
         // [liskov2012 §4.3] Rule 6: the log must come from the primary of the latest view.
         let latest = responses.values().map(|(view, _)| *view).max();
-        let told =
+        let from_primary =
             responses.values().find(|(view, state)| Some(*view) == latest && state.is_some());
-        if let Some((view, Some(state))) = told.cloned() {
+        if let Some((view, Some(state))) = from_primary.cloned() {
             cx.sometimes("a replica with a damaged disk takes part again");
-            self.begin(cx, view, Index(0), state.log);
+            self.start_view(cx, view, Index(0), state.log);
             self.commit = state.commit;
         }
     }

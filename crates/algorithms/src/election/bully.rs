@@ -1,27 +1,29 @@
-//! The bully algorithm: the largest node that is up takes over.
+//! The bully algorithm, which elects the live node with the highest ID (Garcia-Molina 1982).
 //!
-//! PROBLEM     The leader has gone silent. Several nodes notice it, at different times, and each of
-//!             them could replace it.
-//! IDEA        A node that notices the silence asks all larger nodes whether they are up. If one
-//!             answers, that node takes care of the election. If none answers, the first node is
-//!             the largest that is left: it leads, and announces it to all (Garcia-Molina 1982).
-//! RULES       1. When the leader is silent, a node begins an election: it asks all larger nodes.
-//!             2. A node that is asked by a smaller one answers, and begins an election itself.
-//!             3. A node that gets no answer leads, and announces it to all, again and again.
-//!             4. A node, even a leader, follows every larger node that announces itself. If a
-//!                smaller node does so, this node begins an election: hence the name.
-//!             5. Two nodes may lead at once. So each number contains its leader's name, and the
-//!                number of the leader's reign, which is on disk before any number is given out.
-//! MESSAGES    Election             to all larger nodes: are you up?
-//!             Here                 back: yes, leave the election to me
-//!             Leads                to all, regularly: I lead
-//!             Ask { id }           to the leader: a client wants a number
-//!             Give { id, number }  back
-//! COST        n² messages if the smallest node notices the silence, n if the second largest does;
-//!             n - 1 per heartbeat.
-//! CAVEATS     The paper assumes that messages arrive, and in time. Then there is only one leader.
-//!             Here a slow network can cause two for a while, and only rule 5 protects the numbers.
-//! READ NEXT   ring.rs
+//! When the leader stops responding, several nodes may notice at different times, and any of them
+//! could replace it. A node that notices contacts every node with a higher ID. If one responds,
+//! that node takes over the election. Otherwise, the first node has the highest remaining ID and
+//! declares itself leader.
+//!
+//! An election takes about n² messages if the lowest node starts it, and about n if the second
+//! highest does. Each heartbeat takes n - 1.
+//!
+//! # Rules
+//!
+//! 1. A node that stops hearing from the leader starts an election by contacting all higher nodes.
+//! 2. A node that is contacted by a lower node responds and starts its own election.
+//! 3. A node that gets no response becomes the leader and announces this periodically.
+//! 4. Every node, including a leader, follows any higher node that announces itself. If a lower
+//!    node does so, it is challenged instead, which gives the algorithm its name.
+//! 5. Two nodes can be leader at once. Each ID that a leader issues therefore includes its node ID
+//!    and an epoch, which it persists before issuing any IDs.
+//!
+//! # Limitations
+//!
+//! The paper assumes reliable, timely delivery, which guarantees a single leader. Here, a slow
+//! network can temporarily produce two, and only rule 5 keeps the issued IDs unique.
+//!
+//! Read `ring.rs` next.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,32 +32,32 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::unique_ids::{Id, Request, Response, UniqueIds};
 use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two heartbeats of the leader.
-const HEARTBEAT: Duration = ms(100);
-/// The silence of the leader after which a follower begins an election.
-const SILENCE: Duration = ms(400);
-/// The time that larger nodes have to answer. After an answer, they have twice this time to lead.
-const PATIENCE: Duration = ms(150);
+/// How often the leader sends heartbeats.
+const HEARTBEAT_INTERVAL: Duration = ms(100);
+/// How long a follower waits to hear from the leader before starting an election.
+const ELECTION_TIMEOUT: Duration = ms(400);
+/// How long higher nodes have to respond. One that does then has twice as long to become leader.
+const RESPONSE_TIMEOUT: Duration = ms(150);
 
-/// A node that leads or follows.
+/// A node that elects a leader with the bully algorithm and gets unique IDs from it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Bully {
     /// The leader, as far as this node knows.
     leader: Option<NodeId>,
-    /// How many numbers this node has given out in its current reign.
+    /// The number of IDs that this node has issued in its current epoch as leader.
     given: u64,
-    /// The clients that wait for a number.
+    /// The client requests that are waiting for an ID.
     waiting: BTreeSet<RequestId>,
 }
 
-/// A number that is given out only once, by one leader.
+/// A unique ID issued by a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Number {
-    /// The leader that gave it out.
+    /// The leader that issued the ID.
     pub leader: NodeId,
-    /// The number of that leader's reign.
+    /// The leader's epoch, which counts how many times it has become leader.
     pub reign: u64,
-    /// Its position among the numbers of that reign, from 1.
+    /// The ID's sequence number within that epoch, starting at 1.
     pub count: u64,
 }
 
@@ -63,34 +65,34 @@ pub struct Number {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Are you up?
+    /// Sent to all higher nodes to start an election.
     Election,
-    /// Yes, and I am larger than you.
+    /// The reply to `Election`. The sender is alive and takes over the election.
     Here,
-    /// I lead.
+    /// Announces that the sender is the leader, and serves as its heartbeat.
     Leads,
-    /// A client wants a number.
+    /// Forwards a client's ID request to the leader.
     Ask {
         /// The client's request.
         id: RequestId,
     },
-    /// The number for a client.
+    /// The reply to `Ask`.
     Give {
         /// The client's request.
         id: RequestId,
-        /// The number.
+        /// The issued ID.
         number: Number,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// On the leader: send a heartbeat.
+    /// Fires when the leader's next heartbeat is due.
     Heartbeat,
-    /// On a follower: the leader is silent, or the larger node that answered has not begun to lead.
+    /// Fires when the leader goes silent, or a higher node responds but fails to take over.
     Silence,
-    /// On a candidate: no larger node has answered.
+    /// Fires on a candidate when no higher node has responded.
     Unanswered,
 }
 
@@ -103,7 +105,7 @@ impl Node for Bully {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let mut node = Self { leader: None, given: 0, waiting: BTreeSet::new() };
-        node.elect(cx);
+        node.start_election(cx);
         node
     }
 
@@ -118,13 +120,13 @@ impl Node for Bully {
         match message {
             Message::Election => {
                 cx.send(from, Message::Here); // rule 2
-                self.object(cx);
+                self.challenge(cx);
             }
             Message::Here => {
                 cx.cancel_timer(Timer::Unanswered);
-                cx.set_timer(Timer::Silence, PATIENCE * 2);
+                cx.set_timer(Timer::Silence, RESPONSE_TIMEOUT * 2);
             }
-            Message::Leads if from < cx.id() => self.object(cx), // rule 4
+            Message::Leads if from < cx.id() => self.challenge(cx), // rule 4
             Message::Leads => self.follow(cx, from),
             Message::Ask { id } if self.leader == Some(cx.id()) => {
                 self.given += 1;
@@ -147,11 +149,11 @@ impl Node for Bully {
         match timer {
             Timer::Heartbeat => {
                 cx.broadcast(Message::Leads);
-                cx.set_timer(Timer::Heartbeat, HEARTBEAT);
-                self.ask(cx);
+                cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
+                self.forward_requests(cx);
             }
-            Timer::Silence => self.elect(cx), // rule 1
-            Timer::Unanswered => self.lead(cx),
+            Timer::Silence => self.start_election(cx), // rule 1
+            Timer::Unanswered => self.become_leader(cx),
         }
     }
 
@@ -161,8 +163,8 @@ impl Node for Bully {
 }
 
 impl Bully {
-    /// Asks all larger nodes whether they are up. The largest node has none to ask.
-    fn elect(&mut self, cx: &mut Context<Self>) {
+    /// Contacts all higher nodes. The highest node has no one to wait for and wins immediately.
+    fn start_election(&mut self, cx: &mut Context<Self>) {
         cx.role("candidate");
         self.leader = None;
         let me = cx.id();
@@ -170,19 +172,19 @@ impl Bully {
             cx.send(larger, Message::Election);
         }
         let largest = usize::from(cx.id().0) + 1 == cx.node_count();
-        cx.set_timer(Timer::Unanswered, if largest { Duration::ZERO } else { PATIENCE });
+        cx.set_timer(Timer::Unanswered, if largest { Duration::ZERO } else { RESPONSE_TIMEOUT });
     }
 
-    /// Reacts to a smaller node that leads or wants to lead.
-    fn object(&mut self, cx: &mut Context<Self>) {
+    /// Challenges a lower node that is, or is trying to become, the leader.
+    fn challenge(&mut self, cx: &mut Context<Self>) {
         if self.leader == Some(cx.id()) {
             cx.broadcast(Message::Leads);
         } else {
-            self.elect(cx);
+            self.start_election(cx);
         }
     }
 
-    fn lead(&mut self, cx: &mut Context<Self>) {
+    fn become_leader(&mut self, cx: &mut Context<Self>) {
         cx.role("leader");
         self.leader = Some(cx.id());
         self.given = 0;
@@ -190,8 +192,8 @@ impl Bully {
         cx.sync(); // rule 5
         cx.cancel_timer(Timer::Silence);
         cx.broadcast(Message::Leads); // rule 3
-        cx.set_timer(Timer::Heartbeat, HEARTBEAT);
-        self.ask(cx);
+        cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
+        self.forward_requests(cx);
     }
 
     fn follow(&mut self, cx: &mut Context<Self>, leader: NodeId) {
@@ -203,12 +205,12 @@ impl Bully {
         self.leader = Some(leader); // rule 4
         cx.cancel_timer(Timer::Heartbeat);
         cx.cancel_timer(Timer::Unanswered);
-        cx.set_timer(Timer::Silence, SILENCE);
-        self.ask(cx);
+        cx.set_timer(Timer::Silence, ELECTION_TIMEOUT);
+        self.forward_requests(cx);
     }
 
-    /// Asks the leader for a number for each waiting client. Earlier requests may have been lost.
-    fn ask(&self, cx: &mut Context<Self>) {
+    /// Sends all pending requests to the leader, since earlier attempts may have been lost.
+    fn forward_requests(&self, cx: &mut Context<Self>) {
         if let Some(leader) = self.leader {
             for id in &self.waiting {
                 cx.send(leader, Message::Ask { id: *id });

@@ -1,27 +1,29 @@
-//! Election in a ring: only the largest number comes back to its owner.
+//! Leader election in a ring (Chang and Roberts 1979).
 //!
-//! PROBLEM     Each node knows only the next node in a ring. Several may begin an election at the
-//!             same time, and one must win.
-//! IDEA        Each node sends its number around the ring. A node with a larger number does not
-//!             pass a smaller one on, but sends its own. So all nodes pass on only the largest
-//!             number, and it comes back to its owner. That node leads, and sends this news around
-//!             the ring once more (Chang and Roberts 1979).
-//! RULES       1. A node that needs a leader and knows none sends its number to the next node.
-//!             2. A node passes on numbers larger than its own. In place of a smaller number it
-//!                sends its own, unless it has done so already.
-//!             3. A node whose number comes back leads.
-//!             4. The news goes around the ring, until it comes back to the leader too.
-//! MESSAGES    Candidate { number }  to the next node
-//!             Elected { leader }    to the next node
-//!             Ask { id }            to the leader: a client wants an id
-//!             Give { id, number }   back
-//! COST        2n messages if the largest node begins; n log n on average, n² at worst, depending
-//!             on the order of the numbers in the ring.
-//! CAVEATS     As in the paper, no node fails and no message is lost: perfect.rs provides that. If
-//!             nodes can leave for good, the ring must be closed behind them, and a number whose
-//!             owner has left goes around forever. In return there is exactly one leader, and its
-//!             ids are a simple count.
-//! READ NEXT   raft/election.rs, where nodes fail and there is still one leader per term
+//! Each node knows only its successor. Several nodes may start an election at once, and exactly one
+//! must win. Candidates send their IDs around the ring, and each node forwards only IDs that are
+//! higher than its own. Only the highest ID makes it all the way around, and its owner becomes the
+//! leader.
+//!
+//! An election takes 2n messages if the highest node starts it. Depending on how the IDs are
+//! arranged, it takes on the order of n log n on average and n² in the worst case.
+//!
+//! # Rules
+//!
+//! 1. A node that needs a leader but does not know of one sends its ID to its successor.
+//! 2. A node forwards higher IDs. It drops a lower ID and sends its own instead, unless it already
+//!    has.
+//! 3. A node that receives its own ID becomes the leader.
+//! 4. The result is forwarded around the ring until it returns to the leader.
+//!
+//! # Limitations
+//!
+//! Like the paper, this assumes that nodes never fail and messages are never lost, which
+//! `perfect.rs` provides. If a node could leave permanently, the ring would need repair and that
+//! node's ID could circulate forever. In exchange, there is exactly one leader, so it can issue
+//! unique IDs from a simple counter.
+//!
+//! See `raft/election.rs` for an election that tolerates failures and has one leader per term.
 
 use std::collections::BTreeSet;
 
@@ -30,18 +32,18 @@ use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::unique_ids::{Id, Request, Response, UniqueIds};
 use splitbrain_core::{NodeId, RequestId, Shapes};
 
-/// The process as a node.
+/// A node that runs the [`Candidate`] process.
 pub type Ring = Perfect<Candidate>;
 
 /// A process in the ring.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Candidate {
-    /// Whether this process has sent its own number.
+    /// Whether this process has sent its own ID around the ring.
     stands: bool,
     leader: Option<NodeId>,
-    /// On the leader: the number of ids that it has given out.
+    /// The number of IDs that this process has issued as leader.
     given: u64,
-    /// The clients that wait until the leader is known.
+    /// The client requests that are waiting for a leader to be elected.
     waiting: BTreeSet<RequestId>,
 }
 
@@ -49,9 +51,9 @@ pub struct Candidate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// A candidate for the leader.
+    /// Nominates a candidate for leader.
     Candidate {
-        /// The largest number so far on the way around the ring.
+        /// The highest node ID seen so far along the ring.
         number: NodeId,
     },
     /// The result of the election.
@@ -59,16 +61,16 @@ pub enum Message {
         /// The leader.
         leader: NodeId,
     },
-    /// A client wants an id.
+    /// Forwards a client's ID request to the leader.
     Ask {
         /// The client's request.
         id: RequestId,
     },
-    /// The id for a client.
+    /// The reply to `Ask`.
     Give {
         /// The client's request.
         id: RequestId,
-        /// The id.
+        /// The issued ID.
         number: u64,
     },
 }
@@ -84,15 +86,15 @@ impl Process for Candidate {
     fn on_request(&mut self, turn: &mut Turn<'_, Self>, id: RequestId, Request::Generate: Request) {
         self.waiting.insert(id);
         if self.leader.is_none() {
-            self.stand(turn); // rule 1
+            self.campaign(turn); // rule 1
         }
-        self.ask(turn);
+        self.request_ids(turn);
     }
 
     fn on_message(&mut self, turn: &mut Turn<'_, Self>, from: NodeId, message: Message) {
         match message {
-            Message::Candidate { number } if number > turn.id() => pass(turn, message), // rule 2
-            Message::Candidate { number } if number < turn.id() => self.stand(turn),
+            Message::Candidate { number } if number > turn.id() => forward(turn, message), // rule 2
+            Message::Candidate { number } if number < turn.id() => self.campaign(turn),
             Message::Candidate { .. } => self.learn(turn, turn.id()), // rule 3
             Message::Elected { leader } if leader == turn.id() => {}  // it has gone around the ring
             Message::Elected { leader } => self.learn(turn, leader),
@@ -112,23 +114,23 @@ impl Process for Candidate {
 }
 
 impl Candidate {
-    /// Sends this process's own number around the ring, once.
-    fn stand(&mut self, turn: &mut Turn<'_, Self>) {
+    /// Sends this process's ID around the ring, unless it has already done so.
+    fn campaign(&mut self, turn: &mut Turn<'_, Self>) {
         if !self.stands {
             self.stands = true;
-            pass(turn, Message::Candidate { number: turn.id() });
+            forward(turn, Message::Candidate { number: turn.id() });
         }
     }
 
     fn learn(&mut self, turn: &mut Turn<'_, Self>, leader: NodeId) {
         turn.agree("one leads: it is n{value}", 0, u64::from(leader.0) + 1);
         self.leader = Some(leader);
-        pass(turn, Message::Elected { leader }); // rule 4
-        self.ask(turn);
+        forward(turn, Message::Elected { leader }); // rule 4
+        self.request_ids(turn);
     }
 
     /// Sends the requests of all waiting clients to the leader, once it is known.
-    fn ask(&mut self, turn: &mut Turn<'_, Self>) {
+    fn request_ids(&mut self, turn: &mut Turn<'_, Self>) {
         let Some(leader) = self.leader else { return };
         for id in std::mem::take(&mut self.waiting) {
             turn.send(leader, Message::Ask { id });
@@ -137,7 +139,7 @@ impl Candidate {
 }
 
 /// Sends a message to the next process in the ring.
-fn pass(turn: &mut Turn<'_, Candidate>, message: Message) {
+fn forward(turn: &mut Turn<'_, Candidate>, message: Message) {
     let next = (usize::from(turn.id().0) + 1) % turn.count();
     turn.send(NodeId(u16::try_from(next).unwrap_or(0)), message);
 }

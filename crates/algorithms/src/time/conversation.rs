@@ -1,22 +1,27 @@
-//! A conversation in the order of Lamport's clock: no answer stands before its question.
+//! A chat ordered by Lamport timestamps, so that a reply never appears before its question.
 //!
-//! PROBLEM     Every node may post, and all replicas of the conversation must show the same order.
-//!             In the order of wall clocks, an answer may stand before its question.
-//! IDEA        Sort by Lamport's clock. A node can answer only a question that it has received, and
-//!             then its clock is past the time of the question. No node asks another for a
-//!             position, and no node waits.
-//! RULES       1. A message keeps the time at which it was posted, everywhere and forever.
-//!             2. Equal times are ordered by node [lamport1978 p. 561]; any rule works that all
-//!                nodes share.
-//!             3. An event has a larger time than everything that happened before it
-//!                ([lamport1978 p. 560]). So of two messages, the one with the smaller time did not
-//!                happen after the other. It need not have happened before it.
-//! MESSAGES    Post { time, message }   to all: I posted this message, at this time on my clock
-//! COST        n - 1 messages for each post, each with one additional number.
-//! CAVEATS     A new message may still sort before others that are already shown. To avoid that,
-//!             wait until all nodes have sent something later (mutual_exclusion.rs). To know which
-//!             message could have caused which, use a number per node (vector.rs).
-//! READ NEXT   mutual_exclusion.rs, where this order decides which node goes first
+//! Any node can post, and every replica must show the posts in the same order. Sorting by
+//! wall-clock time could put a reply before its question. Sorting by Lamport timestamp cannot,
+//! because receiving the question advances a node's clock past the question's timestamp. Nodes
+//! never need to coordinate or wait, and each post costs n - 1 messages with one extra integer
+//! each.
+//!
+//! # Rules
+//!
+//! 1. A post keeps its original timestamp on every node.
+//! 2. Ties are broken by node ID [lamport1978 p. 561], although any rule that all nodes share would
+//!    work.
+//! 3. An event's timestamp is greater than that of every event that happened before it
+//!    [lamport1978 p. 560]. A lower timestamp therefore rules out "happened after", but does not
+//!    imply "happened before".
+//!
+//! # Limitations
+//!
+//! A new post can still sort before posts that have already been shown. To avoid that, wait until
+//! every node has sent a later timestamp. To find out whether one post could have caused another,
+//! use a vector clock (see `vector.rs`).
+//!
+//! Read `mutual_exclusion.rs` next, which waits in this way to decide which node gets a lock.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -28,22 +33,22 @@ use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes};
 
 use super::lamport::{LamportClock, Stamp};
 
-/// The process as a node.
+/// A node that runs the [`Conversation`] process.
 pub type LamportChat = Perfect<Conversation>;
 
-/// A process that posts messages, and shows the messages of all processes.
+/// A chat participant that posts messages and collects everyone else's.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Conversation {
     me: NodeId,
     clock: LamportClock,
-    /// The known messages, in the order that all processes show.
+    /// All known posts, in display order.
     posts: BTreeMap<Stamp, u64>,
 }
 
-/// A posted message on its way to the other processes.
+/// A post that is broadcast to the other processes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Post {
-    /// The time of the post, on its sender's clock.
+    /// The sender's Lamport timestamp for this post.
     pub time: u64,
     /// The message.
     pub message: u64,
@@ -90,18 +95,18 @@ impl Process for Conversation {
 }
 
 impl Conversation {
-    /// The time of the last event of this process.
+    /// Returns the timestamp of this process's latest event.
     pub const fn now(&self) -> u64 {
         self.clock.now()
     }
 
-    /// The time at which `message` was posted, if this process knows it.
+    /// Returns the timestamp of `message`, if this process has seen it.
     fn time(&self, message: u64) -> Option<u64> {
         self.posts.iter().find(|(_, posted)| **posted == message).map(|(stamp, _)| stamp.time)
     }
 }
 
-/// The relation of two messages, as far as their times show it.
+/// Returns what two Lamport timestamps reveal about the causal order of their posts.
 fn relation(first: u64, second: u64) -> Relation {
     // [lamport1978 p. 560] rule 3
     match first.cmp(&second) {

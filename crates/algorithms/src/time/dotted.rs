@@ -1,22 +1,30 @@
-//! Dotted version vectors: one sibling for each concurrent write, and no more.
+//! Dotted version vectors, which keep exactly one sibling per concurrent write.
 //!
-//! PROBLEM     Two clients read a value at one server, and both write a new value based on it. The
-//!             second write must not replace the first, which its client never saw. But to the
-//!             server's version vector the second write is simply newer: an update is lost. Vectors
-//!             with a number per client avoid this, but grow with every client that ever existed.
-//! IDEA        Separate the identity of a write from the writes that its client had seen. The
-//!             identity is a dot: one event of one server. The writes seen are the context: the
-//!             vector that the client got with the value it read. A write replaces the values whose
-//!             dots are in its context, and nothing else (Preguiça et al. 2010).
-//! RULES       1. Each write gets a dot that no other write has: the server's next number.
-//!             2. A write replaces exactly the values whose dots are in its context.
-//!             3. When replicas merge, a value that only one of them has stays, unless the other
-//!                one has seen its dot and dropped the value.
-//!             4. A read returns all siblings, and one context for all of them.
-//! COST        One number per server that accepted a write, however many clients there are.
-//! CAVEATS     A client that writes without reading first creates a sibling each time. A server
-//!             that forgets its numbers uses dots twice: the numbers belong on disk.
-//! READ NEXT   dynamo.rs, a store of siblings; crdt/or_set.rs, where each element has dots
+//! Suppose two clients read a value from the same server and then both update it. The second write
+//! must not replace the first, which its client never saw. A per-server version vector treats the
+//! second write as newer and loses an update. A per-client vector avoids that, but grows with every
+//! client that has ever connected.
+//!
+//! The solution is to separate a write's identity from its causal history (Preguiça et al. 2010).
+//! The identity is a *dot*, which names one event on one server. The history is the *context*, the
+//! vector that the client received when it read the value. The context needs just one counter per
+//! server that has accepted a write, however many clients there are.
+//!
+//! # Rules
+//!
+//! 1. Each write gets a unique dot by incrementing the server's counter.
+//! 2. A write replaces exactly the values whose dots are in its context.
+//! 3. When replicas merge, a value that only one of them has is kept, unless the other has already
+//!    seen its dot and discarded it.
+//! 4. A read returns all siblings and a single context that covers them.
+//!
+//! # Limitations
+//!
+//! A client that writes without reading first creates a new sibling each time. Servers must persist
+//! their counters, or they will reuse dots after a restart.
+//!
+//! See `dynamo.rs` for a store that keeps siblings, and `crdt/or_set.rs` for a set that tags its
+//! elements with dots.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -26,23 +34,23 @@ use splitbrain_core::NodeId;
 
 use super::vector::VectorClock;
 
-/// One event of one node: the identity of a write.
+/// A unique identifier for a write, consisting of a node and its event counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Dot {
     /// The node.
     pub node: NodeId,
-    /// The number of the event on this node, from 1.
+    /// The event's sequence number on that node, starting at 1.
     pub number: u64,
 }
 
 impl VectorClock {
-    /// Whether the event is known.
+    /// Returns whether this clock includes the event.
     pub fn has(&self, dot: Dot) -> bool {
         self.get(dot.node) >= dot.number
     }
 }
 
-/// The values of one key that no write has replaced, and the dots of all writes so far.
+/// A key's concurrent values, along with the dots of all writes seen so far.
 ///
 /// ```
 /// # use splitbrain_algorithms::time::dotted::Siblings;
@@ -72,7 +80,7 @@ impl<T> Default for Siblings<T> {
 }
 
 impl<T: Clone> Siblings<T> {
-    /// All values, in the order of their dots, and the context for the client's next write.
+    /// Returns all values in dot order, and the context for the client's next write.
     pub fn read(&self) -> (Vec<&T>, VectorClock) {
         (self.values.values().collect(), self.seen.clone()) // rule 4
     }
@@ -82,7 +90,7 @@ impl<T: Clone> Siblings<T> {
         &self.seen
     }
 
-    /// Applies a write at the server `node`, by a client that has seen `context`. Returns its dot.
+    /// Applies a write at `node` from a client that has seen `context`, and returns the new dot.
     pub fn write(&mut self, node: NodeId, context: &VectorClock, value: T) -> Dot {
         self.values.retain(|dot, _| !context.has(*dot)); // rule 2
         self.seen.join(context);
@@ -91,7 +99,7 @@ impl<T: Clone> Siblings<T> {
         dot
     }
 
-    /// Merges another replica: adds its new values, and drops the values that it has dropped.
+    /// Merges another replica's state, adding its new values and dropping those it has replaced.
     pub fn merge(&mut self, other: &Self) {
         // Rule 3.
         self.values.retain(|dot, _| other.values.contains_key(dot) || !other.seen.has(*dot));
@@ -104,7 +112,7 @@ impl<T: Clone> Siblings<T> {
     }
 }
 
-/// An arbitrary order, because messages need one. It does not show which value is newer.
+/// An arbitrary total order, which messages require. It says nothing about which value is newer.
 impl<T: Ord> Ord for Siblings<T> {
     fn cmp(&self, other: &Self) -> Ordering {
         self.values.cmp(&other.values).then_with(|| self.seen.iter().cmp(other.seen.iter()))
@@ -117,35 +125,35 @@ impl<T: Ord> PartialOrd for Siblings<T> {
     }
 }
 
-/// Stores a map as a list of pairs: in files, the key of a map must be a string.
+/// Serializes a map as a list of pairs, because JSON object keys must be strings.
 pub mod pairs {
     use std::collections::BTreeMap;
 
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    /// Writes the pairs.
+    /// Serializes the map.
     ///
     /// # Errors
-    /// Errors of the serializer.
-    pub fn serialize<K, V, S>(map: &BTreeMap<K, V>, to: S) -> Result<S::Ok, S::Error>
+    /// Propagates errors from the serializer.
+    pub fn serialize<K, V, S>(map: &BTreeMap<K, V>, serializer: S) -> Result<S::Ok, S::Error>
     where
         K: Serialize,
         V: Serialize,
         S: Serializer,
     {
-        to.collect_seq(map)
+        serializer.collect_seq(map)
     }
 
-    /// Reads the pairs.
+    /// Deserializes the map.
     ///
     /// # Errors
-    /// Errors of the deserializer.
-    pub fn deserialize<'de, K, V, D>(from: D) -> Result<BTreeMap<K, V>, D::Error>
+    /// Propagates errors from the deserializer.
+    pub fn deserialize<'de, K, V, D>(deserializer: D) -> Result<BTreeMap<K, V>, D::Error>
     where
         K: Deserialize<'de> + Ord,
         V: Deserialize<'de>,
         D: Deserializer<'de>,
     {
-        Ok(Vec::<(K, V)>::deserialize(from)?.into_iter().collect())
+        Ok(Vec::<(K, V)>::deserialize(deserializer)?.into_iter().collect())
     }
 }

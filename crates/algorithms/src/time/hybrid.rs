@@ -1,33 +1,42 @@
-//! Hybrid logical clocks: a wall clock that respects causes.
+//! Hybrid logical clocks, which stay close to wall-clock time while preserving causality.
 //!
-//! PROBLEM     People want to know when a value was written, and ask for "all values as of noon".
-//!             Lamport clocks show no time of day. Wall clocks may put an effect before its cause.
-//! IDEA        Use the wall clock while it is ahead of all stamps seen so far. Otherwise keep the
-//!             largest time seen, and count. A stamp is then larger than the stamps of all its
-//!             possible causes, and no further ahead of the wall clock than the fastest clock among
-//!             the senders (Kulkarni et al. 2014).
-//! RULES       1. Each stamp of a node is larger than all its earlier stamps.
-//!             2. The stamp of a receipt is larger than that of the message, too.
-//!             3. The counter restarts at 0 when the wall time advances, and only then.
-//!             4. A message from too far ahead is refused. Otherwise one clock that is a year ahead
-//!                would pull all others along, forever.
-//! CAVEATS     A crash breaks rule 1, unless the node keeps something on disk: see hybrid_ids.rs. A
-//!             node that refuses a message must do without its content.
-//! READ NEXT   hybrid_ids.rs → offset.rs
+//! Users want to know when a value was written, and to query "all values as of noon". Lamport
+//! clocks say nothing about the time of day, while wall clocks can order an effect before its
+//! cause.
+//!
+//! A hybrid clock uses the wall clock whenever that is ahead of every timestamp seen so far.
+//! Otherwise, it keeps the highest time it has seen and increments a counter. Each timestamp is
+//! therefore greater than those of its causes, but never ahead of the fastest wall clock involved
+//! (Kulkarni et al. 2014).
+//!
+//! # Rules
+//!
+//! 1. A node's timestamps are strictly increasing.
+//! 2. A receive event has a greater timestamp than the message.
+//! 3. The counter resets to 0 exactly when the wall clock moves past the highest time seen.
+//! 4. Timestamps that are too far in the future are rejected. Otherwise, one clock that is a year
+//!    fast would drag all the others forward with it.
+//!
+//! # Limitations
+//!
+//! Rule 1 holds across crashes only if the node persists some state, as in `hybrid_ids.rs`. A node
+//! that rejects a message's timestamp must also discard its contents.
+//!
+//! Read `hybrid_ids.rs` and `offset.rs` next.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Time;
 
-/// A time that people can read, and a counter. Stamps are ordered by time first.
+/// A hybrid timestamp, ordered by wall-clock time and then by a logical counter.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub struct HybridStamp {
-    /// The largest wall time seen, in milliseconds: `l` of the paper.
+    /// The highest wall-clock time seen, in milliseconds (`l` in the paper).
     pub wall_ms: u64,
-    /// The number of this stamp among those with the same time: `c` of the paper.
+    /// A counter that orders timestamps with the same `wall_ms` (`c` in the paper).
     pub count: u64,
 }
 
@@ -48,25 +57,25 @@ pub struct HybridClock {
 }
 
 impl HybridClock {
-    /// Creates a clock whose stamps are larger than `last`.
+    /// Creates a clock whose timestamps are all greater than `last`.
     pub const fn after(last: HybridStamp) -> Self {
         Self { last }
     }
 
-    /// The stamp of the last event.
+    /// Returns the timestamp of the latest event.
     pub const fn now(self) -> HybridStamp {
         self.last
     }
 
-    /// The stamp of an event of this node, such as the sending of a message, when the wall clock
-    /// shows `wall` [kulkarni2014 fig. 5].
+    /// Returns the timestamp for a local or send event at wall-clock time `wall`
+    /// [kulkarni2014 fig. 5].
     pub fn tick(&mut self, wall: Time) -> HybridStamp {
         self.advance(wall, self.last)
     }
 
-    /// The stamp for the receipt of a message that was sent at `sent`. `None` if `sent` is more
-    /// than `ahead_max` ahead of the wall clock; the message must then not be used
-    /// [kulkarni2014 fig. 5].
+    /// Returns the timestamp for receiving a message sent at `sent` [kulkarni2014 fig. 5]. Returns
+    /// `None` if `sent` is more than `ahead_max` ahead of the wall clock, in which case the caller
+    /// must discard the message.
     pub fn receive(
         &mut self,
         wall: Time,
@@ -77,7 +86,7 @@ impl HybridClock {
         (sent.wall_ms <= latest).then(|| self.advance(wall, sent.max(self.last))) // rule 4
     }
 
-    /// Returns a stamp later than `seen`, with the time of the wall clock if possible.
+    /// Advances the clock past `seen`, using the wall-clock time if possible.
     fn advance(&mut self, wall: Time, seen: HybridStamp) -> HybridStamp {
         let wall_ms = wall.as_millis();
         self.last = if wall_ms > seen.wall_ms {

@@ -1,23 +1,28 @@
-//! Ids that sort by time: a hybrid clock that survives crashes and clock jumps.
+//! Time-ordered IDs from a hybrid clock that tolerates crashes and clock jumps.
 //!
-//! PROBLEM     An id should show when it was created, and a node that has seen an id should create
-//!             only larger ones. But a wall clock may be set back, and a restarted node has
-//!             forgotten which ids it created.
-//! IDEA        A hybrid clock never goes back while the node runs. To survive a crash, the node
-//!             keeps a *ceiling* on disk: a time that no stamp has reached yet. After a restart it
-//!             begins there. The ceiling is far enough ahead that it seldom has to be raised.
-//! RULES       1. Every stamp is below the ceiling: before a stamp reaches it, a higher ceiling is
-//!                on disk.
-//!             2. A restarted node begins at the ceiling.
-//!             3. An id contains a stamp and the node's name, so no two nodes create the same id.
-//!             4. A node that has received an id creates larger ones, unless the clocks are too far
-//!                apart [kulkarni2014 fig. 5].
-//! MESSAGES    Given { stamp, boot, number }   to one peer: I have just created this id
-//! COST        A message for each id, and at most one sync per second of the clock.
-//! CAVEATS     After each restart the clock is ahead by up to the distance of the ceiling. Until
-//!             the wall clock has caught up, the time in new stamps stays the same, and only their
-//!             counter grows.
-//! READ NEXT   offset.rs; unique_ids.rs for ids without a time
+//! An ID should show when it was created, and a node should generate only IDs that are greater than
+//! any it has seen. However, wall clocks can jump backward, and a restarted node does not remember
+//! its earlier IDs.
+//!
+//! A hybrid clock is monotonic while the node is running. To stay monotonic across crashes, the
+//! node persists a *ceiling*, a time that none of its timestamps has reached. The ceiling is set
+//! far enough ahead to need at most one sync per second of clock time. Each ID also costs one
+//! message, which announces it to a random peer.
+//!
+//! # Rules
+//!
+//! 1. Before using a timestamp that reaches the ceiling, a node persists a higher ceiling.
+//! 2. A restarted node starts its clock at the ceiling.
+//! 3. An ID combines a timestamp with the node ID, so different nodes never generate the same one.
+//! 4. After receiving an ID, a node generates only greater ones, unless the clocks are too far
+//!    apart [kulkarni2014 fig. 5].
+//!
+//! # Limitations
+//!
+//! Each restart can move the clock ahead by up to the ceiling's margin. Until the wall clock
+//! catches up, new timestamps differ only in their counter.
+//!
+//! Read `offset.rs` next, or see `unique_ids.rs` for IDs without timestamps.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,40 +33,40 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 use super::hybrid::{HybridClock, HybridStamp};
 
-/// The distance between a new ceiling and the stamp that made it necessary.
+/// How far a new ceiling is set above the current timestamp.
 const CEILING_MS: u64 = 1_000;
-/// The maximum lead of a message over the wall clock. Messages with a larger lead are refused.
-const AHEAD_MAX: Duration = ms(500);
+/// How far a received timestamp may be ahead of the local wall clock before it is rejected.
+const MAX_SKEW: Duration = ms(500);
 
-/// A node that creates ids.
+/// A node that generates time-ordered IDs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct HybridIds {
     clock: HybridClock,
-    /// The ceiling and the boot number, as they are on disk.
+    /// An in-memory copy of the persisted ceiling and boot number.
     ceiling: Ceiling,
-    /// The number of ids created since the last start.
+    /// The number of IDs generated since the last restart.
     given: u64,
-    /// The latest known id of each peer, by boot and number.
+    /// The most recently generated ID received from each peer.
     heard: BTreeMap<NodeId, Given>,
 }
 
 /// The data that must survive a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Ceiling {
-    /// All stamps are below this time.
+    /// An exclusive upper bound on the time in this node's timestamps.
     pub wall_ms: u64,
     /// The number of times the node has started.
     pub boot: u64,
 }
 
-/// The message about a new id. Ordered by boot and number, as the sender created its ids.
+/// Announces a new ID. A sender's announcements sort in the order that it generated them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Given {
-    /// The boot in which the id was created.
+    /// The sender's boot number when it generated the ID.
     pub boot: u64,
-    /// The number of the id in that boot, from 1.
+    /// The ID's sequence number within that boot, starting at 1.
     pub number: u64,
-    /// The stamp of the id.
+    /// The ID's timestamp.
     pub stamp: HybridStamp,
 }
 
@@ -85,21 +90,21 @@ impl Node for HybridIds {
         let before = self.clock.now();
         let stamp = self.clock.tick(cx.wall());
         cx.always(stamp > before, "a stamp is larger than the one before");
-        self.raise(cx, stamp);
+        self.raise_ceiling(cx, stamp);
         self.given += 1;
         let HybridStamp { wall_ms, count } = stamp;
         let name = format!("{wall_ms:08}.{count:03}-{}", cx.id()); // rule 3
         cx.reply(id, Response::GenerateOk { id: Id::from(name.as_str()) });
-        self.tell(cx, Given { boot: self.ceiling.boot, number: self.given, stamp });
+        self.announce(cx, Given { boot: self.ceiling.boot, number: self.given, stamp });
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, given: Given) {
         let wall = cx.wall();
-        if let Some(stamp) = self.clock.receive(wall, given.stamp, AHEAD_MAX) {
+        if let Some(stamp) = self.clock.receive(wall, given.stamp, MAX_SKEW) {
             cx.always(stamp > given.stamp, "a new stamp is larger than a received one"); // rule 4
-            self.raise(cx, stamp);
+            self.raise_ceiling(cx, stamp);
         }
-        self.compare(cx, from, given);
+        self.check_monotonic(cx, from, given);
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -111,7 +116,7 @@ impl Node for HybridIds {
 
 impl HybridIds {
     /// Raises the ceiling if `stamp` has reached it.
-    fn raise(&mut self, cx: &mut Context<Self>, stamp: HybridStamp) {
+    fn raise_ceiling(&mut self, cx: &mut Context<Self>, stamp: HybridStamp) {
         if stamp.wall_ms >= self.ceiling.wall_ms {
             self.ceiling.wall_ms = stamp.wall_ms + CEILING_MS;
             cx.disk.set(self.ceiling);
@@ -119,8 +124,8 @@ impl HybridIds {
         }
     }
 
-    /// Sends the new id to one random peer.
-    fn tell(&self, cx: &mut Context<Self>, given: Given) {
+    /// Sends the new ID to a random peer.
+    fn announce(&self, cx: &mut Context<Self>, given: Given) {
         let peers: Vec<NodeId> = cx.peers().collect();
         if let Ok(count @ 1..) = u32::try_from(peers.len()) {
             let peer = peers[cx.choose(count) as usize];
@@ -128,8 +133,8 @@ impl HybridIds {
         }
     }
 
-    /// Asserts that of two ids of one node, the later one has the larger stamp.
-    fn compare(&mut self, cx: &mut Context<Self>, from: NodeId, given: Given) {
+    /// Asserts that a peer's timestamps increase in the order that it generated its IDs.
+    fn check_monotonic(&mut self, cx: &mut Context<Self>, from: NodeId, given: Given) {
         let known = *self.heard.entry(from).or_insert(given);
         let (first, second) = (known.min(given), known.max(given));
         cx.always(first == second || first.stamp < second.stamp, "a node's stamps only grow");

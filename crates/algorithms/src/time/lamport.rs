@@ -1,30 +1,34 @@
-//! Lamport's clock: one number per event, in an order that respects causes.
+//! Lamport clocks, which number events in an order consistent with causality.
 //!
-//! PROBLEM     Two nodes write, and both replicas must agree on which write came last. The error of
-//!             their clocks is larger than the time between the two writes.
-//! IDEA        One event can influence another only through a chain of steps on one node and
-//!             messages between nodes. If there is a chain, the first *happened before* the second
-//!             [lamport1978 p. 559]. So count along the chain: each step gets a larger number than
-//!             the step before it, and each receipt a larger number than its sending.
-//! RULES       1. A node's clock ticks between any two of its events ([lamport1978 IR1]).
-//!             2. A message carries the time of its sending, and the receiver's clock moves to a
-//!                later time ([lamport1978 IR2]).
-//!             3. So an event has a larger time than everything that happened before it. Equal
-//!                times are ordered by node; any common rule would do [lamport1978 p. 561].
-//! CAVEATS     An event with a smaller time need not have happened before: the two may be
-//!             concurrent. To tell the cases apart, use vector.rs.
-//! READ NEXT   conversation.rs → mutual_exclusion.rs, which use this order
+//! When two nodes write concurrently, the replicas must agree on which write came last, even if the
+//! clock skew exceeds the time between the writes. One event can affect another only through a
+//! chain of local steps and messages. If such a chain exists, the first event *happened before* the
+//! second [lamport1978 p. 559]. A Lamport clock is a counter that increases along every such chain.
+//!
+//! # Rules
+//!
+//! 1. A node increments its clock between any two of its events [lamport1978 IR1].
+//! 2. A message carries the sender's timestamp, and the receiver advances its clock past it
+//!    [lamport1978 IR2].
+//! 3. As a result, an event's timestamp is greater than that of every event that happened before
+//!    it. Ties are broken by node ID, although any shared rule would work [lamport1978 p. 561].
+//!
+//! # Limitations
+//!
+//! A lower timestamp does not imply that an event happened before another, because the two may be
+//! concurrent. Vector clocks (see `vector.rs`) can tell these cases apart.
+//!
+//! See `conversation.rs` and `mutual_exclusion.rs` for algorithms that use this ordering.
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::NodeId;
 
-/// The time of an event, and its node. No two events have the same stamp, so stamps are a total
-/// order.
+/// A Lamport timestamp with the node ID as a tiebreaker, which gives a total order of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stamp {
-    /// The time on the clock of the node.
+    /// The value of the node's clock.
     pub time: u64,
-    /// The node of the event.
+    /// The node on which the event occurred.
     pub node: NodeId,
 }
 
@@ -43,18 +47,18 @@ pub struct LamportClock {
 }
 
 impl LamportClock {
-    /// The time of the last event.
+    /// Returns the timestamp of the latest event.
     pub const fn now(self) -> u64 {
         self.time
     }
 
-    /// Counts the next event of this node, such as the sending of a message, and returns its time.
+    /// Advances the clock for a local or send event, and returns the event's timestamp.
     pub const fn tick(&mut self) -> u64 {
         self.time += 1; // [lamport1978 IR1]
         self.time
     }
 
-    /// Counts the receipt of a message that was sent at `sent`, and returns its time.
+    /// Advances the clock past a received timestamp, and returns the receive event's timestamp.
     pub const fn receive(&mut self, sent: u64) -> u64 {
         if sent > self.time {
             self.time = sent; // [lamport1978 IR2]

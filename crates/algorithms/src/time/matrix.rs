@@ -1,17 +1,24 @@
-//! Matrix clocks: which events all nodes know.
+//! Matrix clocks, which track the events that every node has seen.
 //!
-//! PROBLEM     A node keeps each message until all others have it, in case one of them missed it.
-//!             When may it delete the message? Its own vector shows only what it knows itself.
-//! IDEA        Keep a vector for each node: a row with the events that it knows, as far as the
-//!             messages so far show. An event that is in all rows is known to all nodes, and no
-//!             node will ever need it again (Wuu and Bernstein 1984).
-//! RULES       1. A node counts its own events in its own row.
-//!             2. A receiver takes the larger number in each place of each row. Its own row also
-//!                takes over the sender's row, because the receiver now knows what the sender knew.
-//!             3. All nodes know as many events of a node as the smallest number in its column.
-//! COST        n² numbers in each message.
-//! CAVEATS     One node that is down stops all deletion, because it looks like a slow one.
-//! READ NEXT   hybrid.rs
+//! Suppose a node keeps each message for retransmission until all its peers have it. A vector clock
+//! cannot tell it when to delete the message, because it records only what this node has seen. A
+//! matrix clock has one row per node, holding that node's last known vector clock. An event that
+//! appears in every row has reached every node and can be garbage collected
+//! (Wuu and Bernstein 1984).
+//!
+//! # Rules
+//!
+//! 1. A node counts its own events in its own row.
+//! 2. A receiver takes the element-wise maximum of the two matrices. It also merges the sender's
+//!    row into its own, because it now knows everything that the sender knew.
+//! 3. The minimum of a node's column is the number of its events that every node has seen.
+//!
+//! # Limitations
+//!
+//! Each message carries n² counters. A single crashed node blocks all garbage collection, because
+//! it is indistinguishable from a slow one.
+//!
+//! Read `hybrid.rs` next.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +27,7 @@ use splitbrain_core::NodeId;
 
 use super::vector::VectorClock;
 
-/// The events that each node knows, as far as this node knows.
+/// One node's view of every node's vector clock.
 ///
 /// ```
 /// # use splitbrain_algorithms::time::matrix::MatrixClock;
@@ -40,21 +47,21 @@ pub struct MatrixClock {
 }
 
 impl MatrixClock {
-    /// Creates the clock of `me`, one of `count` nodes, before any event.
+    /// Creates an empty clock for node `me` in a cluster of `count` nodes.
     pub fn new(me: NodeId, count: u16) -> Self {
         Self { me, rows: NodeId::all(count).map(|node| (node, VectorClock::default())).collect() }
     }
 
-    /// Counts one more event of this node. Returns its number.
+    /// Records a local event and returns its sequence number.
     pub fn tick(&mut self) -> u64 {
         let me = self.me;
         self.row_mut(me).tick(me) // rule 1
     }
 
-    /// The events that `node` knows, as far as this node knows.
+    /// Returns the last known vector clock of `node`.
     ///
     /// # Panics
-    /// If there is no such node.
+    /// Panics if `node` is not in the cluster.
     pub fn row(&self, node: NodeId) -> &VectorClock {
         self.rows.get(&node).expect("one of the nodes")
     }
@@ -62,7 +69,7 @@ impl MatrixClock {
     /// Updates the clock for a message from `from`, whose clock was `theirs`.
     ///
     /// # Panics
-    /// If `theirs` belongs to another cluster.
+    /// Panics if `theirs` belongs to a cluster with different nodes.
     pub fn receive(&mut self, from: NodeId, theirs: &Self) {
         for (node, row) in &theirs.rows {
             self.row_mut(*node).join(row); // rule 2
@@ -71,7 +78,7 @@ impl MatrixClock {
         self.row_mut(me).join(theirs.row(from));
     }
 
-    /// The number of events of `node` that all nodes know.
+    /// Returns how many events from `node` are known to have reached every node.
     pub fn stable(&self, node: NodeId) -> u64 {
         self.rows.values().map(|row| row.get(node)).min().unwrap_or(0) // rule 3
     }

@@ -1,36 +1,37 @@
-//! Lamport's mutual exclusion: a request queue with a copy on every node and no coordinator.
+//! Lamport's mutual exclusion algorithm, which replicates a request queue without a coordinator.
 //!
-//! PROBLEM     Only one node at a time may use a resource, and in the order of the requests. A
-//!             coordinator would have to know that order, but the requests may reach it in a
-//!             different one.
-//! IDEA        Every node keeps the whole queue of requests, in the order of Lamport's stamps. A
-//!             node whose request is first in its own queue must still make sure that no earlier
-//!             request is on its way. It is sure once every other node has sent something later,
-//!             because links keep their order [lamport1978 p. 561].
-//! RULES       1. A node sends its request, with a stamp, to all nodes ([lamport1978 rule 1]).
-//!             2. The receiver puts the request into its queue and acknowledges it with a later
-//!                time ([lamport1978 rule 2]).
-//!             3. A node that is done removes its request from its queue and sends a release to all
-//!                nodes ([lamport1978 rule 3]).
-//!             4. The receiver of a release removes that request as well ([lamport1978 rule 4]).
-//!             5. A node enters when its request is the first in its queue, and it has received
-//!                something with a later stamp from every other node ([lamport1978 rule 5]).
-//!             6. The protected resource is a table with a copy on every node. A release contains
-//!                its sender's writes, so the next node to enter has received them all.
-//!             7. Writes may arrive out of order: a release may overtake the release of a node that
-//!                entered earlier. So each value has the stamp of the request under which it was
-//!                written, and the value with the larger stamp stays.
-//! MESSAGES    Request                     to all: I want to enter
-//!             Acknowledge                 back: your request is in my queue
-//!             Release { request, writes } to all: I am done, and these are my writes
-//!             Each message carries the time at which it was sent.
-//! COST        3(n - 1) messages for each entry, which serves all clients that wait at this node.
-//! CAVEATS     Every node must answer before any node may enter, so one node that stays down stops
-//!             all others. Real locks therefore do not work like this. The algorithm matters as a
-//!             proof that any state machine can be replicated: all replicas get the same commands
-//!             in the same order [schneider1990 §2]. raft.rs does that with a majority. The links
-//!             must keep their order, and no message may be lost: perfect.rs provides both.
-//! READ NEXT   vector.rs
+//! Nodes must use a shared resource one at a time, in the order that they requested it. A central
+//! coordinator cannot guarantee that, because requests may reach it in a different order. Instead,
+//! every node keeps the whole queue, sorted by Lamport timestamp. A node at the front of its own
+//! queue must still rule out an earlier request that is in flight. Because links are FIFO, it can
+//! do so once it has received a later timestamp from every other node [lamport1978 p. 561].
+//!
+//! Entering the critical section costs 3(n - 1) messages and serves a whole batch of waiting
+//! clients.
+//!
+//! # Rules
+//!
+//! 1. A node broadcasts a timestamped request [lamport1978 rule 1].
+//! 2. Each receiver queues the request and acknowledges it with a later timestamp
+//!    [lamport1978 rule 2].
+//! 3. When a node is done, it dequeues its request and broadcasts a release [lamport1978 rule 3].
+//! 4. Each receiver of the release dequeues that request too [lamport1978 rule 4].
+//! 5. A node enters once its request is at the front of its queue and it has received a later
+//!    timestamp from every other node [lamport1978 rule 5].
+//! 6. The shared resource is a replicated table. A release carries the sender's writes, so the next
+//!    node has all of them before it enters.
+//! 7. Releases from different nodes can arrive out of order. Each value is therefore tagged with
+//!    the timestamp of the request that wrote it, and the higher timestamp wins.
+//!
+//! # Limitations
+//!
+//! Every node must respond before any node can enter, so one failed node blocks all the others.
+//! This makes the algorithm impractical as a lock. It matters because it shows that any state
+//! machine can be replicated by giving all replicas the same commands in the same order
+//! [schneider1990 §2], which `raft.rs` does with only a majority. It also needs reliable FIFO
+//! links, which `perfect.rs` provides.
+//!
+//! Read `vector.rs` next.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -42,10 +43,10 @@ use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes};
 
 use super::lamport::{LamportClock, Stamp};
 
-/// The rule that no two processes are in the critical section.
+/// The invariant that at most one process is in the critical section.
 const ONE_AT_A_TIME: &str = "one process at a time: n{value} is in section {subject}";
 
-/// The process as a node.
+/// A node that runs the [`MutualExclusion`] process.
 pub type LamportMutex = Perfect<MutualExclusion>;
 
 /// A process that enters the critical section to serve its clients.
@@ -53,30 +54,30 @@ pub type LamportMutex = Perfect<MutualExclusion>;
 pub struct MutualExclusion {
     me: NodeId,
     clock: LamportClock,
-    /// The requests without a release, as far as this process knows.
+    /// The known requests that have not been released yet.
     queue: BTreeSet<Stamp>,
-    /// The stamp of the last message from each other process.
+    /// The timestamp of the latest message from each peer.
     heard: BTreeMap<NodeId, Stamp>,
-    /// The stamp of this process's own request, and the clients that it will serve.
+    /// The timestamp of this process's pending request, and the clients that it will serve.
     own: Option<(Stamp, Vec<(RequestId, Request)>)>,
     /// The clients that arrived after this request was sent.
     waiting: Vec<(RequestId, Request)>,
-    /// The number of entries so far, by any process.
+    /// The number of times that any process is known to have entered the critical section.
     entries: u64,
-    /// The protected table: each value with the stamp of the request under which it was written.
+    /// The shared table. Each value is tagged with the timestamp of the request that wrote it.
     table: BTreeMap<u64, (Stamp, u64)>,
 }
 
 /// A message between processes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Message {
-    /// The time of sending, on the sender's clock.
+    /// The sender's Lamport timestamp.
     pub time: u64,
     /// The content.
     pub body: Body,
 }
 
-/// Shows a message as its content and its time.
+/// Formats a message as its body followed by its timestamp.
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?} at {}", self.body, self.time)
@@ -87,15 +88,15 @@ impl fmt::Debug for Message {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Body {
-    /// The sender wants to enter.
+    /// Requests the lock.
     Request,
-    /// The request is in the sender's queue.
+    /// Confirms that a request has been queued.
     Acknowledge,
-    /// The sender has left.
+    /// Releases the lock.
     Release {
-        /// The request with which the sender had entered.
+        /// The request being released.
         request: Stamp,
-        /// The values that it wrote, by key.
+        /// The writes made in the critical section.
         writes: BTreeMap<u64, u64>,
     },
 }
@@ -121,8 +122,8 @@ impl Process for MutualExclusion {
 
     fn on_request(&mut self, turn: &mut Turn<'_, Self>, id: RequestId, request: Request) {
         self.waiting.push((id, request));
-        self.ask(turn);
-        self.enter(turn);
+        self.request_lock(turn);
+        self.try_enter(turn);
     }
 
     fn on_message(&mut self, turn: &mut Turn<'_, Self>, from: NodeId, message: Message) {
@@ -144,7 +145,7 @@ impl Process for MutualExclusion {
                 }
             }
         }
-        self.enter(turn);
+        self.try_enter(turn);
     }
 
     fn show_shapes(&self, shapes: &mut Shapes) {
@@ -154,8 +155,8 @@ impl Process for MutualExclusion {
 }
 
 impl MutualExclusion {
-    /// Requests to enter for all waiting clients, unless a request of this process is open.
-    fn ask(&mut self, turn: &mut Turn<'_, Self>) {
+    /// Requests the lock for all waiting clients, unless a request is already pending.
+    fn request_lock(&mut self, turn: &mut Turn<'_, Self>) {
         if self.own.is_none() && !self.waiting.is_empty() {
             let stamp = Stamp { time: self.clock.tick(), node: self.me };
             self.queue.insert(stamp);
@@ -165,7 +166,7 @@ impl MutualExclusion {
         }
     }
 
-    /// Whether this process has requested to enter, and may do so.
+    /// Returns whether this process's pending request has been granted.
     fn may_enter(&self) -> bool {
         self.own.as_ref().is_some_and(|(own, _)| {
             let first = self.queue.first() == Some(own);
@@ -173,8 +174,8 @@ impl MutualExclusion {
         })
     }
 
-    /// Enters if allowed, serves the clients, and leaves.
-    fn enter(&mut self, turn: &mut Turn<'_, Self>) {
+    /// Enters the critical section if allowed, serves the clients and releases the lock.
+    fn try_enter(&mut self, turn: &mut Turn<'_, Self>) {
         while self.may_enter()
             && let Some((stamp, clients)) = self.own.take()
         {
@@ -190,7 +191,7 @@ impl MutualExclusion {
             self.queue.remove(&stamp); // [lamport1978 rule 3]
             let time = self.clock.tick();
             turn.broadcast(Message { time, body: Body::Release { request: stamp, writes } });
-            self.ask(turn);
+            self.request_lock(turn);
         }
     }
 
@@ -201,15 +202,15 @@ impl MutualExclusion {
         request: &Request,
         writes: &mut BTreeMap<u64, u64>,
     ) -> Result<Response, (ErrorCode, &'static str)> {
-        let held = self.table.get(&request.key()).map(|(_, value)| *value);
+        let current = self.table.get(&request.key()).map(|(_, value)| *value);
         let nothing = (ErrorCode::KEY_DOES_NOT_EXIST, "no such key");
         let (value, response) = match *request {
             Request::Read { .. } => {
-                return held.map(|value| Response::ReadOk { value }).ok_or(nothing);
+                return current.map(|value| Response::ReadOk { value }).ok_or(nothing);
             }
             Request::Write { value, .. } => (value, Response::WriteOk),
-            Request::Cas { from, to, .. } => match held {
-                Some(held) if held == from => (to, Response::CasOk),
+            Request::Cas { from, to, .. } => match current {
+                Some(current) if current == from => (to, Response::CasOk),
                 Some(_) => return Err((ErrorCode::PRECONDITION_FAILED, "another value")),
                 None => return Err(nothing),
             },
@@ -221,7 +222,7 @@ impl MutualExclusion {
 
     /// Writes a value, unless the current value has a later stamp.
     fn write(&mut self, stamp: Stamp, key: u64, value: u64) {
-        if self.table.get(&key).is_none_or(|(held, _)| *held <= stamp) {
+        if self.table.get(&key).is_none_or(|(current, _)| *current <= stamp) {
             self.table.insert(key, (stamp, value)); // rule 7
         }
     }

@@ -1,26 +1,30 @@
-//! The offset of another clock: Cristian's estimate, and NTP's.
+//! Clock offset estimation, as in Cristian's algorithm and NTP.
 //!
-//! PROBLEM     To set its clock, a node must ask another one. The answer contains the time at which
-//!             it was written, but nobody knows how long it has been on its way.
-//! IDEA        The client knows how long the request and the answer took together. The answer was
-//!             written at some moment in that time. So the other clock now shows the time in the
-//!             answer, plus something between zero and the whole round trip: the middle is wrong by
-//!             at most half a round trip (Cristian 1989). If the server also reports when the
-//!             request arrived and when the answer left, its processing time adds no error
-//!             [rfc5905 §8]. Short round trips leave small errors: of several, take the shortest.
-//! RULES       1. The true offset never differs from the estimate by more than the estimate's
-//!                error, however long each direction took.
-//!             2. Of several exchanges with one clock, take the one with the smallest error
-//!                (Cristian 1989).
-//!             3. Of several clocks, some of them wrong, take the offset that most of them allow,
-//!                and ignore the others (Marzullo 1984).
-//! CAVEATS     The clocks must run steadily during one exchange. No estimate can promise an error
-//!             below half the round trip: nothing shows whether one direction takes longer than the
-//!             other (Lundelius and Lynch 1984).
-//! READ NEXT   snapshot.rs; lease.rs for an algorithm that tolerates clocks with small errors
+//! To synchronize its clock, a client asks a server for the time, but it cannot know how long the
+//! response was in flight. It does know the round-trip time, and that the server read its clock at
+//! some point during it. Assuming the midpoint gives an error of at most half the round trip
+//! (Cristian 1989). If the server reports both when it received the request and when it responded,
+//! its processing time adds no error [rfc5905 §8].
+//!
+//! # Rules
+//!
+//! 1. The true offset is always within the estimate's error bound, however asymmetric the delays
+//!    are.
+//! 2. Given several exchanges with one server, use the one with the shortest round trip, which has
+//!    the smallest error (Cristian 1989).
+//! 3. Given several servers, some of which may be wrong, use the offset that is consistent with the
+//!    most servers (Marzullo 1984).
+//!
+//! # Limitations
+//!
+//! Both clocks must run at a steady rate during an exchange. No algorithm can guarantee an error
+//! below half the round trip, because asymmetric delays are undetectable
+//! (Lundelius and Lynch 1984).
+//!
+//! Read `snapshot.rs` next, or see `lease.rs` for an algorithm that tolerates clock error.
 
-/// One exchange: a request and its answer, with the four times at which they left and arrived. In
-/// nanoseconds, the first and the last on the client's clock, the others on the server's.
+/// The four timestamps of a request and its response, in nanoseconds. The first and last come from
+/// the client's clock, and the other two from the server's.
 ///
 /// ```
 /// # use splitbrain_algorithms::time::offset::{Estimate, Exchange};
@@ -29,40 +33,39 @@
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Exchange {
-    /// The request left the client.
+    /// When the client sent the request.
     pub asked: u64,
-    /// The request arrived at the server.
+    /// When the server received the request.
     pub received: u64,
-    /// The answer left the server.
+    /// When the server sent the response.
     pub answered: u64,
-    /// The answer arrived at the client.
+    /// When the client received the response.
     pub told: u64,
 }
 
-/// An estimate of how far another clock is ahead of one's own.
+/// An estimate of how far a remote clock is ahead of the local one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Estimate {
     /// The offset in nanoseconds; negative if the other clock is behind.
     pub offset_ns: i128,
-    /// The maximum distance of the true offset from this one, in nanoseconds.
+    /// The error bound in nanoseconds.
     pub error_ns: i128,
 }
 
 impl Exchange {
-    /// An exchange with a server that reports only `time`: as if it had received the request and
-    /// answered it at that time (Cristian 1989).
+    /// Creates an exchange for a server that reports a single `time`, which is used as both its
+    /// receive time and its send time (Cristian 1989).
     pub const fn cristian(asked: u64, time: u64, told: u64) -> Self {
         Self { asked, received: time, answered: time, told }
     }
 
-    /// The estimate from this exchange. `None` if the times go backwards, which shows a serious
-    /// error [rfc5905 §8].
+    /// Estimates the offset, or returns `None` if the timestamps are inconsistent [rfc5905 §8].
     pub fn estimate(self) -> Option<Estimate> {
         let [asked, received, answered, told] =
             [self.asked, self.received, self.answered, self.told].map(i128::from);
         let round_trip = (told - asked) - (answered - received);
-        let sound = asked <= told && received <= answered && round_trip >= 0;
-        sound.then(|| Estimate {
+        let is_valid = asked <= told && received <= answered && round_trip >= 0;
+        is_valid.then(|| Estimate {
             offset_ns: ((received - asked) + (answered - told)).div_euclid(2),
             error_ns: (round_trip + 1).div_euclid(2),
         })
@@ -70,34 +73,34 @@ impl Exchange {
 }
 
 impl Estimate {
-    /// The smallest and the largest offset that the estimate allows.
+    /// Returns the lower and upper bounds on the true offset.
     pub const fn range(self) -> (i128, i128) {
         (self.offset_ns - self.error_ns, self.offset_ns + self.error_ns)
     }
 
-    /// The best of several estimates of one clock.
-    pub fn best(of: impl IntoIterator<Item = Self>) -> Option<Self> {
-        of.into_iter().min_by_key(|estimate| estimate.error_ns) // rule 2
+    /// Returns the most precise of several estimates for the same clock.
+    pub fn best(estimates: impl IntoIterator<Item = Self>) -> Option<Self> {
+        estimates.into_iter().min_by_key(|estimate| estimate.error_ns) // rule 2
     }
 
-    /// The offset that the largest number of clocks allow, and this number. If equally many clocks
-    /// allow several ranges of offsets, the first range counts (Marzullo 1984).
-    pub fn agreed(of: &[Self]) -> Option<(Self, usize)> {
-        // At equal offsets, starts of ranges come before ends: ranges that touch overlap.
-        let mut edges: Vec<(i128, bool)> = of
+    /// Returns the interval that is consistent with the most estimates, and how many it is
+    /// consistent with. Ties go to the lowest interval (Marzullo 1984).
+    pub fn agreed(estimates: &[Self]) -> Option<(Self, usize)> {
+        // Starts sort before ends at the same offset, so that touching intervals overlap.
+        let mut edges: Vec<(i128, bool)> = estimates
             .iter()
             .flat_map(|estimate| [(estimate.range().0, false), (estimate.range().1, true)])
             .collect();
         edges.sort_unstable();
-        let (mut inside, mut most, mut common) = (0, 0, None);
+        let (mut overlapping, mut most, mut common) = (0, 0, None);
         for (at, (edge, ends)) in edges.iter().enumerate() {
             if *ends {
-                inside -= 1;
+                overlapping -= 1;
                 continue;
             }
-            inside += 1;
-            if inside > most {
-                most = inside;
+            overlapping += 1;
+            if overlapping > most {
+                most = overlapping;
                 common = edges.get(at + 1).map(|(end, _)| (*edge, *end));
             }
         }

@@ -1,30 +1,38 @@
-//! Chandy and Lamport's snapshot: a consistent picture of a system that keeps running.
+//! The Chandy-Lamport algorithm, which takes a consistent snapshot of a running system.
 //!
-//! PROBLEM     Money moves between accounts on different nodes. How much is there in total? A
-//!             client that asks one node after another counts some money twice, and misses money
-//!             that is on its way. And the nodes cannot all be stopped.
-//! IDEA        Each process records its state at a moment of its own, and sends a *marker* on each
-//!             of its links. A message that arrives before the marker was sent before the sender
-//!             recorded its state. If it arrives after the receiver recorded its state, it was on
-//!             its way, and belongs to the state of the link. The result is a state that the system
-//!             could have had between the snapshot's beginning and end (Chandy and Lamport 1985).
-//! RULES       1. A process that records its state sends a marker on each link before any other
-//!                message ([chandy1985 §3.2], marker-sending rule).
-//!             2. If a process has not recorded its state, it does so at the first marker. The
-//!                state of that marker's link is empty ([chandy1985 §3.2], marker-receiving rule).
-//!             3. The state of any other link is everything that arrived on it since the recording.
-//!             4. When each link has delivered a marker, a process reports to the initiator.
-//!             5. Snapshots have names, because several may run at the same time.
-//! MESSAGES    Transfer { amount }           now and then, to a random process: money moves
-//!             Marker   { snapshot }         to all: later messages are not in the snapshot
-//!             Report   { snapshot, total }  to the initiator: my balance, and money on its way
-//! COST        n(n - 1) markers and n - 1 reports for each snapshot, which serves all clients that
-//!             wait for one at the initiator.
-//! CAVEATS     Links must keep their order, and no process may fail: perfect.rs provides both. The
-//!             system need never have been in the recorded state. But it can follow from the state
-//!             before the snapshot, and lead to the state after it. So a snapshot shows each
-//!             condition that stays true once it is true, such as a deadlock or a lost message.
-//! READ NEXT   vector.rs for the order of events that a snapshot must respect
+//! Suppose money is moving between accounts on different nodes, and we want the total without
+//! stopping them. Querying the nodes one by one would count some money twice and miss money that is
+//! in flight.
+//!
+//! Instead, each process records its own state and then sends a *marker* on every link. A message
+//! that arrives before the marker was sent before the sender recorded its state. If the receiver
+//! has already recorded its own state, the message counts as in flight and belongs to the link's
+//! state. The result is a global state that the system could have been in while the snapshot was
+//! being taken (Chandy and Lamport 1985).
+//!
+//! A snapshot costs n(n - 1) markers and n - 1 reports, and serves all the clients that were
+//! waiting at its initiator.
+//!
+//! # Rules
+//!
+//! 1. After recording its state, a process sends a marker on each link before any other message
+//!    (the marker-sending rule in [chandy1985 §3.2]).
+//! 2. A process that has not yet recorded its state does so on the first marker, and records that
+//!    link as empty (the marker-receiving rule in [chandy1985 §3.2]).
+//! 3. The state of every other link is the messages that arrive between the recording and its
+//!    marker.
+//! 4. Once it has received a marker on every link, a process reports to the initiator.
+//! 5. Each snapshot has a unique ID, because several can run concurrently.
+//!
+//! # Limitations
+//!
+//! The algorithm needs FIFO links and processes that do not fail, both of which `perfect.rs`
+//! provides. The system may never have been in exactly the recorded state. However, that state is
+//! reachable from the state before the snapshot, and can reach the state after it. Snapshots can
+//! therefore detect stable properties, which stay true once they hold, such as a deadlock or a lost
+//! message.
+//!
+//! See `vector.rs` for the causal order that a snapshot must respect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +41,7 @@ use splitbrain_algorithms::perfect::{Perfect, Process, Turn};
 use splitbrain_core::workload::pn_counter::{PnCounter, Request, Response};
 use splitbrain_core::{NodeId, RequestId, Shapes};
 
-/// The process as a node.
+/// A node that runs the [`Snapshot`] process.
 pub type ChandyLamport = Perfect<Snapshot>;
 
 /// A process with an account.
@@ -41,35 +49,35 @@ pub type ChandyLamport = Perfect<Snapshot>;
 pub struct Snapshot {
     /// The balance of the account. Transfers to other processes may make it negative.
     balance: i64,
-    /// The number of snapshots that this process has begun.
+    /// The number of snapshots that this process has initiated.
     begun: u64,
-    /// The snapshots for which this process has recorded its state and still waits for markers.
+    /// Snapshots for which this process has recorded its state and is waiting for markers.
     recording: BTreeMap<Name, Recording>,
-    /// The unfinished snapshots that this process has begun.
+    /// Unfinished snapshots that this process initiated.
     open: BTreeMap<Name, Picture>,
-    /// The clients that arrived after the last of these snapshots had begun.
+    /// Clients that arrived after the current snapshot started and must wait for the next one.
     waiting: Vec<RequestId>,
 }
 
-/// The name of a snapshot.
+/// A unique snapshot ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Name {
-    /// The process that began it: the initiator.
+    /// The process that initiated the snapshot.
     pub by: NodeId,
-    /// Its number among the snapshots of that process, from 1.
+    /// The initiator's sequence number, starting at 1.
     pub number: u64,
 }
 
 /// A process's part of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Recording {
-    /// The recorded balance, and the money that has since arrived on links without a marker.
+    /// The recorded balance, plus any money that has since arrived ahead of a marker.
     total: i64,
-    /// The links without a marker so far.
+    /// The links that have not delivered a marker yet.
     links: BTreeSet<NodeId>,
 }
 
-/// An unfinished snapshot, at its initiator.
+/// The initiator's state for a snapshot in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Picture {
     requests: Vec<RequestId>,
@@ -81,21 +89,21 @@ struct Picture {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// Money for the receiver.
+    /// Transfers money to the receiver.
     Transfer {
         /// The amount.
         amount: i64,
     },
     /// Later messages on this link are not in the snapshot.
     Marker {
-        /// The name of the snapshot.
+        /// The snapshot ID.
         snapshot: Name,
     },
     /// The sender's part of a snapshot.
     Report {
-        /// The name of the snapshot.
+        /// The snapshot ID.
         snapshot: Name,
-        /// The recorded balance, and the money that was on its way to the sender.
+        /// The recorded balance, plus the money that was in flight to the sender.
         total: i64,
     },
 }
@@ -103,7 +111,7 @@ pub enum Message {
 impl Process for Snapshot {
     type Api = PnCounter;
     type Message = Message;
-    /// A choice determines a peer and an amount.
+    /// A single random choice selects both the peer and the amount.
     const CHOICES: u32 = 1 << 20;
 
     fn new(_: NodeId, _: usize) -> Self {
@@ -119,7 +127,7 @@ impl Process for Snapshot {
             }
             Request::Read => {
                 self.waiting.push(id);
-                self.begin(turn);
+                self.initiate(turn);
             }
         }
     }
@@ -149,8 +157,8 @@ impl Process for Snapshot {
 }
 
 impl Snapshot {
-    /// Begins a snapshot for all waiting clients, unless one of this process is unfinished.
-    fn begin(&mut self, turn: &mut Turn<'_, Self>) {
+    /// Starts a snapshot for all waiting clients, unless this process already has one in progress.
+    fn initiate(&mut self, turn: &mut Turn<'_, Self>) {
         if self.waiting.is_empty() || !self.open.is_empty() {
             return;
         }
@@ -195,7 +203,7 @@ impl Snapshot {
         if !self.recording.get(&snapshot).is_some_and(done) {
             return;
         }
-        // All markers of this snapshot have arrived, so its name will not come again.
+        // Every marker has arrived, so none can restart this recording after we remove it.
         if let Some(Recording { total, .. }) = self.recording.remove(&snapshot) {
             if snapshot.by == turn.id() {
                 self.on_report(turn, snapshot.by, snapshot, total);
@@ -206,15 +214,15 @@ impl Snapshot {
     }
 
     fn on_report(&mut self, turn: &mut Turn<'_, Self>, from: NodeId, snapshot: Name, total: i64) {
-        let Some(picture) = self.open.get_mut(&snapshot) else { return };
-        picture.total = picture.total.saturating_add(total);
-        picture.missing.remove(&from);
-        if picture.missing.is_empty() {
-            for request in std::mem::take(&mut picture.requests) {
-                turn.reply(request, Response::ReadOk { value: picture.total });
+        let Some(pending) = self.open.get_mut(&snapshot) else { return };
+        pending.total = pending.total.saturating_add(total);
+        pending.missing.remove(&from);
+        if pending.missing.is_empty() {
+            for request in std::mem::take(&mut pending.requests) {
+                turn.reply(request, Response::ReadOk { value: pending.total });
             }
             self.open.remove(&snapshot);
-            self.begin(turn);
+            self.initiate(turn);
         }
     }
 }

@@ -1,21 +1,31 @@
-//! Vector clocks: which events could have influenced an event.
+//! Vector clocks, which capture exactly which events could have influenced each other.
 //!
-//! PROBLEM     Lamport's time puts two events in an order. It does not show whether the later one
-//!             could know of the earlier one. A shop that merges two carts must know whether one
-//!             was made from the other, or both independently.
-//! IDEA        Count per node. A vector contains, for each node, the number of its events that
-//!             could have been a cause. One event happened before another if and only if its vector
-//!             is smaller: different, and with no larger number (Fidge 1988, Mattern 1989).
-//! RULES       1. A node counts its own events, in its own place and nowhere else.
-//!             2. A receiver takes the larger number in each place, and then counts the receipt.
-//!             3. If neither of two vectors is smaller, their events are concurrent.
-//! VERSIONS    A version vector is the same vector, but counts only the updates of one datum: it
-//!             shows which updates a replica has seen (Parker et al. 1983). Replicas that merge
-//!             take the larger numbers and count nothing: rule 2 without its second half.
-//! CAVEATS     The vector has a place for each node that ever counted. If clients count, it grows
-//!             forever: a smaller one misses some causes (Charron-Bost 1991). A version vector that
-//!             counts at servers cannot tell two clients of one server apart; see dotted.rs.
-//! READ NEXT   dotted.rs → matrix.rs; broadcast/causal.rs for a use of vector clocks
+//! Lamport timestamps order two events but do not show whether they are causally related. To merge
+//! two shopping carts, for example, a store must know whether one was derived from the other or
+//! they were updated independently. A vector clock has one counter per node. An event happened
+//! before another if and only if its vector is smaller, meaning that no counter is greater and at
+//! least one is less (Fidge 1988, Mattern 1989).
+//!
+//! # Rules
+//!
+//! 1. A node increments only its own counter.
+//! 2. A receiver takes the element-wise maximum, and then increments its own counter.
+//! 3. Two events are concurrent if neither vector is less than the other.
+//!
+//! # Version vectors
+//!
+//! A version vector has the same structure but counts only updates to one data item, so it shows
+//! which updates a replica has seen (Parker et al. 1983). Replicas merge by taking the element-wise
+//! maximum, without the increment in rule 2.
+//!
+//! # Limitations
+//!
+//! The vector needs an entry for every node that has ever recorded an event, and a smaller one
+//! cannot capture causality exactly (Charron-Bost 1991). With an entry per client, it grows without
+//! bound. With an entry per server, it cannot distinguish two clients of the same server.
+//!
+//! Read `dotted.rs` next, which solves that problem, and then `matrix.rs`. See
+//! `broadcast/causal.rs` for an application of vector clocks.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -23,7 +33,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::NodeId;
 
-/// The number of known events of each node. A node without an entry has none.
+/// The number of events seen from each node. Missing entries count as zero.
 ///
 /// ```
 /// # use splitbrain_algorithms::time::vector::VectorClock;
@@ -38,24 +48,24 @@ use splitbrain_core::NodeId;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct VectorClock {
-    /// Only numbers above zero, so that equal clocks are equal values.
+    /// Zero entries are omitted, so that equal clocks have the same representation.
     counts: BTreeMap<NodeId, u64>,
 }
 
 impl VectorClock {
-    /// The number of known events of `node`.
+    /// Returns the number of events seen from `node`.
     pub fn get(&self, node: NodeId) -> u64 {
         self.counts.get(&node).copied().unwrap_or(0)
     }
 
-    /// Counts one more event of `node`, which is the caller itself. Returns its number.
+    /// Increments the counter for `node`, which must be the local node, and returns the new value.
     pub fn tick(&mut self, node: NodeId) -> u64 {
         let count = self.counts.entry(node).or_default();
         *count += 1; // rule 1
         *count
     }
 
-    /// Adds all events that `other` knows: the join of the two clocks.
+    /// Merges `other` into this clock by taking the element-wise maximum.
     pub fn join(&mut self, other: &Self) {
         for (node, theirs) in &other.counts {
             let ours = self.counts.entry(*node).or_default();
@@ -63,18 +73,18 @@ impl VectorClock {
         }
     }
 
-    /// Updates the clock of `node` for the receipt of a message that was sent at `sent`.
+    /// Updates the clock when `node` receives a message with the timestamp `sent`.
     pub fn receive(&mut self, node: NodeId, sent: &Self) {
         self.join(sent);
         self.tick(node); // rule 2
     }
 
-    /// Whether all events that `other` knows are known here.
+    /// Returns whether this clock includes every event in `other`.
     pub fn knows(&self, other: &Self) -> bool {
         other.counts.iter().all(|(node, count)| self.get(*node) >= *count)
     }
 
-    /// The nodes with known events, and the number of these events.
+    /// Iterates over the nonzero counters.
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, u64)> {
         self.counts.iter().map(|(node, count)| (*node, *count))
     }

@@ -1,37 +1,38 @@
-//! Chain replication: writes enter at one end, reads are answered at the other.
+//! Chain replication, in which writes enter at the head and reads are served by the tail.
 //!
-//! PROBLEM     All replicas of a store must apply the same writes in the same order, and a read
-//!             must not miss an acknowledged write. If a primary asks all others, even for reads,
-//!             it does all the work while its backups are idle.
-//! IDEA        Arrange the replicas in a chain. The *head* receives the writes and orders them;
-//!             each server passes its writes on to the next one. When a write reaches the *tail*,
-//!             all servers have it, and only then is it answered. So the tail knows every
-//!             acknowledged write, and answers reads alone [vanrenesse2004 §3]. If a server fails,
-//!             the servers before it have all writes of the servers after it, so no acknowledged
-//!             write is lost.
-//! RULES       1. The head adds a write to its history once, however often it is requested.
-//!             2. A server has a write on disk before it passes it on. So each history is a prefix
-//!                of the history of the server before it [vanrenesse2004 §3.1].
-//!             3. Only the tail answers: reads, and writes that are in its history.
-//!             4. The view service removes a silent server. The server before the gap then sends
-//!                the one after it the entries that it lacks [vanrenesse2004 §3.1].
-//!             5. A new server is added at the end, without its old data. It takes part only when
-//!                it has the complete history [vanrenesse2004 §3.1].
-//!             6. Messages from another view are refused.
-//!             7. The tail answers reads only during its lease. The paper assumes that a removed
-//!                server has stopped. Here it may only be cut off, and would return old values.
-//! MESSAGES    Alive  { whole, asked }          to n1, regularly: I am up
-//!             Lease  { view, asked }           back: this is the view, and you have a lease
-//!             Stored { view, length }          to the server before, regularly: my length
-//!             Pass   { view, start, entries }  to the next server: the history from `start` on
-//!             Ask    { id, request }           to the head or to the tail, for a client
-//!             Answer { id, answer }            back
-//! COST        n messages for a write on n servers, one after another, and a sync on each; two
-//!             messages for a read. In addition, two messages per server and tick.
-//! CAVEATS     One slow server delays all writes, until it is removed. While a new server receives
-//!             the history, nothing is answered; in the paper the old tail continues until then.
-//!             The history grows without bound.
-//! READ NEXT   primary.rs: the same service without a chain, and without clocks
+//! Replicas must apply the same writes in the same order, and a read must see every acknowledged
+//! write. A primary that coordinates every read and write does all the work while its backups sit
+//! idle.
+//!
+//! In a chain, the *head* orders the writes, and each server forwards them to its successor. A
+//! write is acknowledged only when it reaches the *tail*, by which point every server has it. The
+//! tail can therefore serve reads on its own [vanrenesse2004 §3]. Each server has every write that
+//! its successors have, so a failure never loses an acknowledged write.
+//!
+//! With n servers, a write takes n sequential messages and a sync on each server, and a read takes
+//! two messages. Each server also sends two messages per heartbeat.
+//!
+//! # Rules
+//!
+//! 1. The head appends each write to its history only once, even if it is retried.
+//! 2. A server persists a write before forwarding it, so its history is always a prefix of its
+//!    predecessor's [vanrenesse2004 §3.1].
+//! 3. Only the tail responds, both to reads and to writes that are in its history.
+//! 4. When the view service removes an unresponsive server, its predecessor sends its successor any
+//!    missing entries [vanrenesse2004 §3.1].
+//! 5. A new server joins at the tail and discards its old data. It participates only once it has
+//!    the complete history [vanrenesse2004 §3.1].
+//! 6. Messages from other views are rejected.
+//! 7. The tail serves reads only while it holds a lease. The paper assumes that a removed server
+//!    has stopped, but here it may only be partitioned and could return stale values.
+//!
+//! # Limitations
+//!
+//! One slow server delays all writes until it is removed. No requests complete while a new server
+//! is catching up, whereas in the paper the old tail keeps serving. The history grows without
+//! bound.
+//!
+//! Read `primary.rs` next, which uses the same view service without a chain or leases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -43,27 +44,27 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 use super::replica::{Answer, Disk, Entry, Place, Table};
 use super::service::{LEASE, Service, View};
 
-/// The rule that all nodes assert together.
-const ONE_PLACE: &str =
+/// An invariant that is checked across all nodes.
+const STABLE_ORDER: &str =
     "an answered request keeps its place in the history: place {subject} has request #{value}";
 
 /// The view service.
 const SERVICE: NodeId = NodeId(0);
-/// The time between two signs of life.
-const TICK: Duration = ms(100);
-/// The time to wait for an answer before a request is repeated.
-const RETRY: Duration = ms(100);
+/// How often a server sends heartbeats.
+const HEARTBEAT_INTERVAL: Duration = ms(100);
+/// How long to wait for a response before retrying a request.
+const RETRY_INTERVAL: Duration = ms(100);
 
-/// A server of the chain, or the view service; and on every node a gateway for clients.
+/// A chain server or the view service. Every node also acts as a gateway for clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Chain {
-    /// The result of the history on disk.
+    /// The state produced by applying the stored history.
     table: Table,
-    /// The end of this server's lease.
+    /// When this server's lease expires.
     lease: Time,
     /// The view service, if it runs on this node.
     service: Option<Service>,
-    /// The clients' requests that are not answered yet.
+    /// The gateway's pending client requests.
     open: BTreeMap<RequestId, Request>,
 }
 
@@ -71,28 +72,28 @@ pub struct Chain {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// I am up.
+    /// A heartbeat to the view service.
     Alive {
-        /// The first view in which the sender had the complete history; `None` if it lacks entries.
+        /// The view in which the sender joined, or `None` if its history is incomplete.
         whole: Option<u64>,
-        /// The time of sending, by the sender's clock.
+        /// When the heartbeat was sent, on the sender's clock.
         asked: Time,
     },
-    /// You have a lease from your request on.
+    /// The reply to `Alive`, which grants a lease starting at `asked`.
     Lease {
         /// The newest view.
         view: View,
         /// The time of the request.
         asked: Time,
     },
-    /// My history has this length.
+    /// Periodically reports the length of the sender's history to its predecessor.
     Stored {
         /// The sender's view.
         view: u64,
         /// The number of entries.
         length: usize,
     },
-    /// My history, from `start` on.
+    /// Forwards history entries to the sender's successor.
     Pass {
         /// The sender's view.
         view: u64,
@@ -101,28 +102,28 @@ pub enum Message {
         /// All the sender's entries from there on.
         entries: Vec<Entry>,
     },
-    /// A client's request.
+    /// A client request, forwarded to the head or the tail.
     Ask {
-        /// The name of the request.
+        /// The request ID.
         id: RequestId,
         /// The request.
         request: Request,
     },
-    /// The answer to a client's request.
+    /// The response to a forwarded request.
     Answer {
-        /// The name of the request.
+        /// The request ID.
         id: RequestId,
-        /// The answer.
+        /// The response.
         answer: Answer,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Send a sign of life.
+    /// Triggers the next heartbeat.
     Tick,
-    /// Repeat a request that was not answered.
+    /// Retries a request that has not received a response.
     Retry(RequestId),
 }
 
@@ -130,7 +131,7 @@ impl Node for Chain {
     type Api = LinKv;
     type Message = Message;
     type Timer = Timer;
-    /// The place in the chain, and the history.
+    /// The server's membership state and its history.
     type Disk = Disk;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -152,7 +153,7 @@ impl Node for Chain {
             cx.send(end, Message::Ask { id, request: request.clone() });
         }
         self.open.insert(id, request);
-        cx.set_timer(Timer::Retry(id), RETRY);
+        cx.set_timer(Timer::Retry(id), RETRY_INTERVAL);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -173,10 +174,10 @@ impl Node for Chain {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Tick => {
-                Self::give_sign(cx);
-                cx.set_timer(Timer::Tick, TICK);
+                Self::send_heartbeats(cx);
+                cx.set_timer(Timer::Tick, HEARTBEAT_INTERVAL);
             }
-            Timer::Retry(id) => self.ask_again(cx, id),
+            Timer::Retry(id) => self.retry(cx, id),
         }
     }
 
@@ -188,14 +189,14 @@ impl Node for Chain {
 
 /// The gateway.
 impl Chain {
-    /// Repeats a request, to both ends: the tail can answer a write if only the answer was lost.
-    fn ask_again(&mut self, cx: &mut Context<Self>, id: RequestId) {
+    /// Resends a request to both ends. The tail can respond to a write whose response was lost.
+    fn retry(&mut self, cx: &mut Context<Self>, id: RequestId) {
         let Some(request) = self.open.get(&id) else { return };
         let view = &cx.disk.get().view;
         for end in BTreeSet::from([view.head(), view.tail()]).into_iter().flatten() {
             cx.send(end, Message::Ask { id, request: request.clone() });
         }
-        cx.set_timer(Timer::Retry(id), RETRY);
+        cx.set_timer(Timer::Retry(id), RETRY_INTERVAL);
     }
 
     fn on_answer(&mut self, cx: &mut Context<Self>, id: RequestId, answer: Answer) {
@@ -237,7 +238,7 @@ impl Chain {
         self.store(cx, entries);
     }
 
-    /// Adds entries to the history, and passes them on to the next server. The tail answers them.
+    /// Appends entries to the history and forwards them. The tail responds to the clients instead.
     fn store(&mut self, cx: &mut Context<Self>, entries: Vec<Entry>) {
         let start = cx.disk.log().len();
         for entry in &entries {
@@ -246,9 +247,9 @@ impl Chain {
         }
         if !cx.disk.get().whole {
             let view = cx.disk.get().view.clone();
-            cx.disk.set(Place { view, whole: true }); // rule 5: the server before sent everything
+            cx.disk.set(Place { view, whole: true }); // rule 5: the predecessor sent everything
             cx.sync();
-            return; // the old tail answered these, or they are sent again
+            return; // the old tail acknowledged these, or they will be retried
         }
         cx.sync(); // rule 2
         let view = &cx.disk.get().view;
@@ -261,14 +262,15 @@ impl Chain {
         }
         for (at, Entry { gateway, id, .. }) in (start as u64..).zip(entries) {
             let name = (u64::from(id.client) << 32) | u64::from(id.sequence);
-            cx.agree(ONE_PLACE, at, name);
+            cx.agree(STABLE_ORDER, at, name);
             if let Some(answer) = self.table.answer(gateway, id) {
                 cx.send(gateway, Message::Answer { id, answer: answer.clone() }); // rule 3
             }
         }
     }
 
-    /// Sends the next server the entries that it lacks. An empty server gets a message in any case.
+    /// Sends the successor any entries that it is missing. A successor with an empty history always
+    /// gets a reply, so that it can tell when it has caught up.
     fn on_stored(cx: &mut Context<Self>, from: NodeId, length: usize) {
         let Place { view, whole } = cx.disk.get();
         let missing = cx.disk.log().get(length..).unwrap_or_default();
@@ -278,8 +280,8 @@ impl Chain {
         }
     }
 
-    /// Sends a sign of life to the service and to the server before.
-    fn give_sign(cx: &mut Context<Self>) {
+    /// Sends heartbeats to the view service and to this server's predecessor.
+    fn send_heartbeats(cx: &mut Context<Self>) {
         if cx.id() == SERVICE && cx.node_count() > 1 {
             return;
         }

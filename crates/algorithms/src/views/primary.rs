@@ -1,35 +1,33 @@
-//! Primary and backups, done right: a service names the primary, and all members must agree to each
-//! answer.
+//! Safe primary-backup replication, in which a view service appoints the primary.
 //!
-//! PROBLEM     In primary_backup.rs a backup that gets no heartbeat takes over, and then there are
-//!             two primaries. One of them acknowledges writes that the other never receives.
-//! IDEA        Two things are needed, and neither is a better timeout. First, only the view service
-//!             decides *who is the primary*. Second, the primary can do *nothing alone*: all
-//!             backups of its view must have a request before it is answered. A primary that was
-//!             replaced may not know it. But at least one of its backups is in the next view, and
-//!             refuses its messages (Budhiraja and others 1993).
-//! RULES       1. The primary orders the writes, each once. A write is answered when all members of
-//!                the view have it on disk.
-//!             2. A read is answered when all backups have answered a message that was sent after
-//!                the read arrived. A replaced primary would return an old value, but at least one
-//!                backup refuses its messages.
-//!             3. Messages from another view are refused.
-//!             4. A new view starts again from the new primary's history: the backups copy it, and
-//!                drop all other entries. These were not on all members, so no client got an answer
-//!                to them.
-//!             5. A new member has nothing, and can take over only with the complete history.
-//! MESSAGES    Alive  { whole }                       to n1, regularly: I am up
-//!             Now    { view }                        back: this is the current view
-//!             Copy   { view, start, entries, sent }  primary to all: the history from `start` on
-//!             Stored { view, length, sent }          back: our histories agree up to here
-//!             Ask    { id, request }                 to the primary, for a client
-//!             Answer { id, answer }                  back
-//! COST        One round trip to all members for each read and write; for a write also a sync on
-//!             each. Clocks are never compared, so the length of a silence does not matter.
-//! CAVEATS     All members must answer, not a majority: one backup that is cut off stops everything
-//!             until the service removes it. In return, a single remaining replica is enough. The
-//!             history grows without bound.
-//! READ NEXT   raft.rs, where the members themselves elect a leader
+//! In `primary_backup.rs`, a backup takes over when heartbeats stop. That can leave two primaries,
+//! one of which acknowledges writes that the other never sees. A better timeout cannot fix this,
+//! but two changes can. First, only the view service decides which node is the primary. Second, the
+//! primary must hear from every backup in its view before it responds to a request. A replaced
+//! primary may not know that it was replaced, but at least one of its backups is in the next view
+//! and rejects its messages (Budhiraja and others 1993).
+//!
+//! Each request takes one round trip to all members, and a write also takes a sync on each. Clocks
+//! on different nodes are never compared, so safety does not depend on timeouts.
+//!
+//! # Rules
+//!
+//! 1. The primary orders and deduplicates writes. It acknowledges a write once every member of the
+//!    view has persisted it.
+//! 2. The primary serves a read once every backup has acknowledged a message sent after the read
+//!    arrived. This prevents a replaced primary from returning a stale value.
+//! 3. Messages from other views are rejected.
+//! 4. In a new view, the backups adopt the new primary's history and drop conflicting entries.
+//!    Those entries had not reached every member, so they were never acknowledged.
+//! 5. A new member starts empty, and can become primary only once it has the complete history.
+//!
+//! # Limitations
+//!
+//! The primary needs every member rather than a majority, so one partitioned backup blocks progress
+//! until the service removes it. In exchange, one surviving replica is enough. The history grows
+//! without bound.
+//!
+//! Read `raft.rs` next, in which the members elect a leader themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -41,44 +39,44 @@ use splitbrain_core::{Context, Node, NodeId, RequestId, Shapes, Time, ms};
 use super::replica::{Answer, Disk, Entry, Place, Table};
 use super::service::{Service, View};
 
-/// The rule that all nodes assert together.
-const ONE_PLACE: &str =
+/// An invariant that is checked across all nodes.
+const STABLE_ORDER: &str =
     "an answered request keeps its place in the history: place {subject} has request #{value}";
 
 /// The view service.
 const SERVICE: NodeId = NodeId(0);
-/// The time between two signs of life.
-const TICK: Duration = ms(100);
-/// The time to wait for an answer before a request is repeated.
-const RETRY: Duration = ms(100);
+/// How often a server sends heartbeats.
+const HEARTBEAT_INTERVAL: Duration = ms(100);
+/// How long to wait for a response before retrying a request.
+const RETRY_INTERVAL: Duration = ms(100);
 
-/// A replica, or the view service; and on every node a gateway for clients.
+/// A replica or the view service. Every node also acts as a gateway for clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Primary {
-    /// On a backup: how many of its first entries are known to equal the primary's, in this view.
+    /// The length of the history prefix that this backup knows to match the current primary's.
     agreed: usize,
-    /// On the primary: this number for each backup, and when the primary asked for the number.
+    /// The prefix length that each backup has acknowledged, and when the primary sent that `Copy`.
     stored: BTreeMap<NodeId, (usize, Time)>,
-    /// On the primary: the number of entries that all members have, and the table after them.
+    /// The number of entries that all members have stored. The primary has applied them to `table`.
     done: usize,
     table: Table,
-    /// On the primary: the writes that wait for an answer.
+    /// The primary's pending writes.
     writes: BTreeSet<(NodeId, RequestId)>,
-    /// On the primary: the reads that wait for an answer.
+    /// The primary's pending reads.
     reads: BTreeMap<(NodeId, RequestId), Read>,
-    /// The service, on its node.
+    /// The view service, if it runs on this node.
     service: Option<Service>,
-    /// The clients' requests that are not answered yet.
+    /// The gateway's pending client requests.
     open: BTreeMap<RequestId, Request>,
 }
 
-/// A read that waits until this node is certainly still the primary.
+/// A read that is waiting for confirmation that this node is still the primary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Read {
     key: u64,
-    /// The length of the history when the read arrived: the read must see every answered write.
+    /// The history length when the read arrived, which covers every write acknowledged before it.
     after: usize,
-    /// The time at which it arrived.
+    /// When the read arrived.
     asked: Time,
 }
 
@@ -86,17 +84,17 @@ struct Read {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Message {
-    /// I am up.
+    /// A heartbeat to the view service.
     Alive {
-        /// The first view in which the sender had the complete history; `None` if it lacks entries.
+        /// The view in which the sender joined, or `None` if its history is incomplete.
         whole: Option<u64>,
     },
-    /// This is the newest view.
+    /// The reply to `Alive`, with the current view.
     Now {
         /// The view.
         view: View,
     },
-    /// Make your history equal to mine, from `start` on.
+    /// Replicates the primary's history to a backup, starting at index `start`.
     Copy {
         /// The primary's view.
         view: u64,
@@ -104,40 +102,40 @@ pub enum Message {
         start: usize,
         /// All the primary's entries from there on.
         entries: Vec<Entry>,
-        /// The time of sending, by the primary's clock.
+        /// When the message was sent, on the primary's clock.
         sent: Time,
     },
-    /// My history equals yours up to here.
+    /// The reply to `Copy`.
     Stored {
         /// The view.
         view: u64,
-        /// The number of equal entries.
+        /// The length of the prefix that matches the primary's history.
         length: usize,
         /// The time at which the `Copy` was sent, by the primary's clock.
         sent: Time,
     },
-    /// A client's request.
+    /// A client request, forwarded to the primary.
     Ask {
-        /// The name of the request.
+        /// The request ID.
         id: RequestId,
         /// The request.
         request: Request,
     },
-    /// The answer to a client's request.
+    /// The response to a forwarded request.
     Answer {
-        /// The name of the request.
+        /// The request ID.
         id: RequestId,
-        /// The answer.
+        /// The response.
         answer: Answer,
     },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Send a sign of life; the primary also sends each backup the entries that it lacks.
+    /// Triggers the next heartbeat. The primary also resends any unacknowledged entries.
     Tick,
-    /// Repeat a request that was not answered.
+    /// Retries a request that has not received a response.
     Retry(RequestId),
 }
 
@@ -168,7 +166,7 @@ impl Node for Primary {
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         self.open.insert(id, request);
-        self.ask(cx, id);
+        self.forward(cx, id);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -186,7 +184,7 @@ impl Node for Primary {
             }
             Message::Stored { length, sent, .. } => {
                 self.stored.insert(from, (length, sent));
-                self.settle(cx);
+                self.commit(cx);
             }
             Message::Ask { id, request } => self.on_ask(cx, from, id, request),
             Message::Answer { id, answer } => self.on_answer(cx, id, answer),
@@ -200,10 +198,10 @@ impl Node for Primary {
                     let whole = cx.disk.get().whole_since(cx.id());
                     cx.send(SERVICE, Message::Alive { whole });
                 }
-                self.copy(cx);
-                cx.set_timer(Timer::Tick, TICK);
+                self.replicate(cx);
+                cx.set_timer(Timer::Tick, HEARTBEAT_INTERVAL);
             }
-            Timer::Retry(id) => self.ask(cx, id),
+            Timer::Retry(id) => self.forward(cx, id),
         }
     }
 
@@ -215,12 +213,12 @@ impl Node for Primary {
 
 /// The gateway.
 impl Primary {
-    fn ask(&mut self, cx: &mut Context<Self>, id: RequestId) {
+    fn forward(&mut self, cx: &mut Context<Self>, id: RequestId) {
         let Some(request) = self.open.get(&id) else { return };
         if let Some(primary) = cx.disk.get().view.head() {
             cx.send(primary, Message::Ask { id, request: request.clone() });
         }
-        cx.set_timer(Timer::Retry(id), RETRY);
+        cx.set_timer(Timer::Retry(id), RETRY_INTERVAL);
     }
 
     fn on_answer(&mut self, cx: &mut Context<Self>, id: RequestId, answer: Answer) {
@@ -236,13 +234,13 @@ impl Primary {
 
 /// The primary.
 impl Primary {
-    fn leads(cx: &Context<Self>) -> bool {
+    fn is_primary(cx: &Context<Self>) -> bool {
         let Place { view, whole } = cx.disk.get();
         *whole && view.head() == Some(cx.id())
     }
 
     fn on_ask(&mut self, cx: &mut Context<Self>, from: NodeId, id: RequestId, request: Request) {
-        if !Self::leads(cx) {
+        if !Self::is_primary(cx) {
             return; // the gateway will learn of the next view, and ask again
         }
         let (asked, after) = (cx.now(), cx.disk.log().len());
@@ -256,13 +254,13 @@ impl Primary {
                 cx.sync();
             }
         }
-        self.copy(cx);
-        self.settle(cx);
+        self.replicate(cx);
+        self.commit(cx);
     }
 
-    /// Sends each backup the entries that it may lack. Its answer shows that it is still a backup.
-    fn copy(&self, cx: &mut Context<Self>) {
-        if !Self::leads(cx) {
+    /// Sends each backup its unacknowledged entries. A reply confirms that it is still in the view.
+    fn replicate(&self, cx: &mut Context<Self>) {
+        if !Self::is_primary(cx) {
             return;
         }
         let (view, sent) = (cx.disk.get().view.number, cx.now());
@@ -273,14 +271,14 @@ impl Primary {
         }
     }
 
-    /// Applies the entries that all members have, and answers the requests that wait for them.
-    fn settle(&mut self, cx: &mut Context<Self>) {
+    /// Applies the entries that all members have stored, and responds to the waiting requests.
+    fn commit(&mut self, cx: &mut Context<Self>) {
         let backups = Self::backups(cx);
         let stored = |backup: &NodeId| self.stored.get(backup).map_or(0, |(length, _)| *length);
         let done = backups.iter().map(stored).min().unwrap_or(cx.disk.log().len()); // rule 1
         for entry in cx.disk.log().get(self.done..done).unwrap_or_default().to_vec() {
             let name = (u64::from(entry.id.client) << 32) | u64::from(entry.id.sequence);
-            cx.agree(ONE_PLACE, self.done as u64, name);
+            cx.agree(STABLE_ORDER, self.done as u64, name);
             self.table.apply(&entry);
             self.done += 1;
         }
@@ -294,11 +292,11 @@ impl Primary {
         });
         self.reads.retain(|(gateway, id), read| {
             let since = |backup| stored.get(backup).is_some_and(|(_, sent)| *sent >= read.asked);
-            let sure = read.after <= *done && backups.iter().all(since); // rule 2
-            if sure {
+            let confirmed = read.after <= *done && backups.iter().all(since); // rule 2
+            if confirmed {
                 cx.send(*gateway, Message::Answer { id: *id, answer: table.read(read.key) });
             }
-            !sure
+            !confirmed
         });
     }
 
@@ -310,7 +308,7 @@ impl Primary {
 
 /// A backup.
 impl Primary {
-    /// Makes this history equal to the primary's, as far as the entries go.
+    /// Copies the primary's entries into the local history, replacing any that conflict.
     fn on_copy(&mut self, cx: &mut Context<Self>, start: usize, entries: Vec<Entry>) {
         if start <= self.agreed {
             let known = (self.agreed - start).min(entries.len());
@@ -337,7 +335,7 @@ impl Primary {
         self.stored.clear();
         self.writes.clear();
         self.reads.clear(); // the gateways will ask again
-        self.copy(cx);
+        self.replicate(cx);
     }
 }
 

@@ -1,12 +1,16 @@
-//! The disk of a replica: its place in the view, and its history of requests.
+//! A replica's persistent state: its view membership and its request history.
 //!
-//! PROBLEM     A server that was removed, or crashed, comes back with its old data. Some writes
-//!             in it may never have been acknowledged: the others continued without them.
-//! IDEA        The data is valid only for the server's place in the view. So the place is on disk
-//!             next to the history, and a server that loses its place deletes its history.
-//! RULES       1. A replica that becomes a new member starts with nothing.
-//!             2. It claims the complete history only when that is on disk.
-//! READ NEXT   chain.rs → primary.rs
+//! A server that crashed or was removed comes back with stale data, which may include
+//! unacknowledged writes that the others moved on without. Its history is valid only while it
+//! remains a member. The replica therefore persists its membership alongside the history, and
+//! deletes the history when that membership ends.
+//!
+//! # Rules
+//!
+//! 1. A replica that joins as a new member starts with an empty history.
+//! 2. A replica claims to have the complete history only while all of it is on disk.
+//!
+//! Read `chain.rs` and `primary.rs` next.
 
 use std::collections::BTreeMap;
 
@@ -17,26 +21,26 @@ use splitbrain_core::{ErrorCode, NodeId, RequestId, Shapes, Wal};
 
 use super::service::View;
 
-/// The disk of a replica.
+/// A replica's persistent storage.
 pub type Disk = Wal<Place, Entry>;
 
-/// A replica's place in the view.
+/// A replica's membership state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Place {
     /// The newest view that the replica knows.
     pub view: View,
-    /// Whether it has had the complete history since it became a member.
+    /// Whether the replica has received the complete history since it joined.
     pub whole: bool,
 }
 
 impl Place {
-    /// The first view in which the replica `me` had the complete history; `None` without it.
+    /// Returns the view in which `me` joined, or `None` if it does not have the complete history.
     pub fn whole_since(&self, me: NodeId) -> Option<u64> {
         self.view.member(me).filter(|_| self.whole).map(|member| member.since)
     }
 
-    /// Moves the replica `me` to the next view. Returns whether it is still the same member. The
-    /// caller must sync.
+    /// Moves replica `me` to a new view and returns whether its membership carried over. The caller
+    /// must sync the disk.
     pub fn enter(disk: &mut Disk, me: NodeId, view: View) -> bool {
         let Self { view: old, whole } = disk.get().clone();
         let member = view.member(me);
@@ -50,21 +54,21 @@ impl Place {
     }
 }
 
-/// The answer to a client: the response, or the reason for an error.
+/// The result of a client request.
 pub type Answer = Result<Response, ErrorCode>;
 
 /// A client's request in the history.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Entry {
-    /// The node that the client has asked.
+    /// The node that received the request from the client.
     pub gateway: NodeId,
-    /// The request's name on that node. It is unique, so a repeated request is recognised.
+    /// The request's unique ID on that node, which is used to detect retries.
     pub id: RequestId,
     /// The request.
     pub request: Request,
 }
 
-/// Keys, values and answers. Equal histories give equal tables.
+/// The key-value state and cached responses, which are determined entirely by the history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Table {
     values: BTreeMap<u64, u64>,
@@ -72,7 +76,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// The table after the whole `history`.
+    /// Builds a table by replaying `history`.
     pub fn after(history: &[Entry]) -> Self {
         let mut table = Self::default();
         history.iter().for_each(|entry| table.apply(entry));
@@ -85,18 +89,18 @@ impl Table {
         self.answers.insert((entry.gateway, entry.id), answer);
     }
 
-    /// The answer to a request, if it is in the history.
+    /// Returns the cached response to a request, if it has been applied.
     pub fn answer(&self, gateway: NodeId, id: RequestId) -> Option<&Answer> {
         self.answers.get(&(gateway, id))
     }
 
-    /// The answer to a read.
+    /// Reads the current value of `key`.
     pub fn read(&self, key: u64) -> Answer {
         let value = self.values.get(&key).copied().ok_or(ErrorCode::KEY_DOES_NOT_EXIST)?;
         Ok(Response::ReadOk { value })
     }
 
-    /// Names the keys and values, for [`Node::show_shapes`](splitbrain_core::Node::show_shapes).
+    /// Displays the keys and values for [`Node::show_shapes`](splitbrain_core::Node::show_shapes).
     pub fn show_shapes(&self, shapes: &mut Shapes) {
         shapes.table("store", self.values.iter().map(|(key, value)| (key_name(*key), value)));
     }
@@ -105,7 +109,7 @@ impl Table {
 /// Applies a request to `values`.
 ///
 /// # Errors
-/// The errors of the workload; then `values` has not changed.
+/// Fails if the key is missing or a compare-and-set does not match, leaving `values` unchanged.
 pub fn carry_out(values: &mut BTreeMap<u64, u64>, request: &Request) -> Answer {
     match *request {
         Request::Read { key } => {

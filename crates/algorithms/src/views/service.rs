@@ -1,17 +1,19 @@
-//! The view service: removes silent members, adds new ones, and numbers each change.
+//! The view service, which removes unresponsive members, adds new ones and numbers each change.
 //!
-//! PROBLEM     A silent member must be replaced, but may only be cut off. If it then continues as
-//!             before, two members are in charge.
-//! IDEA        Change the view only when the silent member can do no more harm: its leases have
-//!             expired, and the others refuse messages from an old view.
-//! RULES       1. A member is removed only when it has been silent long enough for all its leases
-//!                to expire, by any clock that does not run more than three times too fast or too
-//!                slow.
-//!             2. At least one member with the complete history always stays, even if it is silent.
-//!                Otherwise the others would start again with nothing.
-//!             3. New members are added last, and one at a time: each must first get everything.
-//!             4. A removed member that comes back is new: its old writes may be unacknowledged.
-//! READ NEXT   replica.rs → chain.rs, where the order determines who sends to whom
+//! An unresponsive member must be replaced, but it may only be partitioned and still act as though
+//! it were in charge. The service changes the view only once that member can do no harm: its leases
+//! have expired, and the other members will reject messages from the old view.
+//!
+//! # Rules
+//!
+//! 1. A member is removed only after it has been silent long enough for its leases to expire,
+//!    assuming that clock rates differ by at most a factor of three.
+//! 2. At least one member with the complete history always remains, even if it is unresponsive.
+//!    Otherwise, the data would be lost.
+//! 3. New members join at the end, one at a time, because each must catch up first.
+//! 4. A removed member rejoins as a new one, because it may hold unacknowledged writes.
+//!
+//! Read `replica.rs` next, and then `chain.rs`, where the member order defines the chain.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,15 +21,15 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{NodeId, Time, ms};
 
-/// How long a member may rely on its membership after its request, by its own clock.
+/// The lease duration, measured on the member's own clock from when it requested the lease.
 pub const LEASE: Duration = ms(200);
-/// The silence after which a member is removed.
-const SILENCE: Duration = ms(600);
+/// How long a member may be silent before it is removed.
+const FAILURE_TIMEOUT: Duration = ms(600);
 
-/// The members of a cluster, under a number.
+/// A numbered, ordered list of cluster members.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct View {
-    /// The number. Later views have larger numbers.
+    /// The view number, which increases with each change.
     pub number: u64,
     /// The members, in order.
     pub members: Vec<Member>,
@@ -38,20 +40,20 @@ pub struct View {
 pub struct Member {
     /// The node.
     pub node: NodeId,
-    /// The view in which it was added. If it is added again, it counts as another member.
+    /// The view in which the node joined. A node that rejoins counts as a different member.
     pub since: u64,
 }
 
 impl View {
-    /// The first view on all nodes: every node but n1, which is the service. In a cluster of one,
-    /// n1 is both.
+    /// Returns the initial view, which contains every node except the view service, n1. In a
+    /// single-node cluster, n1 plays both roles.
     pub fn first(nodes: usize) -> Self {
         let all = NodeId::all(u16::try_from(nodes).unwrap_or(u16::MAX));
         let members = all.skip(usize::from(nodes > 1));
         Self { number: 1, members: members.map(|node| Member { node, since: 1 }).collect() }
     }
 
-    /// The node as a member, if it is one.
+    /// Returns the membership record for `node`, if it is a member.
     pub fn member(&self, node: NodeId) -> Option<Member> {
         self.members.iter().copied().find(|member| member.node == node)
     }
@@ -66,20 +68,20 @@ impl View {
         self.members.last().map(|member| member.node)
     }
 
-    /// The member before this one.
+    /// Returns the predecessor of `node`.
     pub fn before(&self, node: NodeId) -> Option<NodeId> {
         let at = self.members.iter().position(|member| member.node == node)?;
         Some(self.members.get(at.checked_sub(1)?)?.node)
     }
 
-    /// The member after this one.
+    /// Returns the successor of `node`.
     pub fn after(&self, node: NodeId) -> Option<NodeId> {
         let at = self.members.iter().position(|member| member.node == node)?;
         Some(self.members.get(at + 1)?.node)
     }
 }
 
-/// The service's knowledge of all nodes.
+/// The view service's state, which is the latest heartbeat from each node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Service {
     heard: BTreeMap<NodeId, Heard>,
@@ -88,30 +90,31 @@ pub struct Service {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Heard {
     at: Time,
-    /// The first view in which the node had the complete history; `None` if it lacks entries.
+    /// The view in which the node joined, or `None` if its history is incomplete.
     whole: Option<u64>,
 }
 
 impl Service {
-    /// Creates a service that starts with `view`. It does not know earlier leases, so it acts as if
-    /// all members had been heard `now`.
+    /// Creates a service for `view`. Earlier leases may still be active, so it assumes that every
+    /// member sent a heartbeat at `now`.
     pub fn new(view: &View, now: Time) -> Self {
         let heard = Heard { at: now, whole: None };
         Self { heard: view.members.iter().map(|member| (member.node, heard)).collect() }
     }
 
-    /// Records a sign of life. `whole`: the first view in which the node had the complete
-    /// history.
+    /// Records a heartbeat. `whole` is the view in which the node joined, or `None` if its history
+    /// is incomplete.
     pub fn heard(&mut self, now: Time, from: NodeId, whole: Option<u64>) {
         self.heard.insert(from, Heard { at: now, whole });
     }
 
-    /// The view that must follow `view`, if a change is needed.
+    /// Returns the next view if the membership needs to change.
     pub fn next(&self, now: Time, view: &View) -> Option<View> {
-        let silent = |heard: &Heard| now.since(heard.at) > SILENCE; // rule 1
-        let stays = |member: &&Member| self.heard.get(&member.node).is_some_and(|it| !silent(it));
+        let silent = |heard: &Heard| now.since(heard.at) > FAILURE_TIMEOUT; // rule 1
+        let stays =
+            |member: &&Member| self.heard.get(&member.node).is_some_and(|latest| !silent(latest));
         let whole = |member: &Member| {
-            self.heard.get(&member.node).is_some_and(|it| it.whole == Some(member.since))
+            self.heard.get(&member.node).is_some_and(|latest| latest.whole == Some(member.since))
         };
         let mut members: Vec<Member> = view.members.iter().filter(stays).copied().collect();
         if !members.iter().any(whole) {

@@ -33,7 +33,7 @@ fn update(phase: Phase, version: Version) -> Message {
 const THEIRS: Phase = Phase { boot: 1, number: 1 };
 
 #[test]
-fn rule_1_a_write_stamps_above_the_majority_and_tells_one() {
+fn rule_1_write_stores_a_higher_timestamp_on_a_majority() {
     let mut node = Stage::<Abd>::boot(0, 5);
     let effects = node.request(Request::Write { key: KEY, value: 7 });
     let (query, _) = asked(&sent(&effects));
@@ -92,7 +92,7 @@ fn rule_4_two_clients_of_a_node_never_share_a_stamp() {
 }
 
 #[test]
-fn rule_4_two_lives_of_a_node_never_share_a_stamp() {
+fn rule_4_timestamps_are_unique_across_restarts() {
     let mut node = Stage::<Abd>::boot(0, 3);
     let (query, _) = asked(&sent(&node.request(Request::Write { key: KEY, value: 1 })));
     node.message(1, answer(query, None));
@@ -103,7 +103,7 @@ fn rule_4_two_lives_of_a_node_never_share_a_stamp() {
 }
 
 #[test]
-fn rule_5_a_replica_has_it_on_disk_before_it_says_so() {
+fn rule_5_replica_persists_before_acknowledging() {
     let mut node = Stage::<Abd>::boot(0, 3);
     synced_first(&node.message(1, update(THEIRS, version(1, 1, 5))));
     let effects = node.reboot().message(1, Message::Query { phase: THEIRS, key: KEY });
@@ -127,7 +127,7 @@ fn rule_6_an_answer_counts_once_and_for_its_phase() {
 }
 
 #[test]
-fn rule_6_phases_of_an_earlier_life_are_over() {
+fn rule_6_phase_ids_are_unique_across_restarts() {
     let mut node = Stage::<Abd>::boot(0, 3);
     let (before, _) = asked(&sent(&node.request(Request::Read { key: KEY })));
     let mut node = node.reboot();
@@ -136,7 +136,7 @@ fn rule_6_phases_of_an_earlier_life_are_over() {
 }
 
 #[test]
-fn the_silent_are_asked_again() {
+fn retries_only_unresponsive_replicas() {
     let mut node = Stage::<Abd>::boot(0, 5);
     let (query, _) = asked(&sent(&node.request(Request::Read { key: KEY })));
     node.message(2, answer(query, None));
@@ -157,7 +157,7 @@ fn one_node_is_a_majority_of_one() {
 
 /// (Herlihy 1991) Registers have consensus number 1.
 #[test]
-fn compare_and_set_is_refused_for_certain() {
+fn compare_and_set_fails_with_a_definite_error() {
     let mut node = Stage::<Abd>::boot(0, 1);
     let effects = node.request(Request::Cas { key: KEY, from: 1, to: 2 });
     assert_eq!(replies(&effects), [Err(ErrorCode::NOT_SUPPORTED.0)]);

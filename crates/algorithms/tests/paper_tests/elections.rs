@@ -1,4 +1,4 @@
-//! Elections in which the largest node wins.
+//! Tests for the bully and ring elections.
 
 use splitbrain_algorithms::election::bully::{self, Number};
 use splitbrain_algorithms::election::ring::Message;
@@ -11,11 +11,11 @@ use crate::stage::{Stage, replies, sent, synced_first};
 
 const ID: RequestId = RequestId { client: 7, sequence: 1 };
 
-mod of_the_bully {
+mod bully_rules {
     use super::bully::{Message, Timer};
     use super::*;
 
-    fn leads(node: &mut Stage<Bully>) -> Option<Number> {
+    fn request_id(node: &mut Stage<Bully>) -> Option<Number> {
         match &sent(&node.message(0, Message::Ask { id: ID }))[..] {
             [(0, Message::Give { number, .. })] => Some(*number),
             _ => None,
@@ -23,7 +23,7 @@ mod of_the_bully {
     }
 
     #[test]
-    fn rule_1_a_silence_makes_an_election() {
+    fn rule_1_timeout_starts_an_election() {
         let mut node = Stage::<Bully>::boot(2, 5);
         node.message(4, Message::Leads);
         let asked = sent(&node.timer(Timer::Silence));
@@ -31,7 +31,7 @@ mod of_the_bully {
     }
 
     #[test]
-    fn rule_2_a_larger_one_answers_and_sees_to_it() {
+    fn rule_2_higher_node_responds_and_takes_over_the_election() {
         let mut node = Stage::<Bully>::boot(3, 5);
         node.message(4, Message::Leads);
         let told = sent(&node.message(1, Message::Election));
@@ -39,13 +39,13 @@ mod of_the_bully {
     }
 
     #[test]
-    fn rule_3_whom_no_larger_one_answers_leads() {
+    fn rule_3_candidate_wins_if_no_higher_node_responds() {
         let mut node = Stage::<Bully>::boot(1, 3);
-        assert_eq!(leads(&mut node), None);
+        assert_eq!(request_id(&mut node), None);
         let effects = node.timer(Timer::Unanswered);
         synced_first(&effects);
         assert_eq!(sent(&effects), [(0, Message::Leads), (2, Message::Leads)]);
-        assert!(leads(&mut node).is_some());
+        assert!(request_id(&mut node).is_some());
     }
 
     #[test]
@@ -54,7 +54,7 @@ mod of_the_bully {
         node.timer(Timer::Unanswered);
         assert_eq!(sent(&node.message(0, Message::Leads)).len(), 2, "it says that it leads");
         node.message(2, Message::Leads);
-        assert_eq!(leads(&mut node), None);
+        assert_eq!(request_id(&mut node), None);
         assert_eq!(sent(&node.message(0, Message::Leads)), [(2, Message::Election)]);
     }
 
@@ -62,10 +62,10 @@ mod of_the_bully {
     fn rule_5_no_number_is_given_twice() {
         let mut node = Stage::<Bully>::boot(1, 3);
         node.timer(Timer::Unanswered);
-        let (first, second) = (leads(&mut node), leads(&mut node));
+        let (first, second) = (request_id(&mut node), request_id(&mut node));
         let mut node = node.reboot();
         node.timer(Timer::Unanswered);
-        let third = leads(&mut node);
+        let third = request_id(&mut node);
         assert!(first < second && second < third, "{first:?} {second:?} {third:?}");
     }
 }
@@ -83,7 +83,7 @@ const fn candidate(number: u16) -> Message {
     Message::Candidate { number: NodeId(number) }
 }
 
-/// The third of five nodes, after these messages from the node before it, and its own messages.
+/// Delivers messages to the third of five nodes, and returns the node and the messages it sent.
 fn third<const N: usize>(messages: [Message; N]) -> (Stage<Ring>, Vec<(u16, Message)>) {
     let mut node = Stage::<Ring>::boot(2, 5);
     let mut all = Vec::new();
@@ -94,7 +94,7 @@ fn third<const N: usize>(messages: [Message; N]) -> (Stage<Ring>, Vec<(u16, Mess
 }
 
 #[test]
-fn ring_rule_1_who_wants_a_leader_sends_its_number() {
+fn ring_rule_1_node_without_a_leader_sends_its_id() {
     let mut node = Stage::<Ring>::boot(4, 5);
     assert_eq!(passed(&sent(&node.request(Request::Generate))), [(0, candidate(4))]);
     assert_eq!(passed(&sent(&node.request(Request::Generate))), [], "it is under way");
@@ -107,7 +107,7 @@ fn ring_rule_2_larger_numbers_pass_and_smaller_ones_do_not() {
 }
 
 #[test]
-fn ring_rules_3_and_4_whose_number_comes_back_leads_and_says_so() {
+fn ring_rules_3_and_4_node_wins_when_its_id_returns() {
     let elected = |leader| Message::Elected { leader: NodeId(leader) };
     let (_, passed) = third([candidate(2), elected(2)]);
     assert_eq!(passed, [(3, elected(2))]);
@@ -116,7 +116,7 @@ fn ring_rules_3_and_4_whose_number_comes_back_leads_and_says_so() {
 }
 
 #[test]
-fn ring_the_leader_counts() {
+fn ring_leader_issues_sequential_ids() {
     let mut node = Stage::<Ring>::boot(0, 1);
     let name = |node: &mut Stage<Ring>| {
         let mut inbox = sent(&node.request(Request::Generate));

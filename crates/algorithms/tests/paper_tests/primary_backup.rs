@@ -33,7 +33,7 @@ fn the_primary_writes_replicates_and_answers() {
 }
 
 #[test]
-fn a_backup_sends_clients_away_and_takes_over_with_what_it_has() {
+fn backup_rejects_requests_until_it_takes_over() {
     let mut stage = Stage::<PrimaryBackup>::boot(1, 2);
     assert_eq!(sent(&stage.message(0, Message::Heartbeat)), [(0, Message::Join)]);
     stage.message(0, Message::Put { key: KEY, value: 7 });
@@ -44,7 +44,7 @@ fn a_backup_sends_clients_away_and_takes_over_with_what_it_has() {
     assert_eq!(replies(&read), [Ok(Response::ReadOk { value: 7 })]);
 }
 
-/// The mistake in one test: no node crashes, and no disk loses data.
+/// Demonstrates the design flaw without any crash or disk failure.
 #[test]
 fn two_primaries_meet_and_an_acknowledged_write_is_gone() {
     let (mut old, mut new) = (primary(0), primary(1)); // neither receives the other's messages

@@ -17,7 +17,7 @@ fn echo_answers_once_with_the_same_text() {
 }
 
 #[test]
-fn ids_differ_between_nodes_lives_and_requests() {
+fn ids_are_unique_across_nodes_restarts_and_requests() {
     let mut given = BTreeSet::new();
     for node in 0..3 {
         let mut stage = Stage::<UniqueIds>::boot(node, 3);

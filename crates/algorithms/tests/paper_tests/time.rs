@@ -1,4 +1,4 @@
-//! Logical clocks, wrong clocks, and algorithms on top of them.
+//! Tests for logical clocks, clock synchronization and the algorithms that use them.
 
 mod clocks;
 mod processes;

@@ -35,9 +35,9 @@ fn view<const N: usize>(number: u64, members: [(u16, u64); N]) -> View {
     View { number, members: members.into_iter().map(member).collect() }
 }
 
-/// A crash during a change of views never leaves a wrong claim to the complete history.
+/// A crash during a view change never leaves a replica falsely claiming a complete history.
 #[test]
-fn who_forgets_its_history_says_so_first() {
+fn history_is_marked_incomplete_before_it_is_deleted() {
     for kept in 0..=3 {
         let mut disk = splitbrain_algorithms::views::replica::Disk::default();
         disk.set(Place { view: View::first(4), whole: true });

@@ -1,4 +1,4 @@
-//! The clocks, compared with random runs whose causes are known.
+//! Checks the clocks against random runs with a known causal order.
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ const NODES: u16 = 4;
 struct Event {
     node: NodeId,
     past: BTreeSet<usize>,
-    /// For a receipt, the event that sent the message.
+    /// The corresponding send event, if this is a receive event.
     received: Option<usize>,
 }
 
@@ -43,18 +43,18 @@ fn run(seed: u64) -> Vec<Event> {
 
 /// The clocks after each event. `step` gets the node's own clock, the node, and the clock of the
 /// received message.
-fn shown<C: Clone + Default>(
+fn clocks_after<C: Clone + Default>(
     events: &[Event],
     step: impl Fn(&mut C, NodeId, Option<&C>),
 ) -> Vec<C> {
-    let mut shown: Vec<C> = Vec::new();
+    let mut clocks_after: Vec<C> = Vec::new();
     for (at, event) in events.iter().enumerate() {
         let before = (0..at).rev().find(|before| events[*before].node == event.node);
-        let mut clock = before.map(|before| shown[before].clone()).unwrap_or_default();
-        step(&mut clock, event.node, event.received.map(|from| &shown[from]));
-        shown.push(clock);
+        let mut clock = before.map(|before| clocks_after[before].clone()).unwrap_or_default();
+        step(&mut clock, event.node, event.received.map(|from| &clocks_after[from]));
+        clocks_after.push(clock);
     }
-    shown
+    clocks_after
 }
 
 /// The causal order of two events: whether one could have influenced the other.
@@ -71,12 +71,12 @@ fn every_pair(check: impl Fn(&[Event], u64)) {
     (0..100).for_each(|seed| check(&run(seed), seed));
 }
 
-/// [lamport1978 IR1, IR2] [lamport1978 p. 559, p. 561] The clock condition: a cause has the smaller
-/// time. And no two stamps are equal.
+/// [lamport1978 IR1, IR2] [lamport1978 p. 559, p. 561] The clock condition holds: a cause has a
+/// lower timestamp than its effect. Timestamps are also unique.
 #[test]
 fn lamport_a_cause_has_the_smaller_stamp() {
     every_pair(|events, seed| {
-        let clocks = shown(events, |clock: &mut LamportClock, _, sent| {
+        let clocks = clocks_after(events, |clock: &mut LamportClock, _, sent| {
             match sent {
                 Some(sent) => clock.receive(sent.now()),
                 None => clock.tick(),
@@ -94,11 +94,11 @@ fn lamport_a_cause_has_the_smaller_stamp() {
     });
 }
 
-/// (Fidge 1988, Mattern 1989) The order of vectors is that of causes, exactly.
+/// Vector clock order matches causal order exactly (Fidge 1988, Mattern 1989).
 #[test]
-fn vectors_are_ordered_as_causes_are() {
+fn vector_order_matches_causal_order() {
     every_pair(|events, seed| {
-        let clocks = shown(events, |clock: &mut VectorClock, node, sent| match sent {
+        let clocks = clocks_after(events, |clock: &mut VectorClock, node, sent| match sent {
             Some(sent) => clock.receive(node, sent),
             None => {
                 clock.tick(node);
@@ -116,7 +116,7 @@ fn vectors_are_ordered_as_causes_are() {
 
 /// (Wuu and Bernstein 1984) An event that a matrix calls stable is in the past of all nodes.
 #[test]
-fn what_a_matrix_calls_stable_everybody_knows() {
+fn stable_events_are_known_to_every_node() {
     let mut forgettable = 0;
     for seed in 0..100 {
         let mut rng = Rng::new(seed);
@@ -176,7 +176,7 @@ fn joins_of_version_vectors_are_a_lattice() {
 /// (Preguiça et al. 2010) Replicas that merge in any order have, as siblings, exactly the writes
 /// that no later write had seen.
 #[test]
-fn siblings_are_what_nobody_had_seen() {
+fn siblings_are_exactly_the_concurrent_writes() {
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let mut replicas: Vec<Siblings<u64>> = vec![Siblings::default(); 3];
@@ -218,7 +218,7 @@ fn siblings_are_what_nobody_had_seen() {
 }
 
 #[test]
-fn no_dot_is_given_twice_by_a_server() {
+fn server_never_reuses_a_dot() {
     let mut key = Siblings::default();
     let nothing = VectorClock::default();
     let dots: BTreeSet<Dot> = (0..5).map(|value| key.write(NodeId(2), &nothing, value)).collect();
@@ -226,10 +226,10 @@ fn no_dot_is_given_twice_by_a_server() {
     assert_eq!(key.read().0.len(), 5);
 }
 
-/// [kulkarni2014 fig. 5] With any wall clocks, stamps grow, receipts have later stamps, and no
-/// stamp is ahead of all wall clocks that were read.
+/// [kulkarni2014 fig. 5] However the wall clocks behave, timestamps increase, receives follow their
+/// sends, and no timestamp exceeds the highest wall-clock reading.
 #[test]
-fn hybrid_stamps_grow_whatever_the_walls_do() {
+fn hybrid_timestamps_increase_despite_clock_jumps() {
     for seed in 0..200 {
         let mut rng = Rng::new(seed);
         let mut clocks = [HybridClock::default(); 3];
@@ -259,7 +259,7 @@ fn hybrid_stamps_grow_whatever_the_walls_do() {
 }
 
 #[test]
-fn a_hybrid_count_starts_anew_when_the_wall_moves_on() {
+fn hybrid_counter_resets_when_wall_clock_advances() {
     let mut clock = HybridClock::default();
     let at = |millis| Time::ZERO + ms(millis);
     let stamp = |wall_ms, count| HybridStamp { wall_ms, count };
@@ -278,13 +278,13 @@ fn the_true_offset_is_within_the_error() {
     let mut rng = Rng::new(3);
     for _ in 0..10_000 {
         let ahead = rng.below(2_000_000);
-        let [there, thinking, back] = [0; 3].map(|_: u64| rng.below(100_000));
+        let [there, processing, back] = [0; 3].map(|_: u64| rng.below(100_000));
         let asked = 1_000_000 + rng.below(1_000);
         let exchange = Exchange {
             asked,
             received: asked + there + ahead,
-            answered: asked + there + thinking + ahead,
-            told: asked + there + thinking + back,
+            answered: asked + there + processing + ahead,
+            told: asked + there + processing + back,
         };
         let within = |estimate: Estimate| {
             let (low, high) = estimate.range();
@@ -294,7 +294,7 @@ fn the_true_offset_is_within_the_error() {
         let simple = Exchange::cristian(asked, exchange.received, exchange.told);
         let simple = simple.estimate().expect("times go forwards");
         assert!(within(full) && within(simple), "{exchange:?}");
-        assert!(full.error_ns <= simple.error_ns, "its own time is no doubt");
+        assert!(full.error_ns <= simple.error_ns, "processing time adds no error");
         assert_eq!(
             Estimate::best([simple, full, simple]).map(|best| best.error_ns),
             Some(full.error_ns)

@@ -1,5 +1,5 @@
-//! Lamport's mutual exclusion, ids that sort by time, Chandy and Lamport's snapshot, and the
-//! perfect links below them.
+//! Tests for Lamport's mutual exclusion, time-ordered IDs, Chandy-Lamport snapshots and the perfect
+//! links that they run on.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +15,8 @@ use splitbrain_core::{ErrorCode, NodeId};
 
 use crate::stage::{Stage, replies, sent, synced_first};
 
-/// The messages of a process, each with its receiver. Confirmations are left out.
-fn said<M>(packets: Vec<(u16, Packet<M>)>) -> Vec<(u16, M)> {
+/// Extracts each message and its receiver, skipping link-level acknowledgements.
+fn payloads<M>(packets: Vec<(u16, Packet<M>)>) -> Vec<(u16, M)> {
     let message = |(to, packet)| match packet {
         Packet::Data { message, .. } => Some((to, message)),
         Packet::Confirm { .. } => None,
@@ -49,15 +49,15 @@ fn release<const N: usize>(
 const WRITE: lin_kv::Request = lin_kv::Request::Write { key: 0, value: 7 };
 const READ: lin_kv::Request = lin_kv::Request::Read { key: 0 };
 
-/// [lamport1978 IR1] [lamport1978 IR2] [lamport1978 p. 560] An answer has a larger time than its
-/// question, and stands behind it on every node.
+/// [lamport1978 IR1] [lamport1978 IR2] [lamport1978 p. 560] A reply has a higher timestamp than its
+/// question, and appears after it on every node.
 #[test]
-fn chat_an_answer_stands_behind_its_question() {
+fn chat_reply_appears_after_its_question() {
     let mut node = Stage::<LamportChat>::boot(1, 3);
     node.message(0, data(1, Post { time: 7, message: 70 }));
     let effects = node.request(chat::Request::Post { message: 10 });
     let answer = Post { time: 9, message: 10 };
-    assert_eq!(said(sent(&effects)), [(0, answer.clone()), (2, answer.clone())], "heard at 8");
+    assert_eq!(payloads(sent(&effects)), [(0, answer.clone()), (2, answer.clone())], "heard at 8");
     let mut other = Stage::<LamportChat>::boot(2, 3);
     other.message(1, data(1, answer));
     other.message(0, data(1, Post { time: 7, message: 70 }));
@@ -67,7 +67,7 @@ fn chat_an_answer_stands_behind_its_question() {
 
 /// [lamport1978 p. 560] An event with a smaller time need not have happened before.
 #[test]
-fn chat_times_do_not_tell_causes_from_chance() {
+fn chat_lower_timestamp_does_not_imply_causality() {
     let mut node = Stage::<LamportChat>::boot(0, 3);
     node.message(1, data(1, Post { time: 4, message: 20 }));
     node.message(2, data(1, Post { time: 9, message: 30 }));
@@ -99,9 +99,13 @@ fn chat_equal_times_have_one_order() {
 fn mutex_rule_1_a_request_goes_to_everyone() {
     let mut node = Stage::<LamportMutex>::boot(0, 3);
     let effects = node.request(WRITE);
-    assert_eq!(said(sent(&effects)), [(1, request(1)), (2, request(1))]);
+    assert_eq!(payloads(sent(&effects)), [(1, request(1)), (2, request(1))]);
     assert_eq!(replies(&effects), []);
-    assert_eq!(said(sent(&node.request(READ))), [], "one request at a time serves all that wait");
+    assert_eq!(
+        payloads(sent(&node.request(READ))),
+        [],
+        "one request at a time serves all that wait"
+    );
 }
 
 /// [lamport1978 rule 2]
@@ -109,27 +113,27 @@ fn mutex_rule_1_a_request_goes_to_everyone() {
 fn mutex_rule_2_a_request_is_answered_with_a_later_time() {
     let mut node = Stage::<LamportMutex>::boot(0, 3);
     let effects = node.message(1, data(1, request(5)));
-    assert_eq!(said(sent(&effects)), [(1, acknowledge(7))], "the receipt was at 6");
+    assert_eq!(payloads(sent(&effects)), [(1, acknowledge(7))], "the receipt was at 6");
 }
 
 /// [lamport1978 rule 3] [lamport1978 rule 5]
 #[test]
-fn mutex_rule_5_enters_when_all_have_said_something_later() {
+fn mutex_rule_5_enters_after_later_timestamp_from_every_peer() {
     let mut node = Stage::<LamportMutex>::boot(0, 3);
     node.request(WRITE);
     assert_eq!(replies(&node.message(1, data(1, acknowledge(3)))), []);
     let effects = node.message(2, data(1, acknowledge(3)));
     assert_eq!(replies(&effects), [Ok(lin_kv::Response::WriteOk)]);
     let written = release(6, (1, 0), [(0, 7)]);
-    assert_eq!(said(sent(&effects)), [(1, written.clone()), (2, written)]);
+    assert_eq!(payloads(sent(&effects)), [(1, written.clone()), (2, written)]);
 }
 
 /// [lamport1978 rule 5] A message whose time is not later does not count.
 #[test]
-fn mutex_rule_5_what_was_said_before_does_not_count() {
+fn mutex_rule_5_earlier_timestamps_do_not_count() {
     let mut node = Stage::<LamportMutex>::boot(1, 2);
     node.message(0, data(1, release(4, (2, 0), [])));
-    assert_eq!(said(sent(&node.request(WRITE))), [(0, request(6))]);
+    assert_eq!(payloads(sent(&node.request(WRITE))), [(0, request(6))]);
     assert_eq!(
         replies(&node.message(0, data(2, release(6, (5, 0), [])))),
         [],
@@ -149,7 +153,7 @@ fn mutex_rule_4_waits_for_the_earlier_request() {
     assert_eq!(replies(&effects), [Ok(lin_kv::Response::ReadOk { value: 9 })]);
 }
 
-/// Releases of two nodes may arrive in a different order than that of their entries.
+/// Releases can arrive in a different order than the one in which the nodes held the lock.
 #[test]
 fn mutex_rule_7_a_late_release_replaces_nothing() {
     let mut node = Stage::<LamportMutex>::boot(2, 3);
@@ -162,7 +166,7 @@ fn mutex_rule_7_a_late_release_replaces_nothing() {
 }
 
 #[test]
-fn mutex_compare_and_set_is_no_trouble_inside() {
+fn mutex_supports_compare_and_set() {
     let mut node = Stage::<LamportMutex>::boot(0, 1);
     let cas = |from, to| lin_kv::Request::Cas { key: 0, from, to };
     assert_eq!(replies(&node.request(cas(7, 8))), [Err(ErrorCode::KEY_DOES_NOT_EXIST.0)]);
@@ -181,7 +185,7 @@ fn perfect_rule_1_an_input_is_on_disk_before_it_has_an_effect() {
     let effects = node.message(2, data(1, acknowledge(3)));
     let written = release(6, (1, 0), [(0, 7)]);
     assert_eq!(
-        said(sent(&effects)),
+        payloads(sent(&effects)),
         [(1, written.clone()), (2, written)],
         "it knows what it asked"
     );
@@ -189,7 +193,7 @@ fn perfect_rule_1_an_input_is_on_disk_before_it_has_an_effect() {
 
 /// [cachin2011 §2.4.4]
 #[test]
-fn perfect_rule_3_what_is_not_confirmed_is_sent_again() {
+fn perfect_rule_3_resends_unacknowledged_messages() {
     let mut node = Stage::<LamportMutex>::boot(0, 3);
     node.request(WRITE);
     node.message(1, Packet::Confirm { number: 1 });
@@ -215,7 +219,7 @@ const fn given(boot: u64, number: u64, wall_ms: u64, count: u64) -> Given {
     Given { boot, number, stamp: HybridStamp { wall_ms, count } }
 }
 
-/// The new id, and the message about it to the other node.
+/// Generates an ID and returns it along with the announcement sent to the peer.
 fn generate(node: &mut Stage<HybridIds>) -> (String, Given) {
     let effects = node.request(unique_ids::Request::Generate);
     let Ok(unique_ids::Response::GenerateOk { id }) = replies(&effects).remove(0) else {
@@ -225,7 +229,7 @@ fn generate(node: &mut Stage<HybridIds>) -> (String, Given) {
 }
 
 #[test]
-fn ids_rules_1_and_2_a_life_begins_above_all_before_it() {
+fn ids_rules_1_and_2_increase_across_restarts() {
     let mut node = Stage::<HybridIds>::boot(0, 2);
     synced_first(&node.request(unique_ids::Request::Generate));
     let (_, before) = generate(&mut node);
@@ -235,7 +239,7 @@ fn ids_rules_1_and_2_a_life_begins_above_all_before_it() {
 
 /// [kulkarni2014 fig. 5]
 #[test]
-fn ids_rule_4_what_was_heard_of_is_smaller() {
+fn ids_rule_4_new_ids_exceed_received_ones() {
     let mut node = Stage::<HybridIds>::boot(0, 2);
     node.message(1, given(1, 1, 400, 3));
     let (id, stamp) = generate(&mut node);
@@ -275,34 +279,34 @@ fn account(id: u16, delta: i64) -> Stage<ChandyLamport> {
 #[test]
 fn snapshot_s3_2_markers_are_sent_before_anything_else() {
     let mut node = account(0, 5);
-    let markers = said(sent(&node.request(pn_counter::Request::Read)));
+    let markers = payloads(sent(&node.request(pn_counter::Request::Read)));
     assert_eq!(markers, [(1, marker(FIRST)), (2, marker(FIRST))]);
-    assert_eq!(said(sent(&node.request(pn_counter::Request::Read))), [], "waits for the next");
+    assert_eq!(payloads(sent(&node.request(pn_counter::Request::Read))), [], "waits for the next");
 }
 
 /// [chandy1985 §3.2] The marker-receiving rule before the recording: the link's state is empty.
 #[test]
 fn snapshot_s3_2_the_first_marker_records() {
     let mut node = account(1, 5);
-    let markers = said(sent(&node.message(0, data(1, marker(FIRST)))));
+    let markers = payloads(sent(&node.message(0, data(1, marker(FIRST)))));
     assert_eq!(markers, [(0, marker(FIRST)), (2, marker(FIRST))]);
     node.message(0, data(2, transfer(100))); // after the marker: not in the snapshot
-    let done = said(sent(&node.message(2, data(1, marker(FIRST)))));
+    let done = payloads(sent(&node.message(2, data(1, marker(FIRST)))));
     assert_eq!(done, [(0, report(5))]);
 }
 
 /// [chandy1985 §3.2] The marker-receiving rule after it: the link's state is not empty.
 #[test]
-fn snapshot_s3_2_what_was_under_way_is_in_the_picture() {
+fn snapshot_s3_2_includes_messages_in_flight() {
     let mut node = account(1, 5);
     node.message(0, data(1, marker(FIRST)));
     node.message(2, data(1, transfer(100))); // before the marker
-    let done = said(sent(&node.message(2, data(2, marker(FIRST)))));
+    let done = payloads(sent(&node.message(2, data(2, marker(FIRST)))));
     assert_eq!(done, [(0, report(105))]);
 }
 
 #[test]
-fn snapshot_rule_4_who_began_adds_all_up() {
+fn snapshot_rule_4_initiator_sums_the_reports() {
     let mut node = account(0, 5);
     node.request(pn_counter::Request::Read);
     node.message(1, data(1, marker(FIRST)));
@@ -313,7 +317,7 @@ fn snapshot_rule_4_who_began_adds_all_up() {
     let effects = node.message(2, data(3, report(-100)));
     assert_eq!(replies(&effects), [Ok(pn_counter::Response::ReadOk { value: 15 })]);
     let next = marker(Name { number: 2, ..FIRST });
-    assert_eq!(said(sent(&effects)), [(1, next.clone()), (2, next)], "rule 5: another name");
+    assert_eq!(payloads(sent(&effects)), [(1, next.clone()), (2, next)], "rule 5: another name");
 }
 
 #[test]

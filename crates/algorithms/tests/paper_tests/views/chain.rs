@@ -32,7 +32,7 @@ fn server(place: u16) -> Stage<Chain> {
 }
 
 #[test]
-fn s3_the_head_puts_writes_in_order_each_once() {
+fn s3_head_orders_and_deduplicates_writes() {
     let mut head = server(1);
     let effects = head.message(0, ask(1, write(1)));
     synced_first(&effects);
@@ -43,7 +43,7 @@ fn s3_the_head_puts_writes_in_order_each_once() {
 }
 
 #[test]
-fn s3_1_a_server_has_on_disk_what_it_passes_on() {
+fn s3_1_server_persists_before_forwarding() {
     let mut middle = server(2);
     let effects = middle.message(1, pass(0, &history(2)));
     synced_first(&effects);
@@ -53,7 +53,7 @@ fn s3_1_a_server_has_on_disk_what_it_passes_on() {
 }
 
 #[test]
-fn s3_the_tail_answers_what_all_have() {
+fn s3_tail_acknowledges_fully_replicated_writes() {
     let mut tail = server(3);
     let told = sent(&tail.message(2, pass(0, &history(1))));
     assert_eq!(told, [(0, answer(1, Response::WriteOk))]);
@@ -75,7 +75,7 @@ fn rule_7_the_tail_answers_reads_while_its_lease_lasts() {
 }
 
 #[test]
-fn s3_1_who_is_behind_is_sent_what_it_lacks() {
+fn s3_1_lagging_successor_receives_missing_entries() {
     let mut head = server(1);
     head.message(0, ask(1, write(1)));
     head.message(0, ask(2, write(2)));
@@ -91,7 +91,7 @@ fn s3_1_who_is_behind_is_sent_what_it_lacks() {
 }
 
 #[test]
-fn s3_1_who_is_new_begins_with_nothing() {
+fn s3_1_new_member_starts_empty() {
     let mut back = server(2);
     back.message(1, pass(0, &history(2)));
     back.message(0, lease(view(3, [(1, 1), (3, 1), (2, 3)])));
@@ -106,7 +106,7 @@ fn s3_1_who_is_new_begins_with_nothing() {
 }
 
 #[test]
-fn rule_6_what_was_sent_in_another_view_is_refused() {
+fn rule_6_messages_from_other_views_are_rejected() {
     let mut tail = server(3);
     tail.message(0, lease(view(2, [(1, 1), (3, 1)])));
     assert_eq!(sent(&tail.message(2, pass(0, &history(1)))), []);

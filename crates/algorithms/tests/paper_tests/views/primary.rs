@@ -39,7 +39,7 @@ fn primary_rule_1_a_write_is_answered_when_all_have_it() {
 }
 
 #[test]
-fn primary_rule_2_a_read_waits_for_what_was_asked_since() {
+fn primary_rule_2_read_waits_for_fresh_acknowledgements() {
     let mut primary = Stage::<Primary>::boot(1, 4);
     primary.message(0, ask(1, write(1)));
     primary.message(2, stored(1, 1));
@@ -76,7 +76,7 @@ fn primary_rule_4_a_backup_drops_what_the_new_primary_does_not_have() {
 }
 
 #[test]
-fn primary_rule_5_who_is_new_has_nothing_until_it_is_told() {
+fn primary_rule_5_new_member_is_empty_until_it_catches_up() {
     let mut back = Stage::<Primary>::boot(2, 4);
     back.message(1, copy(1, 0, &history(3)));
     back.message(0, Message::Now { view: view(3, [(3, 1), (2, 3)]) });

@@ -9,7 +9,7 @@ const fn at(millis: u64) -> Time {
     Time::from_nanos(millis * 1_000_000)
 }
 
-/// A service that has just heard these nodes, each with the view since which it has everything.
+/// Creates a service that has just received the given heartbeats.
 fn heard<const N: usize>(view: &View, nodes: [(u16, Option<u64>); N]) -> Service {
     let mut service = Service::new(view, at(0));
     nodes.iter().for_each(|(node, whole)| service.heard(at(1_000), NodeId(*node), *whole));
@@ -17,7 +17,7 @@ fn heard<const N: usize>(view: &View, nodes: [(u16, Option<u64>); N]) -> Service
 }
 
 #[test]
-fn rule_1_who_is_silent_is_left_out_after_its_lease() {
+fn rule_1_silent_member_is_removed_after_its_lease() {
     let first = View::first(4);
     assert_eq!(first, view(1, [(1, 1), (2, 1), (3, 1)]));
     let mut service = heard(&first, [(1, Some(1)), (2, Some(1)), (3, Some(1))]);
@@ -28,7 +28,7 @@ fn rule_1_who_is_silent_is_left_out_after_its_lease() {
 }
 
 #[test]
-fn rule_2_the_last_one_who_has_everything_stays() {
+fn rule_2_last_complete_replica_is_never_removed() {
     let known = view(5, [(1, 1), (2, 5)]);
     let service = heard(&known, [(2, None)]);
     assert_eq!(service.next(at(1_100), &known), None, "n2 is silent, and n3 has nothing yet");
@@ -37,7 +37,7 @@ fn rule_2_the_last_one_who_has_everything_stays() {
 }
 
 #[test]
-fn rule_3_who_is_new_comes_last_and_alone() {
+fn rule_3_members_join_at_the_end_one_at_a_time() {
     let known = view(5, [(3, 1)]);
     let mut service = heard(&known, [(3, Some(1)), (1, None), (2, None)]);
     let next = view(6, [(3, 1), (1, 6)]);
@@ -48,7 +48,7 @@ fn rule_3_who_is_new_comes_last_and_alone() {
 }
 
 #[test]
-fn rule_4_who_comes_back_is_new() {
+fn rule_4_returning_node_joins_as_a_new_member() {
     let known = view(5, [(1, 1)]);
     let service = heard(&known, [(1, Some(1)), (2, Some(1))]);
     let next = view(6, [(1, 1), (2, 6)]);
