@@ -23,8 +23,9 @@
 //! 5. If a request is not executed in time, the backups start a view change, and each one proves
 //!    which requests it has prepared. The new primary proposes those again, and every replica can
 //!    verify that none was left out [pbft §4.4].
-//! 6. A replica persists what it signs before other nodes see it. (The paper instead counts a
-//!    crashed replica as one of the f faulty ones.)
+//! 6. A replica persists what it signs before it broadcasts it. (The paper instead counts a
+//!    crashed replica as one of the f faulty ones.) A retransmission does not wait for a pending
+//!    sync, so a replica that crashes just after one may forget that vote, and counts as faulty.
 //!
 //! # Cost and limitations
 //!
