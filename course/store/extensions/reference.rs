@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain::ErrorCode;
 use splitbrain::store::{Op, Request, Response, Value, execute};
 
-use super::{Command, OK, Query, Reply, Session, failure};
+use super::{Command, OK, Query, Reply, Session, error_reply};
 
 type Result<T> = std::result::Result<T, (ErrorCode, String)>;
 type Cells = BTreeMap<String, Cell>;
@@ -31,9 +31,9 @@ struct Cell {
 pub struct Watched(BTreeMap<String, u64>);
 
 impl Session<'_> {
-    pub fn answer_extended(&mut self, words: &[Vec<u8>], watched: &mut Watched) -> Reply {
-        let strings = words.iter().map(|word| str::from_utf8(word).ok());
-        let Some(strings) = strings.collect::<Option<Vec<_>>>() else { return self.answer(words) };
+    pub fn handle_extended(&mut self, args: &[Vec<u8>], watched: &mut Watched) -> Reply {
+        let strings = args.iter().map(|arg| str::from_utf8(arg).ok());
+        let Some(strings) = strings.collect::<Option<Vec<_>>>() else { return self.handle(args) };
         let reply = match (strings[0].to_uppercase().as_str(), &strings[1..]) {
             ("EXEC", []) if self.multi.as_ref().is_some_and(|multi| !multi.has_error) => {
                 let queries = self.multi.take().unwrap_or_default().queries;
@@ -41,9 +41,9 @@ impl Session<'_> {
             }
             ("EXEC" | "DISCARD", []) => {
                 watched.0.clear();
-                Ok(self.answer(words))
+                Ok(self.handle(args))
             }
-            _ if self.multi.is_some() => Ok(self.answer(words)),
+            _ if self.multi.is_some() => Ok(self.handle(args)),
             ("WATCH", keys @ [_, ..]) => self.watch(keys, watched),
             ("UNWATCH", []) => {
                 watched.0.clear();
@@ -52,15 +52,15 @@ impl Session<'_> {
             ("SET", [key, value, option, duration]) if option.eq_ignore_ascii_case("PX") => {
                 self.set_expiring(key, value, duration)
             }
-            ("ONCE", [token, ..]) => self.once(token, &words[2..]),
-            _ => match Command::parse(words) {
+            ("ONCE", [token, ..]) => self.once(token, &args[2..]),
+            _ => match Command::parse(args) {
                 Ok(Command::Query(query)) if !query.ops.is_empty() => self
                     .update(query.ops.iter().map(Op::key), |cells| apply(&query.ops, cells))
                     .map(|results| query.reply(&mut results.into_iter())),
-                _ => Ok(self.answer(words)),
+                _ => Ok(self.handle(args)),
             },
         };
-        reply.unwrap_or_else(failure)
+        reply.unwrap_or_else(error_reply)
     }
 
     fn set_expiring(&self, key: &str, value: &str, duration: &str) -> Result<Reply> {
@@ -90,8 +90,8 @@ impl Session<'_> {
             let is_unchanged = watched.iter().all(|(key, seen)| cells[key].version == *seen);
             is_unchanged.then(|| apply(&ops, cells)).transpose()
         })?;
-        let Some(mut results) = results.map(Vec::into_iter) else { return Ok(Reply::NoList) };
-        Ok(Reply::List(queries.into_iter().map(|query| query.reply(&mut results)).collect()))
+        let Some(mut results) = results.map(Vec::into_iter) else { return Ok(Reply::NullArray) };
+        Ok(Reply::Array(queries.into_iter().map(|query| query.reply(&mut results)).collect()))
     }
 
     fn once(&self, token: &str, command: &[Vec<u8>]) -> Result<Reply> {
@@ -143,7 +143,7 @@ impl Session<'_> {
         if ops.is_empty() {
             return Ok(Vec::new());
         }
-        match self.ask(Request::Txn(ops))? {
+        match self.call_node(Request::Txn(ops))? {
             Response::TxnOk(results) => Ok(results),
             other => Err((ErrorCode::CRASH, format!("unexpected response {other:?}"))),
         }

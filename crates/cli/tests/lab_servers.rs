@@ -144,7 +144,7 @@ fn extensions_pass_with_the_reference_solution_and_fail_with_its_bugs() {
     let reference = include_str!("../../../course/store/extensions/reference.rs");
     lab.edit(clients, "struct Session<", "mod extended;\nstruct Session<");
     lab.edit(clients, "let mut session", "let mut watched = Default::default(); let mut session");
-    lab.edit(clients, "session.answer(&words)", "session.answer_extended(&words, &mut watched)");
+    lab.edit(clients, "session.handle(&args)", "session.handle_extended(&args, &mut watched)");
     let check = |bugs: &[(&str, &str)], failures: &[&str]| {
         lab.write(file, reference);
         bugs.iter().for_each(|(old, new)| lab.edit(file, old, new));

@@ -21,6 +21,7 @@ mod demos;
 mod desk;
 mod dev;
 mod difference;
+mod edition;
 mod encoded;
 mod exam;
 mod extensions;
@@ -60,6 +61,7 @@ mod shop;
 mod shop_files;
 mod shop_texts;
 mod snapshot;
+mod starters;
 mod store_servers;
 mod swap;
 mod tap;
@@ -82,6 +84,7 @@ use crate::folder::{Folder, exercises};
 use crate::project::{STORE, lessons, project};
 use crate::shop::SHOP;
 use build::Build;
+use edition::Edition;
 use lab::Lab;
 use outcome::{Outcome, Step};
 use real::extensions::Extension;
@@ -354,7 +357,7 @@ fn give_hints(lab: &mut Lab, folder: &'static Folder, numbers: RangeInclusive<us
     let text = pages::hint(folder, tried, numbers, page_columns());
     // Without a record, the next call in another process shows the same hints again.
     let _ = lab.save();
-    text
+    Edition::in_lab(&lab.root, folder).translate(&text)
 }
 
 /// The style of the texts on this terminal.

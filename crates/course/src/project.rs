@@ -1,11 +1,10 @@
-//! The last project of the course: one package of the learner, which grows in stages and steps.
+//! The store project: a single package that the learner builds in stages and steps.
 //!
-//! IDEA        A step is a [`Folder`] like an exercise, so every command can take it. All steps
-//!             share one program, and the steps of a stage share a text.
-//!             Marks in our solution say which step writes which lines. Without these lines, it is
-//!             the interface of its stage.
-//! FILES       `course/store/`: `project.toml`, `README.md`, `stages/<stage>.md` and `.svg`,
-//!             `steps/<step>.toml`, `skeleton/`, `solution/src/`, `second/src/`, `wrong/*.patch`
+//! Each step is a [`Folder`], like an exercise, so every command accepts it. All steps share one
+//! program, and the steps of a stage share their instructions. Markers in the reference solution
+//! say which step adds which lines. Removing those lines gives the stage's interface.
+//!
+//! The project is defined in `course/store/`, starting with `project.toml`.
 
 use std::path::Path;
 use std::sync::OnceLock;
@@ -104,7 +103,7 @@ impl Project {
     /// # Panics
     /// If a mark is wrong. The tests of this crate check that none is.
     pub fn solution(&self, stage: usize) -> Files {
-        self.version(stage, self.stages[..stage].iter().map(|stage| stage.steps.len()).sum())
+        self.version(stage, self.steps_through(stage))
     }
 
     /// The interface of a stage, in which so many steps of the whole project are solved.
@@ -112,6 +111,21 @@ impl Project {
     /// # Panics
     /// If a mark is wrong. The tests of this crate check that none is.
     pub fn version(&self, stage: usize, solved: usize) -> Files {
+        self.render(below("solution"), stage, solved)
+    }
+
+    /// The number of steps up to the end of this stage.
+    pub(crate) fn steps_through(&self, stage: usize) -> usize {
+        self.stages[..stage].iter().map(|stage| stage.steps.len()).sum()
+    }
+
+    /// Resolves the markers in these sources, and drops the files that belong to later stages.
+    pub(crate) fn render<'a>(
+        &self,
+        sources: impl Iterator<Item = (&'a str, &'a str)>,
+        stage: usize,
+        solved: usize,
+    ) -> Files {
         let is_solved = |mark: &str| {
             let is_it = |step: &Folder| step.name.strip_prefix("store-") == Some(mark);
             self.steps().position(is_it).map(|at| at < solved)
@@ -120,7 +134,7 @@ impl Project {
             let text = at_step(text, stage, &is_solved);
             (path.into(), text.unwrap_or_else(|why| panic!("{path}: {why}")))
         };
-        below("solution").map(unmarked).filter(|(_, text)| !text.is_empty()).collect()
+        sources.map(unmarked).filter(|(_, text)| !text.is_empty()).collect()
     }
 
     fn read() -> Result<Self, String> {
@@ -218,7 +232,7 @@ pub(crate) fn text(file: &str) -> Result<&'static str, String> {
 }
 
 /// The files below a folder of the project, by their paths in it.
-fn below(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(crate) fn below(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let folder = format!("course/{STORE}/{folder}/");
     splitbrain_sources::files()
         .filter_map(move |(path, text)| Some((path.strip_prefix(&folder)?, text)))

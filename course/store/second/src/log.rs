@@ -1,20 +1,20 @@
-//! A write-ahead log in numbered files, with one frame for each sync.
+//! A write-ahead log stored in numbered files, with one frame per sync.
 //!
-//! File 0 begins empty. Each later file begins with a frame that holds the records of a `replace`,
-//! and counts as soon as that frame is complete.
+//! File 0 starts out empty. Each later file starts with a frame containing the records passed to
+//! `replace`, and takes effect as soon as that frame is complete.
 
 use std::io;
 
 use splitbrain::store::storage::{Folder, WriteAheadLog, checksum};
 
-/// The length of the body, its checksum, and a checksum of these two and of the frame's place.
-const HEADER: usize = 12;
+/// A header has the body's length and checksum, plus a checksum of both and the frame's position.
+const HEADER_SIZE: usize = 12;
 
 pub struct Log {
     folder: Box<dyn Folder>,
     number: u64,
     length: usize,
-    /// The body of the next frame: records, each behind its length.
+    /// The body of the next frame, which consists of length-prefixed records.
     batch: Vec<u8>,
 }
 
@@ -38,7 +38,7 @@ impl WriteAheadLog for Log {
                 return Ok((log, records));
             }
         }
-        Err(damage("no file has a complete snapshot"))
+        Err(corruption("no file has a complete snapshot"))
     }
 
     fn append(&mut self, record: &[u8]) -> io::Result<()> {
@@ -72,7 +72,7 @@ impl Log {
         self.folder.sync(&name)
     }
 
-    /// Makes the name of the present file durable, and only then removes the others.
+    /// Makes the current file's name durable before removing the other files.
     fn supersede(&mut self, numbers: &[u64]) -> io::Result<()> {
         self.folder.sync_folder()?;
         for number in numbers.iter().filter(|number| **number != self.number) {
@@ -83,37 +83,37 @@ impl Log {
     }
 }
 
-/// Returns the length of the good frames of a file, and their records.
+/// Returns the total length of a file's valid frames, and their records.
 fn recover(file: &[u8], number: u64) -> io::Result<(usize, Vec<Vec<u8>>)> {
     let (mut end, mut records) = (0, Vec::new());
     while let Some(mut body) = frame_at(file, number, end) {
-        end += HEADER + body.len();
-        while let Some(length) = word(body, 0) {
+        end += HEADER_SIZE + body.len();
+        while let Some(length) = read_u32(body, 0) {
             let parts = body[4..].split_at_checked(length as usize);
-            let (record, rest) = parts.ok_or_else(|| damage("a record exceeds its frame"))?;
+            let (record, rest) = parts.ok_or_else(|| corruption("a record exceeds its frame"))?;
             records.push(record.to_vec());
             body = rest;
         }
     }
     if (end + 1..file.len()).any(|offset| frame_at(file, number, offset).is_some()) {
-        return Err(damage("a synced frame is damaged"));
+        return Err(corruption("a synced frame is corrupted"));
     }
     Ok((end, records))
 }
 
 fn frame_at(file: &[u8], number: u64, offset: usize) -> Option<&[u8]> {
-    let length = word(file, offset)? as usize;
-    let body = file.get(offset + HEADER..)?.get(..length)?;
-    let sealed = word(file, offset + 8)? == seal(&file[offset..offset + 8], number, offset);
-    (sealed && word(file, offset + 4)? == checksum(body)).then_some(body)
+    let length = read_u32(file, offset)? as usize;
+    let body = file.get(offset + HEADER_SIZE..)?.get(..length)?;
+    let sealed = read_u32(file, offset + 8)? == seal(&file[offset..offset + 8], number, offset);
+    (sealed && read_u32(file, offset + 4)? == checksum(body)).then_some(body)
 }
 
-/// Binds a header to its place, so that a copy of it inside a record is no frame.
+/// Ties a header to its position, so that a copy inside a record isn't mistaken for a frame.
 fn seal(header: &[u8], number: u64, offset: usize) -> u32 {
     checksum(&[header, &number.to_le_bytes(), &(offset as u64).to_le_bytes()].concat())
 }
 
-fn word(bytes: &[u8], offset: usize) -> Option<u32> {
+fn read_u32(bytes: &[u8], offset: usize) -> Option<u32> {
     Some(u32::from_le_bytes(*bytes.get(offset..)?.first_chunk()?))
 }
 
@@ -121,6 +121,6 @@ fn length_of(bytes: &[u8]) -> io::Result<[u8; 4]> {
     u32::try_from(bytes.len()).map(u32::to_le_bytes).map_err(io::Error::other)
 }
 
-fn damage(text: &str) -> io::Error {
+fn corruption(text: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, text)
 }

@@ -1,4 +1,4 @@
-//! A machine of the store. It connects its parts, and lets nothing out before the disk has synced.
+//! A store machine, which connects the components and syncs the disk before sending their output.
 
 mod acceptor;
 mod caller;
@@ -52,14 +52,14 @@ impl Node for Machine {
     type Api = Store;
     type Message = Bundle;
     type Timer = Timer;
-    /// The register counts the starts.
+    /// The register holds the boot number.
     type Disk = Wal<u32, (Group, Record)>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let (me, start) = (cx.id(), cx.disk.get() + 1);
         cx.disk.set(start);
         cx.sync();
-        let shards = Group::try_from(cx.parameter("shards", 1)).expect("there are few shards");
+        let shards = Group::try_from(cx.parameter("shards", 1)).expect("the shard count fits");
         let (journal, acceptors) = Journal::recover(cx, shards);
         let mut out = Outbox::default();
         let mut machine = Self {
@@ -108,7 +108,8 @@ impl Node for Machine {
 
     fn open_work(&self) -> Vec<String> {
         let mut work = Vec::new();
-        for state in self.replicas.iter().filter(|replica| replica.leads()).map(Replica::state) {
+        for state in self.replicas.iter().filter(|replica| replica.is_leader()).map(Replica::state)
+        {
             work.extend(state.txns.iter().map(|txn| format!("coordinates {:?}", txn.id)));
             work.extend(state.table.holders().map(|txn| format!("locks keys for {txn:?}")));
             work.extend(state.directory.moving.iter().map(|group| format!("moves group {group}")));
@@ -120,17 +121,19 @@ impl Node for Machine {
 impl Machine {
     fn deliver(&mut self, from: NodeId, group: Group, message: Message) {
         let (replica, out) = (&mut self.replicas[usize::from(group)], &mut self.out);
-        let before = (replica.leads(), replica.state().applied);
+        let before = (replica.is_leader(), replica.state().applied);
         match message {
             Message::Call(command) => replica.on_call(from, command, out),
-            Message::Answer(tag, outcome) => return self.on_answer(group, tag, outcome),
-            Message::Remind(tag) => replica.on_remind(from, tag, out),
+            Message::Reply(tag, outcome) => return self.on_reply(group, tag, outcome),
+            Message::Poll(tag) => replica.on_poll(from, tag, out),
             Message::Unknown(tag) => self.caller.on_unknown(from, group, tag, out),
-            Message::WhoLeads if replica.leads() => out.send(from, group, replica.claim()),
-            Message::WhoLeads => {}
-            Message::Leads(epoch, ballot) => {
-                self.caller.on_leads(group, epoch, ballot, out);
-                // A group of one has a new leader without any other message.
+            Message::FindLeader if replica.is_leader() => {
+                out.send(from, group, replica.announcement());
+            }
+            Message::FindLeader => {}
+            Message::NewLeader(epoch, ballot) => {
+                self.caller.on_new_leader(group, epoch, ballot, out);
+                // In a group of one, this is the only message that signals a new leader.
                 return self.drive(group);
             }
             Message::Paxos(epoch, message) => replica.on_paxos(from, epoch, message, out),
@@ -139,35 +142,35 @@ impl Machine {
             Message::Snapshot(state) => replica.on_snapshot(state, out),
             Message::Settled(config) => replica.on_settled(config, out),
         }
-        if before != (replica.leads(), replica.state().applied) {
+        if before != (replica.is_leader(), replica.state().applied) {
             self.drive(group);
         }
     }
 
-    fn on_answer(&mut self, group: Group, tag: Tag, outcome: Outcome) {
+    fn on_reply(&mut self, group: Group, tag: Tag, outcome: Outcome) {
         self.caller.end(group, tag);
         let home = match tag {
-            Tag::Client(ticket) => return self.gateway.on_answer(ticket, outcome),
+            Tag::Client(ticket) => return self.gateway.on_reply(ticket, outcome),
             Tag::Prepare(txn) | Tag::Finish(txn) => txn.home,
-            Tag::Move(_) => Group::try_from(self.shards().len()).expect("there are few shards"),
+            Tag::Move(_) => Group::try_from(self.shards().len()).expect("the shard count fits"),
             Tag::Noop | Tag::Decide(_) | Tag::Forget(_) | Tag::Moved(_) => return,
         };
-        self.coordinators[usize::from(home)].on_answer(group, tag, outcome);
+        self.coordinators[usize::from(home)].on_reply(group, tag, outcome);
         self.drive(home);
     }
 
     fn drive(&mut self, group: Group) {
         let replica = &self.replicas[usize::from(group)];
-        let state = replica.leads().then(|| replica.state());
+        let state = replica.is_leader().then(|| replica.state());
         self.coordinators[usize::from(group)].drive(state, &mut self.caller, &mut self.out);
     }
 
-    /// All replicas but that of the directory.
+    /// Returns every replica except the directory's.
     fn shards(&self) -> &[Replica] {
         &self.replicas[..self.replicas.len() - 1]
     }
 
-    /// Ends each handler: delivers messages to this machine at once, and bundles the others.
+    /// Runs after each handler to deliver local messages immediately and batch the rest.
     fn route(&mut self, cx: &mut Context<Self>) {
         while let Some((to, group, message)) = self.out.messages.pop_front() {
             match to {
@@ -184,7 +187,7 @@ impl Machine {
             return;
         }
         if needs_sync(&self.out.records) {
-            // The inputs that already wait will share this sync.
+            // Inputs that are already queued will share this sync.
             self.flush_is_set = true;
             cx.set_timer(Timer::Flush, ms(0));
         } else {
@@ -194,7 +197,7 @@ impl Machine {
 
     fn flush(&mut self, cx: &mut Context<Self>) {
         self.flush_is_set = false;
-        cx.role(if self.shards().iter().any(Replica::leads) { "leader" } else { "follower" });
+        cx.role(if self.shards().iter().any(Replica::is_leader) { "leader" } else { "follower" });
         self.journal.write(cx, take(&mut self.out.records), &self.replicas);
         for (to, messages) in take(&mut self.unsent) {
             cx.send(to, Bundle { clock: self.clock, messages });

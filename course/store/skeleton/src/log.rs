@@ -1,4 +1,4 @@
-//! Stage 1: a write-ahead log. This one has a line for each record, and trusts its disk.
+//! Stage 1: a write-ahead log. This naive version stores one record per line and trusts the disk.
 
 use std::io;
 
@@ -15,8 +15,8 @@ impl WriteAheadLog for Log {
         // This creates the file if it is missing.
         folder.append(LOG, &[])?;
         let bytes = folder.read(LOG)?;
-        // TODO store-log: a crash may have cut the last record, and a record may contain any byte.
-        // TODO store-damage: these may not be the bytes that were written.
+        // TODO store-log: handle a torn last record, and records that contain newlines.
+        // TODO store-damage: detect bytes that were corrupted on disk.
         let lines = bytes.split_inclusive(|byte| *byte == b'\n');
         let records = lines.map(|line| line.strip_suffix(b"\n").unwrap_or(line).to_vec());
         Ok((Self { folder }, records.collect()))
@@ -31,7 +31,7 @@ impl WriteAheadLog for Log {
     }
 
     fn replace(&mut self, records: &[Vec<u8>]) -> io::Result<()> {
-        // TODO store-compaction: the power may fail after any of these lines.
+        // TODO store-compaction: make this safe if the power fails after any of these lines.
         self.folder.truncate(LOG, 0)?;
         for record in records {
             self.append(record)?;

@@ -1,4 +1,4 @@
-//! A machine of the store. Its modules go into the folder `node`.
+//! One machine in the store. Put its submodules in the `node` directory.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ impl Node for Machine {
     type Api = Store;
     type Message = Message;
     type Timer = ();
-    // TODO: the types of the register and of a record. Real servers write both with serde.
+    // TODO: choose the register and record types. Real servers serialize both with serde.
     type Disk = Wal<(), ()>;
 
     fn start(_: &mut Context<Self>) -> Self {
@@ -28,7 +28,7 @@ impl Node for Machine {
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         let Request::Txn(ops) = request else {
-            return cx.reply_error(id, ErrorCode::NOT_SUPPORTED, "this comes in stage 4");
+            return cx.reply_error(id, ErrorCode::NOT_SUPPORTED, "not supported until stage 4");
         };
         let done = match execute(&ops, |key| self.values.get(key).cloned()) {
             Ok(done) => done,

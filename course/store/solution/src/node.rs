@@ -1,13 +1,14 @@
-//! A machine of the store: the gateway of its own clients, and a replica of some shards.
+//! A store machine, which acts as a gateway for its clients and hosts replicas of some shards.
 //!
-//! IDEA        Each shard is a Raft group. The gateway calls the group of a request's key, and the
-//!             group's leader answers. No part of the machine touches the network or the disk: all
-//!             of them fill an outbox, and `flush` empties it.
-//! RULES       Nothing leaves the machine before all its writes are on disk.
-//! READ NEXT   node/call.rs → clerk.rs → replica.rs → shard.rs → raft.rs → disk.rs → plan.rs
-//!             Moves: directory.rs → mover.rs → raft/membership.rs //<4
-//!             Transactions: coordinator.rs → locks.rs //<5
-//!             Overload: admission.rs //<6
+//! Each shard is replicated by a Raft group. The gateway forwards a request to the group that owns
+//! its key, and that group's leader replies. Components never use the network or the disk directly.
+//! They queue their output, and `flush` syncs all writes before it sends anything.
+//!
+//! To follow a request, read `call.rs`, `clerk.rs`, `replica.rs`, `shard.rs`, `raft.rs`, `disk.rs`
+//! and `plan.rs` in the `node` directory.
+//! Shard migration is in `directory.rs`, `mover.rs` and `raft/membership.rs`. //<4
+//! Transactions are in `coordinator.rs` and `locks.rs`. //<5
+//! Admission control is in `admission.rs`. //<6
 
 mod admission; //<6
 mod call;
@@ -31,7 +32,7 @@ use splitbrain::store::{Op, Request, Status, Store};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 
 use admission::Admission; //<6
-use call::{Answer, Command};
+use call::{Command, Reply};
 use clerk::{Clerk, Purpose};
 use coordinator::Coordinator; //<5
 use directory::DIRECTORY; //<4
@@ -40,14 +41,14 @@ use outbox::{Message, Outbox};
 use plan::Plan;
 use replica::Replica;
 
-/// All timeouts count ticks. On a busy machine, ticks wait behind messages, so timeouts grow.
+/// Timeouts are measured in ticks. Ticks queue up with messages, so timeouts stretch under load.
 const TICK: Duration = ms(50);
-/// Tests often set a smaller number, so that compactions meet crashes.
-const ENTRIES: u64 = 32;
+/// The default compaction threshold. Tests lower it to make crashes during compaction more likely.
+const COMPACTION_THRESHOLD: u64 = 32;
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Machine {
-    /// One for each group. It is empty unless the machine is a member.
+    /// One replica per group. It holds no data unless this machine is a member.
     replicas: Vec<Replica>,
     clerk: Clerk,
     mover: Mover,             //<4
@@ -55,10 +56,10 @@ pub struct Machine {
     admission: Admission,     //<6
     outbox: Outbox,
     ticks: u64,
-    /// So many records of the disk's log are worth a compaction.
-    entries: usize,
+    /// The number of extra records that may accumulate on disk before a compaction.
+    compaction_threshold: usize,
     //<3
-    /// Whether inputs that have arrived during a sync are being collected for the next one.
+    /// Whether the inputs that arrived during the last sync are being batched for the next one.
     is_batching: bool,
     //>
 }
@@ -78,20 +79,21 @@ impl Node for Machine {
     fn start(cx: &mut Context<Self>) -> Self {
         let machines = (0..).map(NodeId).take(cx.node_count());
         let members: Vec<NodeId> = machines.filter(|node| !cx.is_spare(*node)).collect();
-        //|3 let first = Plan::first(&members);
-        let first = Plan::first(members, cx.parameter("shards", 1)); //<3
+        //|3 let initial = Plan::initial(&members);
+        let initial = Plan::initial(members, cx.parameter("shards", 1)); //<3
         let mut replicas: Vec<Replica> =
-            first.groups().map(|group| Replica::new(cx.id(), group, &first)).collect();
+            initial.groups().map(|group| Replica::new(cx.id(), group, &initial)).collect();
         let boot = disk::recover(&mut cx.disk, &mut replicas);
         let mut machine = Self {
             replicas,
-            clerk: Clerk::new(cx.id(), boot, first),
+            clerk: Clerk::new(cx.id(), boot, initial),
             mover: Mover::default(),             //<4
             coordinator: Coordinator::default(), //<5
             admission: Admission::default(),     //<6
             outbox: Outbox::default(),
             ticks: 0,
-            entries: usize::try_from(cx.parameter("entries", ENTRIES)).unwrap_or(usize::MAX),
+            compaction_threshold: usize::try_from(cx.parameter("entries", COMPACTION_THRESHOLD))
+                .unwrap_or(usize::MAX),
             is_batching: false, //<3
         };
         machine.replicas.iter_mut().for_each(|replica| replica.raft.start());
@@ -105,14 +107,14 @@ impl Node for Machine {
             Request::Txn(ops) if !ops.is_empty() => {
                 //|6 self.begin(id, ops);
                 //<6
-                //|hot-keys let group = 0; // TODO store-hot-keys: the group of its first key
+                //|hot-keys let group = 0; // TODO store-hot-keys: use the first key's group
                 let group = self.clerk.plan.group_of(ops[0].key()); //<hot-keys
-                self.admission.arrive(group, id, ops, cx.now());
+                self.admission.enqueue(group, id, ops, cx.now());
                 //>
             }
             //<4
             Request::Join(node) | Request::Leave(node) if node.index() >= cx.node_count() => {
-                self.outbox.refuse(id, ErrorCode::NODE_NOT_FOUND);
+                self.outbox.reject(id, ErrorCode::NODE_NOT_FOUND);
             }
             Request::Join(node) => {
                 self.clerk.call(DIRECTORY, Command::Join(node), Purpose::Client(id));
@@ -121,7 +123,7 @@ impl Node for Machine {
                 self.clerk.call(DIRECTORY, Command::Leave(node), Purpose::Client(id));
             }
             //>
-            _ => self.outbox.refuse(id, ErrorCode::NOT_SUPPORTED),
+            _ => self.outbox.reject(id, ErrorCode::NOT_SUPPORTED),
         }
         self.flush(cx);
     }
@@ -140,7 +142,7 @@ impl Node for Machine {
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
-        // The logs of many groups would fit on no screen.
+        // There is only room to show the log if there is a single group.
         if let [only] = &self.replicas[..] {
             only.show_log(shapes);
         }
@@ -163,13 +165,13 @@ impl Machine {
         let group = self.clerk.plan.group_of(ops[0].key());
         //<3
         if ops.iter().any(|op| self.clerk.plan.group_of(op.key()) != group) {
-            //|5 return self.outbox.refuse(client, ErrorCode::NOT_SUPPORTED);
+            //|5 return self.outbox.reject(client, ErrorCode::NOT_SUPPORTED);
             return self.coordinator.begin(client, ops, &mut self.clerk); //<5
         }
         //>
-        //|forward // TODO store-forward: delete this refusal.
+        //|forward // TODO store-forward: remove this check, so that followers forward requests.
         //|forward if !self.replicas[group].raft.is_leader() {
-        //|forward     return self.outbox.refuse(client, ErrorCode::TEMPORARILY_UNAVAILABLE);
+        //|forward     return self.outbox.reject(client, ErrorCode::TEMPORARILY_UNAVAILABLE);
         //|forward }
         self.clerk.call(group, Command::Execute(ops), Purpose::Client(client));
     }
@@ -179,16 +181,18 @@ impl Machine {
             Message::Raft(group, message) => self.replicas[group].raft.on_message(from, message),
             Message::Call(group, call) => self.replicas[group].on_call(call, &mut self.outbox),
             Message::Redirect(id, leader) => self.clerk.on_redirect(from, id, leader),
-            Message::Answer(id, answer) => {
-                if let Some(purpose) = self.clerk.on_answer(from, id, &answer) {
-                    self.on_answer(purpose, answer);
+            Message::Reply(id, reply) => {
+                if let Some(purpose) = self.clerk.on_reply(from, id, &reply) {
+                    self.on_reply(purpose, reply);
                 }
             }
             //<3
-            Message::Batch(all) => all.into_iter().for_each(|one| self.receive(from, one)),
+            Message::Batch(batch) => {
+                batch.into_iter().for_each(|message| self.receive(from, message));
+            }
             //>
             //<4
-            Message::Plan(plan) => self.clerk.learn(&plan),
+            Message::Plan(plan) => self.clerk.update_plan(&plan),
             Message::PlanAfter(version) if version < self.clerk.plan.version => {
                 self.outbox.send(from, Message::Plan(self.clerk.plan.clone()));
             }
@@ -198,21 +202,21 @@ impl Machine {
         }
     }
 
-    /// Hands the answer of a group to the part that has called it.
-    fn on_answer(&mut self, purpose: Purpose, answer: Answer) {
+    /// Passes a group's reply to the component that made the call.
+    fn on_reply(&mut self, purpose: Purpose, reply: Reply) {
         match purpose {
             //<4
             Purpose::Move { group, version } => {
-                self.mover.on_answer(&mut self.replicas[group], version, answer);
+                self.mover.on_reply(&mut self.replicas[group], version, reply);
             }
-            Purpose::Nothing => {}
+            Purpose::Background => {}
             //>
             //<5
             Purpose::Txn(txn) => {
-                self.coordinator.on_answer(txn, answer, &mut self.clerk, &mut self.outbox);
+                self.coordinator.on_reply(txn, reply, &mut self.clerk, &mut self.outbox);
             }
             //>
-            Purpose::Client(client) => self.outbox.reply(client, answer),
+            Purpose::Client(client) => self.outbox.reply(client, reply),
         }
     }
 
@@ -220,14 +224,15 @@ impl Machine {
         cx.set_timer(Timer::Tick, TICK);
         self.ticks += 1;
         for replica in &mut self.replicas {
-            replica.tick(self.ticks, cx.choose(raft::ELECTION_TICKS), self.entries / 2);
+            let jitter = cx.choose(raft::ELECTION_TIMEOUT_TICKS);
+            replica.tick(self.ticks, jitter, self.compaction_threshold / 2);
         }
         for purpose in self.clerk.tick() {
-            self.on_answer(purpose, Answer::Failed(ErrorCode::TIMEOUT));
+            self.on_reply(purpose, Reply::Failed(ErrorCode::TIMEOUT));
         }
         //<4
-        let directory = &self.replicas[DIRECTORY].raft.state.directory;
-        mover::spread(&directory.plan, self.ticks, cx.peers(), &mut self.clerk, &mut self.outbox);
+        let plan = &self.replicas[DIRECTORY].raft.state.directory.plan;
+        mover::gossip_plan(plan, self.ticks, cx.peers(), &mut self.clerk, &mut self.outbox);
         self.mover.tick(cx.id(), &self.replicas, &mut self.clerk);
         //>
         self.coordinator.tick(&self.replicas, &mut self.clerk, &mut self.outbox); //<5
@@ -238,10 +243,10 @@ impl Machine {
         //>
     }
 
-    /// Does the work that the last inputs have caused, syncs, and only then sends and answers.
+    /// Finishes processing the latest inputs, syncs the disk, and then sends all queued output.
     fn flush(&mut self, cx: &mut Context<Self>) {
         //<3
-        //|scaling // TODO store-scaling: during a batch, there is nothing to do yet.
+        //|scaling // TODO store-scaling: return early while a batch is in progress.
         //<scaling
         if self.is_batching {
             return;
@@ -250,25 +255,28 @@ impl Machine {
         //>
         while self.advance(cx) {}
         //<3
-        //|scaling // TODO store-scaling: begin a batch if some replica has unsaved records.
+        //|scaling // TODO store-scaling: start a batch if any replica has unsaved records.
         //<scaling
         self.is_batching = self.replicas.iter().any(|replica| !replica.raft.unsaved.is_empty());
         //>
         //>
-        disk::save(&mut cx.disk, &mut self.replicas, self.entries);
+        disk::save(&mut cx.disk, &mut self.replicas, self.compaction_threshold);
         cx.sync();
         // Reports show this role, and faults target the leader.
         if let Some(role) = self.replicas[0].role_change() {
             cx.role(role);
         }
         if Status::is_wanted(cx) {
-            self.replicas.iter_mut().filter_map(Replica::news).for_each(|status| status.report(cx));
+            for status in self.replicas.iter_mut().filter_map(Replica::status_change) {
+                status.report(cx);
+            }
         }
-        self.outbox.empty(cx);
+        self.outbox.send_all(cx);
         //<3
-        //|scaling // TODO store-scaling: if a batch has begun, set `Timer::EndOfBatch`.
+        //|scaling // TODO store-scaling: if you started a batch, set `Timer::EndOfBatch`.
         //<scaling
-        // This timer waits behind all inputs that arrive during the sync. They share the next one.
+        // The timer fires after all inputs that arrive during this sync, so they share the next
+        // one.
         if self.is_batching {
             cx.set_timer(Timer::EndOfBatch, Duration::ZERO);
         }
@@ -276,7 +284,7 @@ impl Machine {
         //>
     }
 
-    /// Lets each part work once. Returns whether one has sent something to another.
+    /// Runs each component once. Returns whether the machine sent itself any messages.
     fn advance(&mut self, cx: &mut Context<Self>) -> bool {
         //<6
         for (client, ops) in self.admission.admit(cx.now(), &self.outbox) {
@@ -287,9 +295,9 @@ impl Machine {
         for replica in &mut self.replicas {
             replica.advance(&mut self.outbox);
         }
-        let own = self.outbox.take(cx.id());
-        let has_more = !own.is_empty();
-        own.into_iter().for_each(|message| self.receive(cx.id(), message));
+        let loopback = self.outbox.take(cx.id());
+        let has_more = !loopback.is_empty();
+        loopback.into_iter().for_each(|message| self.receive(cx.id(), message));
         has_more
     }
 }

@@ -1,12 +1,16 @@
-//! The store as a real server: sockets, files and clocks around the node of the simulator.
+//! A real server that runs the same node as the simulator, using sockets, files and clocks.
 //!
-//! IDEA        One thread owns the node, and takes its inputs from one queue. Each socket has a
-//!             thread of its own, so only that thread waits if the other end is slow.
-//! RULES       1. The thread of the node waits only for its inputs and its disk.
-//!             2. Every queue, every length and the number of connections has a limit.
-//!             3. There is no orderly stop: the server may be killed at any moment.
-//! CAVEATS     There are no passwords and no encryption, and peers are trusted.
-//! READ NEXT   server/engine.rs → storage.rs → peers.rs → clients.rs → resp.rs → commands.rs
+//! One thread owns the node and reads its inputs from a single queue. Each socket has its own
+//! thread, so a slow client or peer only blocks that thread.
+//!
+//! 1. The node's thread only blocks on its input queue and on the disk.
+//! 2. All queues and lengths are bounded, as is the number of connections.
+//! 3. There is no graceful shutdown, so it is safe to kill the server at any time.
+//!
+//! The server has no authentication or encryption, and it trusts its peers.
+//!
+//! Start with `server/engine.rs`, followed by `storage.rs`, `peers.rs`, `clients.rs`, `resp.rs` and
+//! `commands.rs`.
 
 mod clients;
 mod commands;
@@ -29,10 +33,10 @@ use options::{Options, USAGE};
 
 pub fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(2).collect();
-    if arguments.iter().any(|word| word == "--help") {
+    if arguments.iter().any(|arg| arg == "--help") {
         println!("{USAGE}");
-    } else if let Err(why) = serve(&arguments) {
-        eprintln!("error: {why}");
+    } else if let Err(error) = serve(&arguments) {
+        eprintln!("error: {error}");
         return ExitCode::FAILURE;
     }
     ExitCode::SUCCESS
@@ -40,14 +44,14 @@ pub fn main() -> ExitCode {
 
 fn serve(arguments: &[String]) -> io::Result<()> {
     let options = Options::parse(arguments).map_err(io::Error::other)?;
-    let of_data = |why| io::Error::other(format!("{}: {why}", options.data.display()));
-    let engine = Engine::start(&options).map_err(of_data)?;
-    let (inbox, inputs) = sync_channel(input::WAITING_MAX);
+    let with_path = |error| io::Error::other(format!("{}: {error}", options.data.display()));
+    let engine = Engine::start(&options).map_err(with_path)?;
+    let (inbox, inputs) = sync_channel(input::INBOX_CAPACITY);
     if let Some(address) = options.peer_listen {
         listener::start(address, peers::receive, b"", inbox.clone())?;
     }
     listener::start(options.listen, clients::serve, b"-ERR too many clients\r\n", inbox)?;
     eprintln!("{} is listening on {}", options.id, options.listen);
-    // After a failed write, nobody knows what the disk has. Only a new start finds out.
-    engine.run(&inputs).map_err(of_data)
+    // A failed write leaves the disk in an unknown state, so exit and recover on the next start.
+    engine.run(&inputs).map_err(with_path)
 }

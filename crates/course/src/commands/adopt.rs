@@ -1,9 +1,8 @@
-//! `splitbrain adopt`: go on with our version of a stage, or with its interface.
+//! `splitbrain adopt`: continues from a stage's reference solution or interface.
 //!
-//! PROBLEM     Each stage builds on the earlier ones. A learner who is stuck, or whose design does
-//!             not carry the next stage, would have to give up all the rest.
-//! RULES       The learner's files are kept, and `state.toml` records the adoption for the report.
-//!             An adoption wins no medal: our version is graded like any other.
+//! Each stage builds on the earlier ones, so a learner who gets stuck needs a way to move on. Their
+//! files are backed up, and `state.toml` records the adoption for the report. Adopting a stage
+//! earns no medals by itself.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -14,7 +13,7 @@ use clap::Args;
 
 use super::lab::{Adoption, Lab};
 use super::swap::{KEPT, move_all, swap};
-use super::{interface, places, say};
+use super::{files, interface, places, say};
 use crate::project::{Files, STORE, Stage, project};
 
 #[derive(Args, Debug)]
@@ -126,6 +125,7 @@ fn undo(lab: &mut Lab, stage: &Stage) -> Result<String> {
     move_all(&lab.root.join(own), &lab.root.join(STORE), &paths)?;
     lab.state.adopted.remove(at);
     lab.save()?;
+    files::write_stages(&lab.root)?;
     Ok(format!(
         "Restored the module {} to its state before you adopted {name}.\nThe replaced version is \
          in {}.\n",

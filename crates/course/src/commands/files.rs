@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use splitbrain_lab::write_err;
 
+use super::edition::Edition;
 use super::manifest;
 use super::places::{self, LIBRARY, OUR_TEXT, list_of_bugs, source};
 use super::texts::{readme, stage_text, wrong_ways};
@@ -80,11 +81,17 @@ fn write_project(root: &Path) -> Result<()> {
     }
     let extensions = crate::project::text("stages/extensions.md").map_err(anyhow::Error::msg)?;
     places::write(&package.join("stages/extensions.md"), extensions)?;
+    write_stages(root)
+}
+
+/// Writes each stage's instructions, using the names from the learner's edition of the interface.
+pub(super) fn write_stages(root: &Path) -> Result<()> {
     let mut stages = project().stages.iter().filter(|stage| !stage.text.is_empty());
     stages.try_for_each(|stage| {
         let file = root.join(places::text(stage));
         places::write(&file.with_extension("svg"), stage.figure())?;
-        places::write(&file, stage_text(stage))
+        let edition = stage.steps.first().map_or(Edition::Current, |it| Edition::in_lab(root, it));
+        places::write(&file, edition.translate(&stage_text(stage)))
     })
 }
 

@@ -1,14 +1,14 @@
-//! `splitbrain adopt STAGE --interface`: our types and empty functions, around the learner's work.
+//! `splitbrain adopt STAGE --interface`: adds a stage's types and stubs to the learner's code.
 //!
-//! IDEA        The interface of a later stage is that of the earlier one, with more lines. These
-//!             are merged into the learner's files, as git merges a branch.
-//! RULES       No line that a later stage adds is inside a function that the learner has written.
-//! READ NEXT   merge.rs
+//! Each interface extends the previous one, and the difference is applied to the learner's files
+//! with a three-way merge (see `merge.rs`). Both interfaces come from the edition that the learner
+//! started with, so the difference never includes renames.
 
 use std::fmt::Write as _;
 
 use anyhow::{Context, Result};
 
+use super::edition::{Base, Edition, stage_files};
 use super::lab::{Adoption, Lab};
 use super::merge::{CONFLICT, merged};
 use super::places;
@@ -26,12 +26,8 @@ pub(super) fn take(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
     let first = stage.steps.first().context("the stage has no steps")?;
     let snapshot = lab.snapshot(first);
     snapshot.check_size()?;
-    let own = snapshot.files.keys().filter_map(|file| {
-        let name = file.strip_prefix(STORE).ok().filter(|name| stage.owns(name))?;
-        Some((name.display().to_string(), snapshot.text(file).replace("\r\n", "\n")))
-    });
-    let own: Files = own.collect();
-    let base = base_of(&own, stage);
+    let own = stage_files(&snapshot, stage);
+    let base = Base::detect(&own, stage);
     let files = files(&own, base, stage);
     let kept = swap(&lab.root, &Vec::from_iter(stage.paths()), &files, "interface")?;
     let (name, kept) = (stage.name.clone(), kept.display().to_string());
@@ -65,29 +61,12 @@ pub(super) fn take(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
     Ok(said)
 }
 
-/// The stage whose interface these files have begun with; `None` for another design.
-fn base_of(own: &Files, stage: &Stage) -> Option<&'static Stage> {
-    // The lines of the interface that the files have, and those that they lack.
-    let counts = |base: &Stage| {
-        let (mut had, mut lacked) = (0_i64, 0);
-        for (file, text) in base.interface() {
-            let mine = Vec::from_iter(own.get(&file).into_iter().flat_map(|it| it.lines()));
-            for line in text.lines().filter(|line| !line.trim_start().starts_with("//")) {
-                *if mine.contains(&line) { &mut had } else { &mut lacked } += 1;
-            }
-        }
-        (had, lacked)
-    };
-    let bases = project().stages.iter().filter(|it| it.shares_a_module(stage));
-    let bases = bases.map(|it| (it, counts(it))).filter(|(_, (had, lacked))| *had > 2 * lacked);
-    bases.max_by_key(|(_, (had, lacked))| had - 2 * lacked).map(|(base, _)| base)
-}
-
 /// The interface of a stage, with the learner's changes to that of `base`.
-fn files(own: &Files, base: Option<&Stage>, stage: &Stage) -> Files {
-    let mut files = stage.interface();
-    if let Some(base) = base {
-        let (old, new) = (base.interface(), std::mem::replace(&mut files, own.clone()));
+fn files(own: &Files, base: Option<Base>, stage: &Stage) -> Files {
+    let edition = base.map_or(Edition::Current, |base| base.edition);
+    let mut files = edition.interface(stage);
+    if let Some(Base { stage: base, .. }) = base {
+        let (old, new) = (edition.interface(base), std::mem::replace(&mut files, own.clone()));
         for (file, text) in new.into_iter().filter(|_| base.number < stage.number) {
             let [old, own] = [&old, own].map(|it| it.get(&file).map_or("", String::as_str));
             // The attribute is added back below, so that no new `mod` line can end up above it.
@@ -115,19 +94,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_interface_goes_on_from_our_solution_of_the_stage_before() {
+    fn each_interface_merges_into_the_previous_solution_of_its_edition() {
         for (before, stage) in project().stages.iter().zip(&project().stages[1..]) {
-            let own = before.ours();
-            let base = base_of(&own, stage).map(|base| base.number);
-            assert_eq!(base, stage.shares_a_module(before).then_some(before.number));
-            if base.is_none() {
-                continue;
-            }
-            let solved = project().steps().take_while(|it| it.name != stage.steps[0].name).count();
-            let expected = project().version(stage.number, solved);
-            for (file, text) in files(&own, Some(before), stage) {
-                let text = text.replace(&format!("\n{UNUSED}"), "");
-                assert!(text == expected[&file], "{}: {file}\n{text}", stage.name);
+            for edition in Edition::ALL {
+                let own = edition.solution(before);
+                let base = Base::detect(&own, stage);
+                assert_eq!(base.is_some(), stage.shares_a_module(before));
+                if base.is_none() {
+                    continue;
+                }
+                let expected = edition.version(stage, project().steps_through(before.number));
+                for (file, text) in files(&own, base, stage) {
+                    let text = text.replace(&format!("\n{UNUSED}"), "");
+                    assert!(text == expected[&file], "{}: {file}\n{text}", stage.name);
+                }
             }
         }
     }
@@ -135,14 +115,8 @@ mod tests {
     #[test]
     fn the_inner_attribute_stays_above_new_modules() {
         let [before, load] = [4, 5].map(|at| &project().stages[at]);
-        let node = &files(&files(&Files::new(), None, before), Some(before), load)["src/node.rs"];
+        let own = files(&Files::new(), None, before);
+        let node = &files(&own, Base::detect(&own, load), load)["src/node.rs"];
         assert!(node.find(UNUSED).unwrap() < node.find("\nmod ").unwrap(), "{node}");
-    }
-
-    #[test]
-    fn another_design_is_not_merged() {
-        let mut own = project().skeleton();
-        own.retain(|file, _| project().stages[1].owns(file.as_ref()));
-        assert!(project().stages.iter().all(|stage| base_of(&own, stage).is_none()));
     }
 }

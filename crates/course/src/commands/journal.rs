@@ -18,7 +18,7 @@ use splitbrain_lab::grade::{Graded, Medal, Standing};
 
 use super::compiler_hints::without_colours;
 use super::snapshot::{Snapshot, Version};
-use super::{difference, places};
+use super::{difference, places, starters};
 use crate::folder::Folder;
 use crate::project::{Files, project};
 use crate::shop::Language;
@@ -217,11 +217,14 @@ impl Attempt<'_> {
                 .iter()
                 .any(|it| folder.shop_skeleton(*it).into_iter().all(is_given));
         }
+        let is_starter = |file: &Path, current: &str| {
+            snapshot.text(file) == current || starters::is_released(file, snapshot.text(file))
+        };
         let Some(stage) = folder.stage() else {
-            return snapshot.text(&places::source(folder)) == folder.skeleton;
+            return is_starter(&places::source(folder), folder.skeleton);
         };
         let mut given = project().skeleton().into_iter().filter(|it| stage.owns(it.0.as_ref()));
-        given.all(|(file, text)| snapshot.text(&places::home(folder).join(file)) == text)
+        given.all(|(file, text)| is_starter(&places::home(folder).join(file), &text))
     }
 
     /// The texts of the program. An included file may be one that the learner does not publish.

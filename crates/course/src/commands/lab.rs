@@ -14,9 +14,10 @@ use splitbrain_lab::grade::{Graded, Medal, Standing};
 use splitbrain_lab::write_err;
 use splitbrain_runner::nearest;
 
+use super::edition::Edition;
 use super::real::extensions::Extension;
 use super::snapshot::{Links, Snapshot, Version};
-use super::{files, places};
+use super::{files, places, starters};
 use crate::folder::{Folder, exercises};
 use crate::project::lessons;
 use crate::project::{STORE, Stage, project};
@@ -143,7 +144,9 @@ impl Lab {
         match Self::find()? {
             Some(lab) => {
                 // A folder that cannot be written to is still good enough for a verdict.
-                if let Err(why) = files::refresh(&lab.root) {
+                let has_medal = |folder: &Folder| lab.has(folder, Medal::Correct);
+                let refreshed = files::refresh(&lab.root);
+                if let Err(why) = refreshed.and_then(|()| starters::update(&lab.root, &has_medal)) {
                     write_err(&format!("Failed to update this lab directory: {why:#}\n"))?;
                 }
                 lab.show_work_to_git();
@@ -363,7 +366,8 @@ impl Lab {
             return files.try_for_each(|(file, text)| places::write(&place.join(file), text));
         }
         let Some(stage) = folder.stage() else { return places::write(&place, folder.solution) };
-        stage.ours().iter().try_for_each(|(file, text)| places::write(&place.join(file), text))
+        let solution = Edition::in_lab(&self.root, folder).solution(stage);
+        solution.iter().try_for_each(|(file, text)| places::write(&place.join(file), text))
     }
 }
 

@@ -1,7 +1,7 @@
-//! Merges two versions of a text that both come from a third one, line by line.
+//! A line-based three-way merge.
 //!
-//! RULES       Changes conflict only if they replace the same line. Of two insertions at one place,
-//!             ours comes first: it is given code, and the learner's may end a function.
+//! Two changes only conflict if they replace the same line. If both sides insert at the same place,
+//! the course's lines come first, because the learner's may end with the function's return value.
 
 use std::ops::Range;
 

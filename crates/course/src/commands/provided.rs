@@ -25,8 +25,9 @@ pub(super) const REQUIREMENTS: &str = "The course's server needs the types `log:
 const NODE: &str = "node";
 const SERVER: &str = "server";
 const CREDIT: &str = "// Provided by the splitbrain course.\n\n";
-/// The message in the starter code's `server.rs`.
-const PLACEHOLDER: &str = "the server of stage 7 is not written yet";
+/// The message in each edition of the starter code's `server.rs`.
+const PLACEHOLDERS: [&str; 2] =
+    ["the server of stage 7 is not written yet", "the stage 7 server is not implemented yet"];
 
 /// Which modules the course provides.
 #[derive(Clone, Copy)]
@@ -38,7 +39,8 @@ pub(super) struct Provided {
 impl Provided {
     /// The modules that the learner hasn't started on.
     pub(super) fn for_serving(lab: &Lab, store: &Snapshot) -> Self {
-        let server = store.text("store/src/server.rs".as_ref()).contains(PLACEHOLDER);
+        let code = store.text("store/src/server.rs".as_ref());
+        let server = PLACEHOLDERS.iter().any(|placeholder| code.contains(placeholder));
         Self { node: server && node_stage(lab).is_none(), server }
     }
 
@@ -115,4 +117,17 @@ fn replace(store: &mut Snapshot, module: &str, root: &str, files: Files) -> Resu
         store.files.insert(PathBuf::from(DIRECTORY).join(file), format!("{CREDIT}{text}").into());
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::edition::Edition;
+
+    #[test]
+    fn the_placeholder_server_of_each_edition_is_recognized() {
+        for (edition, placeholder) in Edition::ALL.into_iter().zip(PLACEHOLDERS) {
+            assert!(edition.skeleton()["src/server.rs"].contains(placeholder));
+        }
+    }
 }

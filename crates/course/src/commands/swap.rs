@@ -1,14 +1,14 @@
-//! Replaces modules of the learner's store, and keeps what was there.
+//! Replaces modules in the learner's store, and backs up the previous version.
 //!
-//! RULES       No file of the learner is deleted or overwritten: it moves to a new folder in
-//!             `kept/`, which git tracks.
+//! The learner's files are never deleted or overwritten. They move to a new directory in `kept/`,
+//! which git tracks.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-use super::{journal, places};
+use super::{files, journal, places};
 use crate::project::{Files, STORE, project};
 
 /// The folder for replaced files, in the lab folder.
@@ -28,6 +28,8 @@ pub(super) fn swap(root: &Path, paths: &[String], new: &Files, why: &str) -> Res
     });
     written.with_context(|| format!("look for your files in {STORE} and {}", kept.display()))?;
     project().steps().for_each(|step| journal::forget(root, step));
+    // The new modules may be from another edition. The swap must be recorded even if this fails.
+    let _ = files::write_stages(root);
     Ok(kept)
 }
 

@@ -30,6 +30,7 @@ use splitbrain_lab::{Style, write_out};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_sim::Choice;
 
+use super::edition::Edition;
 use super::exam::{Exam, Examined};
 use super::fold::fold;
 use super::lab::{Lab, Record};
@@ -694,7 +695,7 @@ impl Watch {
         let (root, folder) = (&self.lab.root, self.folder);
         let main = name(&places::main(root, folder)).unwrap_or_default();
         let ours = match stage {
-            Some(stage) => stage.ours(),
+            Some(stage) => Edition::of(&self.seen, folder).solution(stage),
             None if folder.is_shop() => folder.shop_solution(places::language(root, folder)),
             None => [(main, folder.solution.into())].into(),
         };

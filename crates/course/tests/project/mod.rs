@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use splitbrain_builder::at_stage;
 use splitbrain_course::commands::carried_node;
 use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
@@ -201,6 +202,29 @@ fn with_the_interface_each_step_is_lost_before_its_lines_and_won_with_them() {
         }
         let graded = tested.graded(&tested.folder.exercise, &[TWO_THREADS, "--as-it-is"])?;
         graded.problem().filter(|it| tested.folder.hints(it).is_some()).ok_or(graded.screen)
+    });
+}
+
+#[test]
+fn a_first_edition_store_runs_every_scenario_and_compiles_with_the_current_server() {
+    let last = project().stages.len();
+    let mut files = project().solution(last);
+    let archive = include_str!("../../../../course/legacy/store.txt").split("==> solution/");
+    let sources = archive.filter_map(|section| section.split_once(" <==\n"));
+    for (file, text) in sources.filter(|(file, _)| file.starts_with("src/node")) {
+        files.insert(file.into(), at_stage(text, last).expect("its markers are valid"));
+    }
+    assert!(files["src/node/raft/message.rs"].contains("is_trial"));
+    let mut steps = in_steps("first-edition", &files, last);
+    // This saves a compilation in a plain `cargo test`.
+    steps.retain(|_| is_slow() || chosen().is_some());
+    check_each(steps, |tested| {
+        let results = tested.scenarios()?;
+        if results.lines().all(|line| line.starts_with("passed ")) {
+            Ok(String::new())
+        } else {
+            Err(results)
+        }
     });
 }
 

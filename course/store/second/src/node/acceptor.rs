@@ -1,4 +1,4 @@
-//! The durable part of a replica. It changes only by records, at work as in recovery.
+//! A replica's persistent state. Both normal operation and recovery change it by applying records.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use splitbrain::NodeId;
 use super::command::{Command, Outcome, Tag};
 use super::state::State;
 
-/// A round, and its owner.
+/// A round number and the proposer that owns it.
 pub type Ballot = (u32, NodeId);
 pub const NO_BALLOT: Ballot = (0, NodeId(0));
 
@@ -23,12 +23,12 @@ pub struct Vote {
 pub enum Record {
     Promise(Ballot),
     Vote(Vote),
-    /// Our vote for the next slot is chosen.
+    /// The command that we accepted for the next slot was chosen.
     Confirm,
-    /// This command is chosen for the next slot, whatever we have voted for.
+    /// This command was chosen for the next slot, regardless of what we accepted.
     Learn(Command),
     Install(Box<State>),
-    /// The group has moved away, and this empty state names its members.
+    /// The group has moved away. This empty state lists its new members.
     Release(Box<State>),
     Checkpoint(Box<Acceptor>),
 }
@@ -37,7 +37,7 @@ pub enum Record {
 pub struct Acceptor {
     pub state: State,
     pub promised: Ballot,
-    /// The last vote for each slot that is not applied yet.
+    /// The latest vote for each slot that hasn't been applied yet.
     pub votes: BTreeMap<u64, Vote>,
 }
 
@@ -46,10 +46,10 @@ impl Acceptor {
         Self { state, promised: NO_BALLOT, votes: BTreeMap::new() }
     }
 
-    /// Returns the answers of the command that the record applies, if any.
-    pub fn play(&mut self, record: &Record) -> Vec<(Tag, Outcome)> {
+    /// Applies a record, and returns the replies from any command that it executes.
+    pub fn apply(&mut self, record: &Record) -> Vec<(Tag, Outcome)> {
         let (epoch, next) = (self.state.config.epoch, self.state.applied + 1);
-        let mut answers = Vec::new();
+        let mut replies = Vec::new();
         match record {
             Record::Promise(ballot) => self.promised = *ballot,
             Record::Vote(vote) => {
@@ -57,12 +57,12 @@ impl Acceptor {
             }
             Record::Confirm => {
                 if let Some(vote) = self.votes.remove(&next) {
-                    answers = self.state.apply(&vote.command);
+                    replies = self.state.apply(&vote.command);
                 }
             }
             Record::Learn(command) => {
                 self.votes.remove(&next);
-                answers = self.state.apply(command);
+                replies = self.state.apply(command);
             }
             Record::Install(state) | Record::Release(state) => {
                 self.state.clone_from(state);
@@ -70,14 +70,14 @@ impl Acceptor {
             }
             Record::Checkpoint(acceptor) => {
                 self.clone_from(acceptor);
-                return answers;
+                return replies;
             }
         }
-        // Each epoch is a Paxos of its own. What the old one has behind its `Move` is void.
+        // Each epoch runs a separate Paxos instance, so discard the votes for slots after a `Move`.
         if self.state.config.epoch != epoch {
             self.promised = NO_BALLOT;
             self.votes.clear();
         }
-        answers
+        replies
     }
 }

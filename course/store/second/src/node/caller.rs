@@ -1,4 +1,4 @@
-//! Finds the leaders of groups, and repeats commands until they are answered.
+//! Finds each group's leader, and retries commands until they get a reply.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,9 +12,9 @@ const RETRY_TICKS: u32 = 4;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Caller {
-    /// The highest epoch and ballot with which anybody has claimed to lead each group.
+    /// The highest epoch and ballot that a leader has announced for each group.
     leaders: BTreeMap<Group, (u32, Ballot)>,
-    /// The open calls, with their age in ticks.
+    /// The pending calls and their ages in ticks.
     calls: BTreeMap<(Group, Tag), (Command, u32)>,
 }
 
@@ -22,7 +22,7 @@ impl Caller {
     pub fn call(&mut self, group: Group, command: Command, out: &mut Outbox) {
         match self.leaders.get(&group) {
             Some((_, (_, leader))) => out.send(*leader, group, Message::Call(command.clone())),
-            None => out.broadcast(group, Message::WhoLeads),
+            None => out.broadcast(group, Message::FindLeader),
         }
         self.calls.insert((group, command.tag()), (command, 0));
     }
@@ -31,7 +31,7 @@ impl Caller {
         self.calls.remove(&(group, tag));
     }
 
-    pub fn on_leads(&mut self, group: Group, epoch: u32, ballot: Ballot, out: &mut Outbox) {
+    pub fn on_new_leader(&mut self, group: Group, epoch: u32, ballot: Ballot, out: &mut Outbox) {
         if self.leaders.get(&group) < Some(&(epoch, ballot)) {
             self.leaders.insert(group, (epoch, ballot));
             for (_, (command, age)) in self.calls.iter_mut().filter(|((to, _), _)| *to == group) {
@@ -47,7 +47,7 @@ impl Caller {
         }
     }
 
-    /// A late call is repeated only by its name, because its values would slow a busy leader.
+    /// Retries overdue calls by tag only, because resending their values would slow a busy leader.
     pub fn tick(&mut self, out: &mut Outbox) {
         let mut silent = BTreeSet::new();
         for ((group, tag), (_, age)) in &mut self.calls {
@@ -57,12 +57,12 @@ impl Caller {
                     silent.insert(*group);
                 }
                 if let Some((_, (_, leader))) = self.leaders.get(group) {
-                    out.send(*leader, *group, Message::Remind(*tag));
+                    out.send(*leader, *group, Message::Poll(*tag));
                 }
             }
         }
         for group in silent {
-            out.broadcast(group, Message::WhoLeads);
+            out.broadcast(group, Message::FindLeader);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What a group can be asked to do, and what it answers. Every command may be repeated.
+//! The commands that a group executes, and their results. Every command is safe to retry.
 
 use std::collections::BTreeMap;
 
@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 use splitbrain::store::{Op, Value, storage::checksum};
 use splitbrain::{ErrorCode, NodeId};
 
-/// The shards are the groups `0..shards`, and the directory is the group behind them.
+/// Groups `0..shards` hold the shards, and the next group holds the directory.
 pub type Group = u16;
 pub type Outcome = Result<Vec<Value>, ErrorCode>;
-/// The number of a gateway's start, and that of a request since then.
+/// A gateway's boot number, and a request's sequence number within that boot.
 pub type Serial = (u32, u64);
 
 /// The members of a group in one epoch. The first is the preferred leader.
@@ -19,29 +19,29 @@ pub struct Config {
     pub members: Vec<NodeId>,
 }
 
-/// The name of a client's request.
+/// Identifies a client request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Ticket {
     pub gateway: NodeId,
     pub serial: Serial,
 }
 
-/// The name of a transaction across shards. Older ones sort first.
+/// Identifies a cross-shard transaction. Older transactions sort first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct TxnId {
-    pub born: u64,
+    pub timestamp: u64,
     pub home: Group,
     pub number: u64,
 }
 
-/// A `floor` says that all lower numbers of the same sender are over.
+/// A `floor` means that the sender has finished with all lower sequence numbers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
     Noop,
     Run {
         ticket: Ticket,
         floor: Serial,
-        born: u64,
+        timestamp: u64,
         ops: Vec<Op>,
     },
     Prepare {
@@ -60,13 +60,13 @@ pub enum Command {
     Forget(TxnId),
     Join(Ticket, NodeId),
     Leave(Ticket, NodeId),
-    /// Ends the present epoch. Only a repetition in the new epoch is answered.
+    /// Ends the current epoch. It only gets a reply when it is retried in the new epoch.
     Move(Config),
-    /// Tells the directory that all moves of this plan are answered.
+    /// Tells the directory that all moves in this plan are complete.
     Moved(u32),
 }
 
-/// Pairs a command with its answer, and with its repetitions.
+/// Matches a command with its reply and its retries.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Tag {
     Noop,
@@ -99,10 +99,10 @@ impl Command {
 pub fn shard_of(op: &Op, shards: Group) -> Group {
     // A CRC is linear, so similar keys need more mixing.
     let mixed = u64::from(checksum(op.key().as_bytes())).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    Group::try_from((mixed >> 32) % u64::from(shards)).expect("it is below a group")
+    Group::try_from((mixed >> 32) % u64::from(shards)).expect("it is less than `shards`")
 }
 
-/// The operations of each shard, in their order.
+/// Groups operations by shard, preserving their order.
 pub fn split(ops: &[Op], shards: Group) -> BTreeMap<Group, Vec<Op>> {
     let mut parts = BTreeMap::<Group, Vec<Op>>::new();
     for op in ops {

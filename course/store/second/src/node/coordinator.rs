@@ -1,7 +1,8 @@
-//! Drives the transactions and plans in the state of a group that this machine leads.
+//! Drives the transactions and plans of a group that this machine leads.
 //!
-//! All work is a round: call some groups at once, and log the conclusion in the own group. The
-//! rounds follow from the replicated state, so a new leader simply begins them again.
+//! Work proceeds in rounds. Each round calls several groups in parallel and logs the result in the
+//! coordinator's own group. Rounds are derived from the replicated state, so a new leader can
+//! simply restart them.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use super::command::{Command, Group, Outcome, Tag, shard_of, split};
 use super::message::Outbox;
 use super::state::{State, Txn};
 
-/// The groups that were called, and their answers so far.
+/// The groups that were called, and their replies so far.
 type Round = BTreeMap<Group, Option<Outcome>>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -19,13 +20,13 @@ pub struct Coordinator {
 }
 
 impl Coordinator {
-    pub fn on_answer(&mut self, group: Group, tag: Tag, outcome: Outcome) {
+    pub fn on_reply(&mut self, group: Group, tag: Tag, outcome: Outcome) {
         if let Some(round) = self.rounds.get_mut(&tag) {
             round.insert(group, Some(outcome));
         }
     }
 
-    /// Begins the rounds that the state asks for, and ends all others. A follower has no state.
+    /// Starts the rounds that `state` requires and cancels the rest. Followers pass `None`.
     pub fn drive(&mut self, state: Option<&State>, caller: &mut Caller, out: &mut Outbox) {
         let mut old = std::mem::take(&mut self.rounds);
         let mut run = |tag, commands: &dyn Fn() -> Vec<(Group, Command)>| {
@@ -74,7 +75,7 @@ fn complete(round: &Round) -> bool {
     round.values().all(Option::is_some)
 }
 
-/// The commands for the participants, in the present phase of a transaction.
+/// Returns the participants' commands for the transaction's current phase.
 fn phase(state: &State, txn: &Txn) -> Vec<(Group, Command)> {
     let floor = state.txns.first().unwrap_or(txn).id.number;
     let command = |ops| match txn.commit {
@@ -89,7 +90,7 @@ fn moves(state: &State) -> Vec<(Group, Command)> {
     directory.moving.iter().map(|group| (*group, Command::Move(directory.config(*group)))).collect()
 }
 
-/// Any refusal, or all results in the order of the request, or nothing yet.
+/// Returns the first error, or all results in request order, or `None` if votes are still missing.
 fn tally(txn: &Txn, votes: &Round, shards: Group) -> Option<Outcome> {
     let mut parts = BTreeMap::new();
     for (group, vote) in votes {

@@ -1,4 +1,4 @@
-//! Decides which machines hold which groups, one numbered plan after another.
+//! Assigns groups to machines through a sequence of numbered plans.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -8,29 +8,29 @@ use splitbrain::NodeId;
 
 use super::command::{Config, Group};
 
-const COPIES: usize = 3;
+const REPLICAS: usize = 3;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Directory {
     serving: BTreeSet<NodeId>,
     left: BTreeSet<NodeId>,
-    /// The members of each shard, and last those of the directory.
-    places: Vec<Vec<NodeId>>,
+    /// The members of each shard's group, followed by those of the directory's group.
+    placement: Vec<Vec<NodeId>>,
     pub plan: u32,
-    /// The groups that the plan changes, until all have moved.
+    /// The groups that the current plan changes. Cleared once they have all moved.
     pub moving: BTreeSet<Group>,
 }
 
 impl Directory {
     pub fn new(machines: &[NodeId], shards: Group) -> Self {
-        let copies = COPIES.min(machines.len());
-        let members = |group| machines.iter().copied().cycle().skip(group).take(copies).collect();
-        let places = (0..=usize::from(shards)).map(members).collect();
-        Self { serving: machines.iter().copied().collect(), places, ..Self::default() }
+        let replicas = REPLICAS.min(machines.len());
+        let members = |group| machines.iter().copied().cycle().skip(group).take(replicas).collect();
+        let placement = (0..=usize::from(shards)).map(members).collect();
+        Self { serving: machines.iter().copied().collect(), placement, ..Self::default() }
     }
 
     pub fn config(&self, group: Group) -> Config {
-        Config { epoch: self.plan, members: self.places[usize::from(group)].clone() }
+        Config { epoch: self.plan, members: self.placement[usize::from(group)].clone() }
     }
 
     pub fn join(&mut self, node: NodeId) {
@@ -39,13 +39,13 @@ impl Directory {
         }
     }
 
-    /// Returns whether nothing depends on the machine any more.
+    /// Removes a machine, and returns whether it is safe to shut down yet.
     pub fn leave(&mut self, node: NodeId) -> bool {
         self.left.insert(node);
         if self.serving.remove(&node) {
             self.replan();
         }
-        self.moving.is_empty() && !self.places.iter().any(|members| members.contains(&node))
+        self.moving.is_empty() && !self.placement.iter().any(|members| members.contains(&node))
     }
 
     pub fn moved(&mut self, plan: u32) {
@@ -55,34 +55,34 @@ impl Directory {
         }
     }
 
-    /// A plan replaces at most one member of each group, so the other two can go on alone.
+    /// A plan replaces at most one member per group, so the other two still form a majority.
     fn replan(&mut self) {
         if !self.moving.is_empty() {
             return;
         }
         self.plan += 1;
-        while let Some((group, seat, node)) = self.best_move() {
-            self.places[usize::from(group)][seat] = node;
+        while let Some((group, rank, node)) = self.best_move() {
+            self.placement[usize::from(group)][rank] = node;
             self.moving.insert(group);
         }
     }
 
-    /// Empties machines that leave, and then narrows the widest gap between two others.
+    /// Drains departing machines first, and then reduces the largest load imbalance.
     fn best_move(&self) -> Option<(Group, usize, NodeId)> {
-        let shards = &self.places[..self.places.len() - 1];
+        let shards = &self.placement[..self.placement.len() - 1];
         let load = |node: &NodeId| shards.iter().filter(|members| members.contains(node)).count();
         let leads = |node: &NodeId| shards.iter().filter(|members| members[0] == *node).count();
         let mut moves = Vec::new();
         for (group, members) in
-            (0..).zip(&self.places).filter(|(group, _)| !self.moving.contains(group))
+            (0..).zip(&self.placement).filter(|(group, _)| !self.moving.contains(group))
         {
             let others = self.serving.iter().filter(|node| !members.contains(node));
             let Some(to) = others.min_by_key(|node| load(node)) else { continue };
-            for (seat, from) in members.iter().enumerate() {
+            for (rank, from) in members.iter().enumerate() {
                 let (must, gap) = (self.left.contains(from), load(from).saturating_sub(load(to)));
                 if must || (gap > 1 && usize::from(group) < shards.len()) {
-                    let evens_leaders = (seat == 0) == (leads(from) > leads(to) + 1);
-                    moves.push((Reverse((must, gap, evens_leaders)), (group, seat, *to)));
+                    let evens_leaders = (rank == 0) == (leads(from) > leads(to) + 1);
+                    moves.push((Reverse((must, gap, evens_leaders)), (group, rank, *to)));
                 }
             }
         }

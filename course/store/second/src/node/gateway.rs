@@ -1,4 +1,4 @@
-//! Turns the requests of clients into commands, and answers into responses.
+//! Translates client requests into commands, and their outcomes into responses.
 
 use std::collections::BTreeMap;
 
@@ -9,46 +9,46 @@ use super::Machine;
 use super::caller::Caller;
 use super::command::{Command, Group, Outcome, Tag, Ticket, shard_of};
 
-const GIVE_UP_TICKS: u32 = 120;
+const REQUEST_TIMEOUT_TICKS: u32 = 120;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Gateway {
     last: Ticket,
     shards: Group,
-    open: BTreeMap<Ticket, Open>,
-    answered: Vec<(Open, Outcome)>,
+    pending: BTreeMap<Ticket, Pending>,
+    completed: Vec<(Pending, Outcome)>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Open {
+struct Pending {
     id: RequestId,
     group: Group,
     age: u32,
-    /// The response to an operator, which has no results.
+    /// The fixed response to an operator's request.
     response: Option<Response>,
 }
 
 impl Gateway {
     pub fn new(gateway: NodeId, start: u32, shards: Group) -> Self {
         let last = Ticket { gateway, serial: (start, 0) };
-        Self { last, shards, open: BTreeMap::new(), answered: Vec::new() }
+        Self { last, shards, pending: BTreeMap::new(), completed: Vec::new() }
     }
 
-    /// A transaction goes to the shard of its first key, and an operator to the directory.
+    /// Routes a transaction to its first key's shard, and an operator's request to the directory.
     pub fn admit(
         &mut self,
         id: RequestId,
         request: Request,
-        born: u64,
+        timestamp: u64,
     ) -> Option<(Group, Command)> {
         self.last.serial.1 += 1;
         let ticket = self.last;
         let (group, command, response) = match request {
             Request::Txn(ops) => {
                 let group = ops.first().map_or(0, |op| shard_of(op, self.shards));
-                let oldest = self.open.iter().find(|(_, open)| open.group == group);
+                let oldest = self.pending.iter().find(|(_, pending)| pending.group == group);
                 let floor = oldest.map_or(ticket.serial, |(oldest, _)| oldest.serial);
-                (group, Command::Run { ticket, floor, born, ops }, None)
+                (group, Command::Run { ticket, floor, timestamp, ops }, None)
             }
             Request::Join(node) => {
                 (self.shards, Command::Join(ticket, node), Some(Response::JoinOk))
@@ -58,29 +58,31 @@ impl Gateway {
             }
             _ => return None,
         };
-        self.open.insert(ticket, Open { id, group, age: 0, response });
+        self.pending.insert(ticket, Pending { id, group, age: 0, response });
         Some((group, command))
     }
 
-    pub fn on_answer(&mut self, ticket: Ticket, outcome: Outcome) {
-        self.answered.extend(self.open.remove(&ticket).map(|open| (open, outcome)));
+    pub fn on_reply(&mut self, ticket: Ticket, outcome: Outcome) {
+        self.completed.extend(self.pending.remove(&ticket).map(|pending| (pending, outcome)));
     }
 
     pub fn tick(&mut self, caller: &mut Caller) {
-        self.open.values_mut().for_each(|open| open.age += 1);
-        while let Some((&ticket, open)) = self.open.first_key_value()
-            && open.age > GIVE_UP_TICKS
+        self.pending.values_mut().for_each(|pending| pending.age += 1);
+        while let Some((&ticket, pending)) = self.pending.first_key_value()
+            && pending.age > REQUEST_TIMEOUT_TICKS
         {
-            caller.end(open.group, Tag::Client(ticket));
-            self.on_answer(ticket, Err(ErrorCode::TIMEOUT));
+            caller.end(pending.group, Tag::Client(ticket));
+            self.on_reply(ticket, Err(ErrorCode::TIMEOUT));
         }
     }
 
     pub fn flush(&mut self, cx: &mut Context<Machine>) {
-        for (open, outcome) in self.answered.drain(..) {
+        for (pending, outcome) in self.completed.drain(..) {
             match outcome {
-                Ok(results) => cx.reply(open.id, open.response.unwrap_or(Response::TxnOk(results))),
-                Err(code) => cx.reply_error(open.id, code, ""),
+                Ok(results) => {
+                    cx.reply(pending.id, pending.response.unwrap_or(Response::TxnOk(results)));
+                }
+                Err(code) => cx.reply_error(pending.id, code, ""),
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The one disk of all groups: recovery, appends and checkpoints.
+//! Recovery, appends and checkpoints for the disk that all groups share.
 
 use std::hash::{Hash, Hasher};
 
@@ -11,7 +11,8 @@ use super::directory::Directory;
 use super::replica::Replica;
 use super::state::State;
 
-/// The records behind a checkpoint may have this many bytes, or a quarter of its own.
+/// Compaction starts when the records after a checkpoint exceed both this and a quarter of its
+/// size.
 const MIN_TAIL: u64 = 24_000;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -21,7 +22,7 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Plays the disk's records over the first plan, which every machine can compute.
+    /// Replays the disk's records on top of the initial plan, which every machine can compute.
     pub fn recover(cx: &Context<Machine>, shards: Group) -> (Self, Vec<Acceptor>) {
         let mut machines: Vec<NodeId> =
             cx.peers().chain([cx.id()]).filter(|node| !cx.is_spare(*node)).collect();
@@ -33,7 +34,7 @@ impl Journal {
         let mut journal = Self::default();
         for (group, record) in cx.disk.log() {
             journal.count(record);
-            acceptors[usize::from(*group)].play(record);
+            acceptors[usize::from(*group)].apply(record);
         }
         (journal, acceptors)
     }
@@ -73,12 +74,12 @@ impl Journal {
     }
 }
 
-/// What is chosen can be learned again, so its records may wait for the next sync.
+/// Chosen commands can be learned again, so their records can wait for a later sync.
 pub fn needs_sync(records: &[(Group, Record)]) -> bool {
     records.iter().any(|(_, record)| !matches!(record, Record::Confirm | Record::Learn(_)))
 }
 
-/// Estimates the size of values without encoding them: it counts the bytes that they hash.
+/// Estimates the size of a value without encoding it, by counting the bytes that it hashes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Size(u64);
 

@@ -1,4 +1,4 @@
-//! What machines say to each other, and the outbox in which it waits for the disk.
+//! The messages that machines exchange, and the outbox that holds them until the next sync.
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,7 @@ use super::acceptor::{Ballot, Record, Vote};
 use super::command::{Command, Config, Group, Outcome, Tag};
 use super::state::State;
 
-/// Everything for one machine, with the Lamport clock that gives transactions their age.
+/// A batch of messages for one machine, with the Lamport clock used to timestamp transactions.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Bundle {
     pub clock: u64,
@@ -19,20 +19,20 @@ pub struct Bundle {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
     Call(Command),
-    Answer(Tag, Outcome),
-    /// Asks about a call. A leader that does not have it says `Unknown`.
-    Remind(Tag),
+    Reply(Tag, Outcome),
+    /// Polls a pending call. The leader replies with `Unknown` if it has no record of it.
+    Poll(Tag),
     Unknown(Tag),
-    WhoLeads,
-    /// The sender leads in this epoch, with this ballot.
-    Leads(u32, Ballot),
-    /// From a replica in this epoch to a member of it.
+    FindLeader,
+    /// Announces that the sender is the leader for this epoch and ballot.
+    NewLeader(u32, Ballot),
+    /// A Paxos message for a member of the given epoch.
     Paxos(u32, Paxos),
-    /// Asks for the commands behind this slot, or for the whole state.
+    /// Requests the commands after this slot, or a snapshot if it is `None`.
     Fetch(Option<u64>),
     Chosen(Vec<(u64, Command)>),
     Snapshot(Box<State>),
-    /// These members no longer need the earlier ones.
+    /// The new members no longer depend on the previous ones.
     Settled(Config),
 }
 
@@ -46,17 +46,17 @@ pub enum Paxos {
     },
     Accept(Vote),
     Accepted(Ballot, u64),
-    /// The heartbeat: all slots up to this one are chosen.
+    /// A heartbeat, which says that all slots up to this one are chosen.
     Commit(Ballot, u64),
-    Outbid(Ballot),
-    /// The sender has applied this slot, and answers a `Fetch`.
+    Nack(Ballot),
+    /// The sender has applied this slot and can serve a `Fetch`.
     Offer(u64),
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Outbox {
     pub records: Vec<(Group, Record)>,
-    /// A message without a receiver is for all machines.
+    /// A message without a recipient is broadcast to all machines.
     pub messages: VecDeque<(Option<NodeId>, Group, Message)>,
 }
 

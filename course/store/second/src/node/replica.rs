@@ -1,7 +1,7 @@
-//! Multi-Paxos for one group, as a plain value. This file has the follower's side.
+//! Multi-Paxos for one group, with no I/O. This file implements the follower's side.
 //!
-//! A machine has a `Replica` for every group. Unless it is a member, the state is empty, or is
-//! kept only until the new members have settled.
+//! A machine has a `Replica` for every group. On a non-member, the state is either empty or kept
+//! only until the new members no longer need it.
 
 mod learner;
 mod proposer;
@@ -16,17 +16,17 @@ use super::message::{Message, Outbox, Paxos};
 use super::state::State;
 use proposer::Role;
 
-/// The ticks of silence after which the first member campaigns, and the delay of each next one.
-const PATIENCE: usize = 6;
-const STAGGER: usize = 2;
+/// The first member's election timeout, and the extra delay for each later member.
+const ELECTION_TIMEOUT_TICKS: usize = 6;
+const STAGGER_TICKS: usize = 2;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Replica {
     me: NodeId,
     pub acceptor: Acceptor,
     role: Role,
-    silence: usize,
-    /// The last chosen commands, for members that are a little behind.
+    election_elapsed: usize,
+    /// Recently chosen commands, for members that are slightly behind.
     recent: VecDeque<(u64, Command)>,
     /// The ticks until the next `Fetch` is allowed.
     fetch_pause: u32,
@@ -38,7 +38,7 @@ impl Replica {
             me,
             acceptor,
             role: Role::Follower,
-            silence: 0,
+            election_elapsed: 0,
             recent: VecDeque::new(),
             fetch_pause: 0,
         };
@@ -50,20 +50,20 @@ impl Replica {
         &self.acceptor.state
     }
 
-    pub fn leads(&self) -> bool {
+    pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
 
     pub fn tick(&mut self, out: &mut Outbox) {
         self.fetch_pause = self.fetch_pause.saturating_sub(1);
-        match (&self.role, self.seat()) {
+        match (&self.role, self.rank()) {
             (Role::Leader(_), _) => self.heartbeat(out),
             (Role::Candidate(_), _) => {
-                self.tell_others(&Paxos::Prepare(self.acceptor.promised), out);
+                self.broadcast(&Paxos::Prepare(self.acceptor.promised), out);
             }
-            (Role::Follower, Some(seat)) => {
-                self.silence += 1;
-                if self.silence > PATIENCE + STAGGER * seat {
+            (Role::Follower, Some(rank)) => {
+                self.election_elapsed += 1;
+                if self.election_elapsed > ELECTION_TIMEOUT_TICKS + STAGGER_TICKS * rank {
                     self.campaign(out);
                 }
             }
@@ -80,14 +80,14 @@ impl Replica {
         if *settled && !config.members.contains(&from) {
             return out.send(from, *group, Message::Settled(config.clone()));
         }
-        if epoch < config.epoch || self.seat().is_none() {
+        if epoch < config.epoch || self.rank().is_none() {
             return;
         }
         match message {
-            Paxos::Prepare(ballot) if self.respect(ballot, out) => {
+            Paxos::Prepare(ballot) if self.promise(ballot, out) => {
                 let votes = self.acceptor.votes.values().cloned().collect();
                 let applied = self.state().applied;
-                self.tell(from, Paxos::Promise { ballot, applied, votes }, out);
+                self.send(from, Paxos::Promise { ballot, applied, votes }, out);
             }
             Paxos::Promise { ballot, applied, votes } if ballot == self.acceptor.promised => {
                 self.on_promise(from, applied, votes, out);
@@ -97,45 +97,45 @@ impl Replica {
                 self.on_accepted(from, slot, out);
             }
             Paxos::Commit(ballot, slot) => self.on_commit(ballot, slot, out),
-            Paxos::Outbid(ballot) if ballot > self.acceptor.promised => {
-                self.respect(ballot, out);
+            Paxos::Nack(ballot) if ballot > self.acceptor.promised => {
+                self.promise(ballot, out);
             }
             Paxos::Offer(applied) if applied > self.state().applied => self.fetch(from, out),
             _ => {}
         }
     }
 
-    /// Follows the owner of a ballot, or tells it of a higher one and returns false.
-    fn respect(&mut self, ballot: Ballot, out: &mut Outbox) -> bool {
+    /// Promises to follow a ballot. If a higher one was promised, sends a `Nack` and returns false.
+    fn promise(&mut self, ballot: Ballot, out: &mut Outbox) -> bool {
         if ballot < self.acceptor.promised {
-            self.tell(ballot.1, Paxos::Outbid(self.acceptor.promised), out);
+            self.send(ballot.1, Paxos::Nack(self.acceptor.promised), out);
             return false;
         }
         if ballot > self.acceptor.promised {
             self.write(Record::Promise(ballot), out);
             self.role = Role::Follower;
         }
-        self.silence = 0;
+        self.election_elapsed = 0;
         true
     }
 
     fn on_accept(&mut self, from: NodeId, vote: Vote, out: &mut Outbox) {
         let Vote { slot, ballot, .. } = vote;
-        if !self.respect(ballot, out) {
+        if !self.promise(ballot, out) {
             return;
         }
         if slot <= self.state().applied {
             // Another command may have been chosen, so this must not count as a vote.
-            return self.tell(from, Paxos::Offer(self.state().applied), out);
+            return self.send(from, Paxos::Offer(self.state().applied), out);
         }
         if !self.voted(slot, ballot) {
             self.write(Record::Vote(vote), out);
         }
-        self.tell(from, Paxos::Accepted(ballot, slot), out);
+        self.send(from, Paxos::Accepted(ballot, slot), out);
     }
 
     fn on_commit(&mut self, ballot: Ballot, slot: u64, out: &mut Outbox) {
-        if !self.respect(ballot, out) {
+        if !self.promise(ballot, out) {
             return;
         }
         while self.state().applied < slot {
@@ -150,30 +150,30 @@ impl Replica {
         self.acceptor.votes.get(&slot).is_some_and(|vote| vote.ballot == ballot)
     }
 
-    fn seat(&self) -> Option<usize> {
+    fn rank(&self) -> Option<usize> {
         self.state().config.members.iter().position(|member| *member == self.me)
     }
 
     fn write(&mut self, record: Record, out: &mut Outbox) -> Vec<(Tag, Outcome)> {
         let epoch = self.state().config.epoch;
-        let answers = self.acceptor.play(&record);
+        let replies = self.acceptor.apply(&record);
         out.records.push((self.state().group, record));
         if self.state().config.epoch != epoch {
-            if self.leads() && !self.state().settled {
+            if self.is_leader() && !self.state().settled {
                 self.offer(out);
             }
             self.begin_epoch(out);
         }
-        answers
+        replies
     }
 
-    fn tell(&self, to: NodeId, message: Paxos, out: &mut Outbox) {
+    fn send(&self, to: NodeId, message: Paxos, out: &mut Outbox) {
         out.send(to, self.state().group, Message::Paxos(self.state().config.epoch, message));
     }
 
-    fn tell_others(&self, message: &Paxos, out: &mut Outbox) {
+    fn broadcast(&self, message: &Paxos, out: &mut Outbox) {
         for member in self.state().config.members.iter().filter(|member| **member != self.me) {
-            self.tell(*member, message.clone(), out);
+            self.send(*member, message.clone(), out);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The replicated state of a group: everything that follows from its chosen commands.
+//! A group's replicated state, which is determined entirely by its chosen commands.
 
 use serde::{Deserialize, Serialize};
 use splitbrain::ErrorCode;
@@ -18,12 +18,12 @@ pub struct State {
     /// The last applied slot. Slots are numbered across epochs.
     pub applied: u64,
     pub table: Table,
-    /// The transactions that this group coordinates, in the order of their numbers.
+    /// The transactions that this group coordinates, ordered by number.
     pub txns: Vec<Txn>,
-    /// Empty in all groups but the last.
+    /// Only used in the last group.
     pub directory: Directory,
     sessions: Sessions,
-    /// Commands that wait for a lock, or for the end of a plan.
+    /// Commands that are waiting for a lock or for a plan to complete.
     waiting: Vec<Command>,
 }
 
@@ -51,35 +51,35 @@ impl State {
         }
     }
 
-    /// Applies the next slot. Returns the answers that are now due, also to earlier commands.
+    /// Applies the next slot. Returns its replies, and those of any commands that it unblocks.
     pub fn apply(&mut self, command: &Command) -> Vec<(Tag, Outcome)> {
         self.applied += 1;
         self.settled = true;
-        let mut answers = Vec::new();
-        self.attempt(command, &mut answers);
+        let mut replies = Vec::new();
+        self.attempt(command, &mut replies);
         if matches!(command, Command::Finish { .. } | Command::Moved(_)) {
             self.waiting.sort_by_key(Command::tag);
             for command in std::mem::take(&mut self.waiting) {
-                self.attempt(&command, &mut answers);
+                self.attempt(&command, &mut replies);
             }
         }
-        answers
+        replies
     }
 
-    fn attempt(&mut self, command: &Command, answers: &mut Vec<(Tag, Outcome)>) {
+    fn attempt(&mut self, command: &Command, replies: &mut Vec<(Tag, Outcome)>) {
         let mut outcome = Some(Ok(Vec::new()));
         match command {
-            Command::Run { ticket, floor, born, ops } => {
-                outcome = self.sessions.recall(*ticket, *floor);
+            Command::Run { ticket, floor, timestamp, ops } => {
+                outcome = self.sessions.look_up(*ticket, *floor);
                 if outcome.is_none() {
                     if ops.iter().any(|op| shard_of(op, self.shards) != self.group) {
-                        return self.begin(*ticket, *born, ops);
+                        return self.begin(*ticket, *timestamp, ops);
                     }
                     outcome = self.run(*ticket, ops);
                 }
             }
             Command::Prepare { txn, floor, ops } => outcome = self.table.prepare(*txn, *floor, ops),
-            Command::Decide { txn, outcome } => answers.extend(self.decide(*txn, outcome)),
+            Command::Decide { txn, outcome } => replies.extend(self.decide(*txn, outcome)),
             Command::Finish { txn, commit } => self.table.finish(*txn, *commit),
             Command::Forget(id) => self.txns.retain(|txn| txn.id != *id),
             Command::Join(_, node) => self.directory.join(*node),
@@ -97,7 +97,7 @@ impl State {
         let tag = command.tag();
         self.waiting.retain(|other| other.tag() != tag);
         match outcome {
-            Some(outcome) => answers.push((tag, outcome)),
+            Some(outcome) => replies.push((tag, outcome)),
             None => self.waiting.push(command.clone()),
         }
     }
@@ -106,46 +106,46 @@ impl State {
         let outcome = self.table.run(ops)?;
         // A read may simply be executed again.
         if !ops.iter().all(Op::is_read) {
-            self.sessions.answers.push((ticket, outcome.clone()));
+            self.sessions.replies.push((ticket, outcome.clone()));
         }
         Some(outcome)
     }
 
-    fn begin(&mut self, ticket: Ticket, born: u64, ops: &[Op]) {
+    fn begin(&mut self, ticket: Ticket, timestamp: u64, ops: &[Op]) {
         if self.txns.iter().all(|txn| txn.ticket != ticket) {
-            let id = TxnId { born, home: self.group, number: self.applied };
+            let id = TxnId { timestamp, home: self.group, number: self.applied };
             self.txns.push(Txn { id, ticket, ops: ops.to_vec(), commit: None });
         }
     }
 
-    /// Only the first decision counts. It is the answer to the client.
+    /// Records the first decision and returns it as the client's reply. Later ones are ignored.
     fn decide(&mut self, id: TxnId, outcome: &Outcome) -> Option<(Tag, Outcome)> {
         let txn = self.txns.iter_mut().find(|txn| txn.id == id && txn.commit.is_none())?;
         txn.commit = Some(outcome.is_ok());
-        self.sessions.answers.push((txn.ticket, outcome.clone()));
+        self.sessions.replies.push((txn.ticket, outcome.clone()));
         Some((Tag::Client(txn.ticket), outcome.clone()))
     }
 }
 
-/// The floor of each gateway, and the answers that gateways may still ask for.
+/// Each gateway's floor, and the replies that may still be requested again.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 struct Sessions {
     floors: Vec<Ticket>,
-    answers: Vec<(Ticket, Outcome)>,
+    replies: Vec<(Ticket, Outcome)>,
 }
 
 impl Sessions {
-    /// Raises the gateway's floor. Returns an answer if the request must not be executed.
-    fn recall(&mut self, ticket: Ticket, serial: Serial) -> Option<Outcome> {
+    /// Advances the gateway's floor. Returns a reply if the request must not be executed.
+    fn look_up(&mut self, ticket: Ticket, serial: Serial) -> Option<Outcome> {
         let mut floor = Ticket { serial, ..ticket };
-        if let Some(place) = self.floors.iter().position(|old| old.gateway == ticket.gateway) {
-            floor = floor.max(self.floors.swap_remove(place));
+        if let Some(index) = self.floors.iter().position(|old| old.gateway == ticket.gateway) {
+            floor = floor.max(self.floors.swap_remove(index));
         }
         self.floors.push(floor);
-        self.answers.retain(|(old, _)| old.gateway != ticket.gateway || *old >= floor);
+        self.replies.retain(|(old, _)| old.gateway != ticket.gateway || *old >= floor);
         if ticket < floor {
             return Some(Err(ErrorCode::TIMEOUT));
         }
-        self.answers.iter().find(|(old, _)| *old == ticket).map(|(_, outcome)| outcome.clone())
+        self.replies.iter().find(|(old, _)| *old == ticket).map(|(_, outcome)| outcome.clone())
     }
 }

@@ -1,4 +1,4 @@
-//! The values of a shard and their locks: the participant of two-phase commit.
+//! A shard's values and locks. This is the participant in two-phase commit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use super::command::{Group, Outcome, TxnId};
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Table {
     values: BTreeMap<String, String>,
-    /// These operations are the locks: shared for reads, and otherwise exclusive.
+    /// Prepared operations act as locks, which are shared for reads and exclusive for writes.
     prepared: Vec<(TxnId, Vec<Op>)>,
     /// The floor of each coordinator, and the transactions above it that have ended here.
     floors: BTreeMap<Group, u64>,
@@ -21,10 +21,10 @@ pub struct Table {
 impl Table {
     /// Executes operations, unless they must wait for a lock.
     pub fn run(&mut self, ops: &[Op]) -> Option<Outcome> {
-        self.youngest_rival(ops).is_none().then(|| self.execute(ops))
+        self.youngest_conflict(ops).is_none().then(|| self.execute(ops))
     }
 
-    /// Votes, or waits. A transaction waits only for older ones, so there is no deadlock.
+    /// Returns a vote, or `None` to wait. Transactions only wait for older ones, so can't deadlock.
     pub fn prepare(&mut self, txn: TxnId, floor: u64, ops: &[Op]) -> Option<Outcome> {
         let known = self.floors.entry(txn.home).or_default();
         *known = floor.max(*known);
@@ -33,8 +33,8 @@ impl Table {
             return Some(Err(ErrorCode::TXN_CONFLICT));
         }
         let new = self.holders().all(|holder| holder != txn);
-        if new && let Some(rival) = self.youngest_rival(ops) {
-            return (rival > txn).then_some(Err(ErrorCode::TXN_CONFLICT));
+        if new && let Some(holder) = self.youngest_conflict(ops) {
+            return (holder > txn).then_some(Err(ErrorCode::TXN_CONFLICT));
         }
         let vote = execute(ops, |key| self.values.get(key).cloned()).map(|done| done.results);
         if new && vote.is_ok() {
@@ -45,8 +45,8 @@ impl Table {
 
     pub fn finish(&mut self, txn: TxnId, commit: bool) {
         self.ended.insert(txn);
-        let Some(place) = self.holders().position(|holder| holder == txn) else { return };
-        let (_, ops) = self.prepared.remove(place);
+        let Some(index) = self.holders().position(|holder| holder == txn) else { return };
+        let (_, ops) = self.prepared.remove(index);
         if commit {
             let outcome = self.execute(&ops);
             debug_assert!(outcome.is_ok(), "locked keys have changed since the vote");
@@ -57,11 +57,15 @@ impl Table {
         self.prepared.iter().map(|(txn, _)| *txn)
     }
 
-    fn youngest_rival(&self, ops: &[Op]) -> Option<TxnId> {
-        let clashes = |held: &Op| {
+    fn youngest_conflict(&self, ops: &[Op]) -> Option<TxnId> {
+        let conflicts = |held: &Op| {
             ops.iter().any(|op| op.key() == held.key() && !(op.is_read() && held.is_read()))
         };
-        self.prepared.iter().filter(|(_, held)| held.iter().any(clashes)).map(|(txn, _)| *txn).max()
+        self.prepared
+            .iter()
+            .filter(|(_, held)| held.iter().any(conflicts))
+            .map(|(txn, _)| *txn)
+            .max()
     }
 
     fn execute(&mut self, ops: &[Op]) -> Outcome {

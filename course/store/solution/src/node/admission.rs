@@ -1,13 +1,16 @@
 //<6
-//! Admission control: requests wait at their gateway, where waiting costs nothing.
+//! Admission control, which queues excess requests at the gateway, where waiting is cheap.
 //!
-//! PROBLEM     In an overloaded cluster, every message waits. Calls are repeated, heartbeats come
-//!             too late, and in the end all work is for users who have left [bronson2021].
-//! IDEA        Only a window of requests is in the cluster. It grows with quick answers, and
-//!             shrinks with slow ones. Each group has its own, so a hot or broken shard does not
-//!             hold up the others.
-//! RULES       The newest request goes first: its user is most likely still there. A queue may
-//!             bridge an election. If it lasts longer, requests are refused quickly.
+//! In an overloaded cluster, every message is delayed. Calls are retried, heartbeats arrive late,
+//! and eventually all work is done for users who have already given up [bronson2021].
+//!
+//! To prevent this, a window limits the number of requests in flight. It grows after fast replies
+//! and shrinks after slow ones. Each group has its own window, so a hot or unavailable shard
+//! doesn't block the others.
+//!
+//! The newest request is admitted first, because its user is the most likely to still be waiting.
+//! Requests can wait long enough to ride out an election, but if the backlog lasts longer than
+//! that, they are rejected quickly.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -18,20 +21,20 @@ use splitbrain::{ErrorCode, RequestId, Time, ms};
 use super::outbox::Outbox;
 use super::plan::Group;
 
-/// A slower answer has waited somewhere.
-const QUICK: Duration = ms(80);
-const WINDOW_MIN: usize = 2;
-/// How long a request may wait: usually, and if there has been a queue for as long as that.
-const PATIENCE: Duration = ms(2_000);
-const PATIENCE_IN_OVERLOAD: Duration = ms(300);
+/// A reply that takes longer than this has been queued somewhere.
+const TARGET_LATENCY: Duration = ms(80);
+const MIN_WINDOW: usize = 2;
+/// How long a request may wait. Once the backlog has lasted this long, the shorter timeout applies.
+const QUEUE_TIMEOUT: Duration = ms(2_000);
+const OVERLOAD_TIMEOUT: Duration = ms(300);
 
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Admission {
-    /// The waiting requests of each group that has some, with their arrivals.
+    /// The waiting requests and their arrival times, for each group that has any.
     queues: BTreeMap<Group, VecDeque<(Time, RequestId, Vec<Op>)>>,
     windows: BTreeMap<Group, Window>,
     admitted: BTreeMap<RequestId, (Group, Time)>,
-    /// The last time at which nothing waited.
+    /// The last time that all queues were empty.
     idle_at: Time,
 }
 
@@ -42,26 +45,28 @@ struct Window {
 }
 
 impl Admission {
-    /// Lets a request wait.
-    pub fn arrive(&mut self, group: Group, client: RequestId, ops: Vec<Op>, now: Time) {
+    /// Adds a request to its group's queue.
+    pub fn enqueue(&mut self, group: Group, client: RequestId, ops: Vec<Op>, now: Time) {
         if self.queues.is_empty() {
             self.idle_at = now;
         }
         self.queues.entry(group).or_default().push_back((now, client, ops));
     }
 
-    /// Frees the places of the answered requests. Returns the requests that may begin.
+    /// Releases the slots of completed requests, and returns the requests that can start now.
     pub fn admit(&mut self, now: Time, outbox: &Outbox) -> Vec<(RequestId, Vec<Op>)> {
-        //|overload // TODO store-overload: this admits everything. See `Outbox::answered`.
+        //|overload // TODO store-overload: only admit requests that fit in their group's window.
+        //|overload // `Outbox::completed_requests` tells you which slots to release.
         //|overload let all = std::mem::take(&mut self.queues).into_values().flatten();
         //|overload all.map(|(_, client, ops)| (client, ops)).collect()
         //<overload
-        for (group, begun) in outbox.answered().filter_map(|client| self.admitted.remove(&client)) {
-            self.windows.entry(group).and_modify(|window| window.free(now.since(begun)));
+        for (group, start) in outbox.completed_requests().filter_map(|id| self.admitted.remove(&id))
+        {
+            self.windows.entry(group).and_modify(|window| window.release(now.since(start)));
         }
         let mut ready = Vec::new();
         self.queues.retain(|group, queue| {
-            let window = self.windows.entry(*group).or_insert(Window { size: WINDOW_MIN, used: 0 });
+            let window = self.windows.entry(*group).or_insert(Window { size: MIN_WINDOW, used: 0 });
             while let Some((_, client, ops)) = queue.pop_back_if(|_| window.used < window.size) {
                 window.used += 1;
                 self.admitted.insert(client, (*group, now));
@@ -73,17 +78,17 @@ impl Admission {
         //>
     }
 
-    /// Refuses what has waited too long. It was never sent, so the error is definite.
+    /// Rejects requests that have waited too long. They were never sent, so the error is definite.
     pub fn shed(&mut self, now: Time, outbox: &mut Outbox) {
-        //|overload // TODO store-overload: see `PATIENCE`, and `idle_at`.
+        //|overload // TODO store-overload: reject requests that are older than `QUEUE_TIMEOUT`. Use
+        //|overload // `idle_at` to decide when the shorter timeout applies.
         //<overload
-        let is_overloaded = now.since(self.idle_at) > PATIENCE;
-        let patience = if is_overloaded { PATIENCE_IN_OVERLOAD } else { PATIENCE };
+        let is_overloaded = now.since(self.idle_at) > QUEUE_TIMEOUT;
+        let timeout = if is_overloaded { OVERLOAD_TIMEOUT } else { QUEUE_TIMEOUT };
         for queue in self.queues.values_mut() {
-            while let Some((_, client, _)) =
-                queue.pop_front_if(|(at, ..)| now.since(*at) > patience)
+            while let Some((_, client, _)) = queue.pop_front_if(|(at, ..)| now.since(*at) > timeout)
             {
-                outbox.refuse(client, ErrorCode::TEMPORARILY_UNAVAILABLE);
+                outbox.reject(client, ErrorCode::TEMPORARILY_UNAVAILABLE);
             }
         }
         //>
@@ -95,13 +100,13 @@ impl Admission {
 }
 
 impl Window {
-    /// Frees a place whose request has taken this time, and adapts the size.
-    fn free(&mut self, took: Duration) {
-        //|overload // TODO store-overload: shrink after a slow answer. Grow only if most places are
-        //|overload // in use.
+    /// Releases a slot, and adjusts the window size based on the request's latency.
+    fn release(&mut self, latency: Duration) {
+        //|overload // TODO store-overload: shrink the window after a slow reply. After a fast one,
+        //|overload // grow it only if most slots are in use.
         //<overload
-        if took > QUICK {
-            self.size = (self.size - 1).max(WINDOW_MIN);
+        if latency > TARGET_LATENCY {
+            self.size = (self.size - 1).max(MIN_WINDOW);
         } else if 2 * self.used > self.size {
             self.size += 1;
         }

@@ -1,4 +1,4 @@
-//! What a machine asks of a group, and what the group answers.
+//! The calls that machines send to groups, and their replies.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use splitbrain::{ErrorCode, NodeId};
 use super::plan::Group; //<5
 use super::raft::{LogId, Members}; //<4
 
-/// A name that no other call has, not even after a restart.
+/// A request ID that is unique across all machines and restarts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CallId {
     pub caller: NodeId,
@@ -18,7 +18,7 @@ pub struct CallId {
 }
 //<5
 
-/// Transactions take their names from the same counter.
+/// Transaction IDs come from the same counter as call IDs.
 pub type TxnId = CallId;
 //>
 
@@ -26,51 +26,52 @@ pub type TxnId = CallId;
 pub struct Call {
     pub command: Command,
     pub id: CallId,
-    /// The caller waits for no earlier call to this group, so their answers can be forgotten.
+    /// The number of the caller's oldest pending call to this group. The saved replies to earlier
+    /// calls can be deleted.
     pub oldest: u64,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// A transaction whose keys are all in this shard.
+    /// Executes a transaction whose keys are all in this shard.
     Execute(Vec<Op>),
     //<4
-    /// To the directory: make a plan with this machine.
+    /// Asks the directory to add a machine to the plan.
     Join(NodeId),
-    /// To the directory: make a plan without this machine.
+    /// Asks the directory to remove a machine from the plan.
     Leave(NodeId),
-    /// To the directory: all groups are where the plan with this version wants them.
+    /// Tells the directory that every group has finished moving for this plan version.
     Settle(u64),
-    /// Move to these machines, unless a later plan has said otherwise.
+    /// Tells a group to move to `members`, unless it has seen a newer plan.
     Assign { version: u64, members: Members },
     //>
     //<5
-    /// Compute this shard's part of a transaction, and lock its keys.
+    /// Computes this shard's part of a transaction and locks its keys.
     Prepare { ops: Vec<Op>, txn: TxnId, groups: Vec<Group> },
-    /// Commit or abort the transaction, unless that has happened.
+    /// Commits or aborts a transaction, unless it has already ended.
     End { commit: bool, txn: TxnId },
-    /// To its first group: all others have committed the transaction.
+    /// Tells a transaction's first group that all other groups have committed it.
     Forget(TxnId),
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Answer {
+pub enum Reply {
     Ok(Response),
     Failed(ErrorCode),
     //<4
-    /// Not yet: call again.
+    /// The command can't complete yet, so the caller should retry.
     Busy,
-    /// The command needs no other answer.
+    /// The command succeeded and has no result.
     Done,
-    /// At this committed entry, the group had these members, and wanted no others.
+    /// As of the committed entry `at`, the group had exactly its assigned members.
     Moved {
         at: LogId,
         members: Members,
     },
     //>
     //<5
-    /// The fate of a transaction.
+    /// The outcome of a transaction.
     Ended {
         committed: bool,
     },
@@ -78,19 +79,19 @@ pub enum Answer {
 }
 
 impl Command {
-    /// Whether it changes nothing, and so needs no entry in the log.
+    /// Returns whether the command is read-only, in which case it needs no log entry.
     pub fn is_read(&self) -> bool {
         matches!(self, Self::Execute(ops) if ops.iter().all(Op::is_read))
     }
 
-    /// A few letters for a drawing of the log.
-    pub fn words(&self) -> String {
-        let words = |op: &Op| match op {
+    /// Returns a short label for the log visualization.
+    pub fn label(&self) -> String {
+        let label = |op: &Op| match op {
             Op::Write { key, value } => format!("{key}={}", value.trim_end()),
             _ => format!("{op:?}"),
         };
         match self {
-            Self::Execute(ops) => Vec::from_iter(ops.iter().map(words)).join(", "),
+            Self::Execute(ops) => Vec::from_iter(ops.iter().map(label)).join(", "),
             _ => format!("{self:?}"), //<4
         }
     }

@@ -1,163 +1,177 @@
-//! The clerk: calls groups for the other parts of its machine.
+//! The clerk, which sends calls to groups and retries them on behalf of the other components.
 //!
-//! PROBLEM     A call or its answer may be lost, and the leader of a group may change at any time.
-//! IDEA        Ask the last known leader. Without an answer, repeat the call under the same name,
-//!             at one member after another. The group executes it only once: see sessions.rs.
-//! RULES       A call that is given up may still be executed. So its error is `TIMEOUT`.
+//! A call or its reply can be lost, and a group's leader can change at any time. The clerk first
+//! tries the last known leader. If there is no reply, it retries with the same ID at each member in
+//! turn. The group uses that ID to execute the call at most once (see `sessions.rs`).
+//!
+//! A call may still be executed after the clerk gives up, so the error in that case is `TIMEOUT`.
 
 use std::collections::BTreeMap;
 
 use splitbrain::{NodeId, RequestId};
 
-//|5 use super::call::{Answer, Call, CallId, Command};
-use super::call::{Answer, Call, CallId, Command, TxnId}; //<5
+//|5 use super::call::{Call, CallId, Command, Reply};
+use super::call::{Call, CallId, Command, Reply, TxnId}; //<5
 use super::outbox::{Message, Outbox};
 use super::plan::{Group, Plan};
 
 const RETRY_TICKS: u32 = 4;
-const GIVE_UP_TICKS: u32 = 60;
+const CALL_TIMEOUT_TICKS: u32 = 60;
 
-/// Who waits for the answer to a call.
+/// Why a call was made, which determines where its reply goes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Purpose {
     Client(RequestId),
     Move { group: Group, version: u64 }, //<4
-    Nothing,                             //<4
+    Background,                          //<4
     Txn(TxnId),                          //<5
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Clerk {
-    /// Where the groups are, as far as this machine knows.
+    /// The latest plan that this machine knows about.
     pub plan: Plan,
     leaders: BTreeMap<Group, NodeId>,
-    last: CallId,
-    open: BTreeMap<CallId, Open>,
-    /// The calls that must be sent now.
+    last_id: CallId,
+    pending: BTreeMap<CallId, PendingCall>,
+    /// The calls that are ready to be sent.
     due: Vec<CallId>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Open {
+struct PendingCall {
     group: Group,
     command: Command,
     purpose: Purpose,
-    asked: NodeId,
-    /// Whether to try another member next.
-    is_lost: bool,
-    /// How often it has gone on to another member.
+    recipient: NodeId,
+    /// Whether the next retry should go to another member.
+    should_rotate: bool,
+    /// How many times the call has moved on to another member.
     tries: usize,
-    /// In ticks. At the age `retry_at`, it is sent again.
+    /// The ticks since the call started. It is retried when this reaches `retry_at`.
     age: u32,
     retry_at: u32,
 }
 
 impl Clerk {
     pub fn new(caller: NodeId, boot: u32, plan: Plan) -> Self {
-        let last = CallId { caller, boot, number: 0 };
-        Self { plan, leaders: BTreeMap::new(), last, open: BTreeMap::new(), due: Vec::new() }
+        let last_id = CallId { caller, boot, number: 0 };
+        Self { plan, leaders: BTreeMap::new(), last_id, pending: BTreeMap::new(), due: Vec::new() }
     }
 
     pub fn new_id(&mut self) -> CallId {
-        self.last.number += 1;
-        self.last
+        self.last_id.number += 1;
+        self.last_id
     }
 
-    /// Begins a call. Its answer, or its timeout, is for this purpose.
+    /// Starts a call. `purpose` is handed back when the call gets a reply or times out.
     pub fn call(&mut self, group: Group, command: Command, purpose: Purpose) {
         let id = self.new_id();
-        //|forward // TODO store-forward: ask the last known leader, or else the first member.
-        //|forward let asked = id.caller;
+        //|forward // TODO store-forward: send the call to the last known leader, or to the first
+        //|forward // member if there is none.
+        //|forward let recipient = id.caller;
         //<forward
-        let asked = self.leaders.get(&group).copied().unwrap_or(self.plan.members(group)[0]);
+        let recipient = self.leaders.get(&group).copied().unwrap_or(self.plan.members(group)[0]);
         //>
-        let open =
-            Open { group, command, purpose, asked, is_lost: true, tries: 0, age: 0, retry_at: 0 };
-        self.open.insert(id, open);
+        let call = PendingCall {
+            group,
+            command,
+            purpose,
+            recipient,
+            should_rotate: true,
+            tries: 0,
+            age: 0,
+            retry_at: 0,
+        };
+        self.pending.insert(id, call);
         self.due.push(id);
     }
 
-    /// Sends the calls that are due, each to the machine in its `asked`.
+    /// Sends each call that is due to its `recipient`.
     pub fn send(&mut self, outbox: &mut Outbox) {
         while let Some(id) = self.due.pop() {
-            let Some(open) = self.open.get_mut(&id) else { continue };
-            (open.retry_at, open.is_lost) = (open.age + RETRY_TICKS, true);
-            let (group, asked, command) = (open.group, open.asked, open.command.clone());
-            let oldest = self.open.iter().find(|(_, other)| other.group == group);
+            let Some(call) = self.pending.get_mut(&id) else { continue };
+            (call.retry_at, call.should_rotate) = (call.age + RETRY_TICKS, true);
+            let (group, recipient, command) = (call.group, call.recipient, call.command.clone());
+            let oldest = self.pending.iter().find(|(_, other)| other.group == group);
             let oldest = oldest.map_or(id.number, |(id, _)| id.number);
-            outbox.send(asked, Message::Call(group, Call { command, id, oldest }));
+            outbox.send(recipient, Message::Call(group, Call { command, id, oldest }));
         }
     }
 
-    /// Returns who has waited for this answer, if it ends a call.
-    //|4 pub fn on_answer(&mut self, from: NodeId, id: CallId, _: &Answer) -> Option<Purpose> {
+    /// Handles a reply, and returns the call's purpose if the call is now complete.
+    //|4 pub fn on_reply(&mut self, from: NodeId, id: CallId, _: &Reply) -> Option<Purpose> {
     //<4
-    pub fn on_answer(&mut self, from: NodeId, id: CallId, answer: &Answer) -> Option<Purpose> {
+    pub fn on_reply(&mut self, from: NodeId, id: CallId, reply: &Reply) -> Option<Purpose> {
         //>
-        let open = self.open.get_mut(&id)?;
-        self.leaders.insert(open.group, from);
+        let call = self.pending.get_mut(&id)?;
+        self.leaders.insert(call.group, from);
         //<4
-        if *answer == Answer::Busy {
-            (open.asked, open.is_lost, open.retry_at) = (from, false, open.age + 1);
+        if *reply == Reply::Busy {
+            (call.recipient, call.should_rotate, call.retry_at) = (from, false, call.age + 1);
             return None;
         }
         //>
-        self.open.remove(&id).map(|open| open.purpose)
+        self.pending.remove(&id).map(|call| call.purpose)
     }
 
-    /// The machine `from` does not lead. It may know who does. The message may be late.
+    /// Handles a possibly delayed redirect. `from` is not the leader, but may know which machine
+    /// is.
     pub fn on_redirect(&mut self, from: NodeId, id: CallId, leader: Option<NodeId>) {
-        //|forward // TODO store-forward: ask that leader now. Without one, try again in the next
-        //|forward // tick.
+        //|forward // TODO store-forward: resend the call to `leader` now. If the leader is unknown,
+        //|forward // retry on the next tick.
         //<forward
-        let Some(open) = self.open.get_mut(&id).filter(|open| open.asked == from) else { return };
+        let Some(call) = self.pending.get_mut(&id).filter(|call| call.recipient == from) else {
+            return;
+        };
         match leader {
             Some(leader) => {
-                open.asked = leader;
+                call.recipient = leader;
                 self.due.push(id);
             }
-            None => open.retry_at = open.age + 1,
+            None => call.retry_at = call.age + 1,
         }
         //>
     }
 
-    /// Repeats the calls without an answer. Returns who has waited for those that are given up.
+    /// Retries calls that have had no reply, and returns the purposes of those that timed out.
     pub fn tick(&mut self) -> Vec<Purpose> {
-        //|forward // TODO store-forward: let each open call age. At `retry_at` it is due again, at
-        //|forward // the next member if it `is_lost`. At `GIVE_UP_TICKS` it ends.
+        //|forward // TODO store-forward: increment each pending call's `age`. At `retry_at`, add it
+        //|forward // to `due`, choosing the next member if `should_rotate` is set. At
+        //|forward // `CALL_TIMEOUT_TICKS`, remove it.
         //|forward Vec::new()
         //<forward
-        let mut given_up = Vec::new();
-        self.open.retain(|id, open| {
-            open.age += 1;
-            if open.age >= GIVE_UP_TICKS {
-                given_up.push(open.purpose);
+        let mut timed_out = Vec::new();
+        self.pending.retain(|id, call| {
+            call.age += 1;
+            if call.age >= CALL_TIMEOUT_TICKS {
+                timed_out.push(call.purpose);
                 return false;
             }
-            if open.age == open.retry_at {
-                if open.is_lost {
-                    let members = self.plan.members(open.group);
-                    open.tries += 1;
-                    open.asked = members[open.tries % members.len()];
+            if call.age == call.retry_at {
+                if call.should_rotate {
+                    let members = self.plan.members(call.group);
+                    call.tries += 1;
+                    call.recipient = members[call.tries % members.len()];
                 }
                 self.due.push(*id);
             }
             true
         });
-        given_up
+        timed_out
         //>
     }
     //<4
 
-    pub fn learn(&mut self, plan: &Plan) {
+    pub fn update_plan(&mut self, plan: &Plan) {
         if plan.version > self.plan.version {
             self.leaders.retain(|group, leader| plan.members(*group).contains(leader));
             self.plan = plan.clone();
         }
     }
 
-    pub fn is_calling(&self, purpose: Purpose) -> bool {
-        self.open.values().any(|open| open.purpose == purpose)
+    pub fn is_pending(&self, purpose: Purpose) -> bool {
+        self.pending.values().any(|call| call.purpose == purpose)
     }
     //>
 }

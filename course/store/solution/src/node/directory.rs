@@ -1,10 +1,10 @@
 //<4
-//! The directory: decides on the plan. It is part of one shard, so it is replicated like any data,
-//! and moves like any data.
+//! The directory, which decides where each group belongs.
 //!
-//! RULES       1. There is no new plan until all groups have carried out the last one.
-//!             2. A machine that has left never joins again. So a late copy of a request cannot
-//!                undo a later request.
+//! It is stored in one of the shards, so it is replicated and migrated like any other data.
+//!
+//! 1. The plan can't change until every group has finished moving for the current one.
+//! 2. A machine that has left can never rejoin, so a delayed duplicate can't undo a later request.
 
 use std::collections::BTreeSet;
 
@@ -12,16 +12,16 @@ use serde::{Deserialize, Serialize};
 use splitbrain::store::Response;
 use splitbrain::{ErrorCode, NodeId, story};
 
-use super::call::Answer;
+use super::call::Reply;
 use super::plan::{Group, Plan};
 
-/// The group whose shard has the directory.
+/// The group that stores the directory.
 pub const DIRECTORY: Group = 0;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct Directory {
     pub plan: Plan,
-    /// Whether some group may not be where the plan wants it.
+    /// Whether any group may still be moving to its planned members.
     pub is_moving: bool,
     left: BTreeSet<NodeId>,
 }
@@ -31,55 +31,56 @@ impl Directory {
         Self { plan, ..Self::default() }
     }
 
-    /// Answers `JoinOk` when the plan has the machine, and `Busy` if it must wait.
-    pub fn join(&mut self, node: NodeId) -> Answer {
-        //|directory // TODO store-directory: see the rules at the top of this file.
-        //|directory Answer::Failed(ErrorCode::NOT_SUPPORTED)
+    /// Returns `JoinOk` once the machine is in the plan, or `Busy` if it has to wait for a move.
+    pub fn join(&mut self, node: NodeId) -> Reply {
+        //|directory // TODO store-directory: add the machine to the plan, following the rules at
+        //|directory // the top of this file.
+        //|directory Reply::Failed(ErrorCode::NOT_SUPPORTED)
         //<directory
         if self.left.contains(&node) {
-            return Answer::Failed(ErrorCode::NOT_SUPPORTED);
+            return Reply::Failed(ErrorCode::NOT_SUPPORTED);
         }
         if !self.plan.machines.contains(&node) {
             if self.is_moving {
-                return Answer::Busy;
+                return Reply::Busy;
             }
             self.plan.add(node);
             self.is_moving = true;
         }
-        Answer::Ok(Response::JoinOk)
+        Reply::Ok(Response::JoinOk)
         //>
     }
 
-    /// Answers `LeaveOk` when all groups have moved away from the machine, and until then `Busy`.
-    pub fn leave(&mut self, node: NodeId) -> Answer {
-        //|directory // TODO store-directory: the call is repeated until the answer is another one
-        //|directory // than `Busy`.
-        //|directory Answer::Failed(ErrorCode::NOT_SUPPORTED)
+    /// Returns `LeaveOk` once every group has moved off the machine, and `Busy` until then.
+    pub fn leave(&mut self, node: NodeId) -> Reply {
+        //|directory // TODO store-directory: remove the machine from the plan. The clerk retries
+        //|directory // this call for as long as you return `Busy`.
+        //|directory Reply::Failed(ErrorCode::NOT_SUPPORTED)
         //<directory
         if self.plan.machines == [node] {
-            return Answer::Failed(ErrorCode::NOT_SUPPORTED);
+            return Reply::Failed(ErrorCode::NOT_SUPPORTED);
         }
         if !self.is_moving && self.plan.machines.contains(&node) {
-            story::decided(|| format!("begins the moves for leave {node}"));
+            story::decided(|| format!("starts moving shards for leave {node}"));
             self.plan.remove(node);
             self.left.insert(node);
             self.is_moving = true;
         }
         if self.is_moving {
-            return Answer::Busy;
+            return Reply::Busy;
         }
-        story::decided(|| format!("agrees to leave {node}"));
-        Answer::Ok(Response::LeaveOk)
+        story::decided(|| format!("completes leave {node}"));
+        Reply::Ok(Response::LeaveOk)
         //>
     }
 
-    /// All groups have carried out the plan with this version, which may be an old one.
-    pub fn settle(&mut self, version: u64) -> Answer {
-        //|directory // TODO store-directory: is anything still moving?
+    /// Records that every group has finished moving for plan `version`, which may be outdated.
+    pub fn settle(&mut self, version: u64) -> Reply {
+        //|directory // TODO store-directory: clear `is_moving` if this is the current plan.
         //<directory
         self.is_moving &= version != self.plan.version;
         //>
-        Answer::Done
+        Reply::Done
     }
 }
 //>

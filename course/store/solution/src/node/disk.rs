@@ -1,10 +1,11 @@
-//! The disk of a machine: one log for the records of all its replicas.
+//! A machine's disk, which stores the records of all its replicas in one log.
 //!
-//! PROBLEM     The log grows with every write, and only its beginning can be discarded.
-//! IDEA        From time to time, append a checkpoint of each replica, and then discard all earlier
-//!             records. A crash in between does no harm: a checkpoint replaces what came before it.
-//! RULES       There are at least as many records between two checkpoints as there are keys. So a
-//!             write costs the same on average, however large the store is.
+//! The log grows with every write, and only a prefix of it can be discarded. Compaction appends a
+//! checkpoint for each replica and then discards all earlier records. A crash between those steps
+//! is harmless, because a checkpoint supersedes the records before it.
+//!
+//! The number of records between compactions is at least the number of keys, so the amortized cost
+//! of a write doesn't depend on the size of the store.
 
 use splitbrain::Wal;
 
@@ -14,15 +15,15 @@ use super::raft::Record;
 use super::replica::Replica;
 use super::shard::Shard;
 
-/// The register counts the starts of the machine.
+/// The register holds the boot number, which counts how many times the machine has started.
 pub type Disk = Wal<u32, (Group, Record<Call, Shard>)>;
 
-/// Restores the replicas. Returns the number of this start.
+/// Restores the replicas from disk, and returns the new boot number.
 pub fn recover(disk: &mut Disk, replicas: &mut [Replica]) -> u32 {
-    //|machine // TODO store-machine: replay each record in `disk.log()` with `raft.redo`.
+    //|machine // TODO store-machine: replay each record in `disk.log()` with `raft.replay`.
     //<machine
     for (group, record) in disk.log() {
-        replicas[*group].raft.redo(record.clone());
+        replicas[*group].raft.replay(record.clone());
     }
     //>
     //|machine // TODO store-machine: increment the boot number with `disk.get` and `disk.set`.
@@ -33,21 +34,22 @@ pub fn recover(disk: &mut Disk, replicas: &mut [Replica]) -> u32 {
     //>
 }
 
-/// Writes what has changed. The caller syncs.
+/// Writes all unsaved changes. The caller is responsible for syncing them.
 pub fn save(disk: &mut Disk, replicas: &mut [Replica], entries: usize) {
     //<4
-    let has_released = replicas.iter().any(|it| it.raft.unsaved.iter().any(Record::is_release));
+    let has_released =
+        replicas.iter().any(|replica| replica.raft.unsaved.iter().any(Record::is_release));
     //>
     write(disk, replicas);
-    //|4 if is_long(disk, replicas, entries) {
+    //|4 if needs_compaction(disk, replicas, entries) {
     //<4
-    if is_long(disk, replicas, entries) || has_released {
+    if needs_compaction(disk, replicas, entries) || has_released {
         //>
         compact(disk, replicas);
     }
 }
 
-/// Moves the unsaved records of each replica to the disk's log, in their order.
+/// Moves each replica's unsaved records to the disk, in order.
 fn write(disk: &mut Disk, replicas: &mut [Replica]) {
     //|machine // TODO store-machine: move each record from `raft.unsaved` to `disk.append`.
     //<machine
@@ -59,17 +61,17 @@ fn write(disk: &mut Disk, replicas: &mut [Replica]) {
     //>
 }
 
-/// Whether the log has `entries` records more than two for each replica and one for each key.
-fn is_long(disk: &Disk, replicas: &[Replica], entries: usize) -> bool {
+/// Returns whether the log has more than `entries` records, plus two per replica and one per key.
+fn needs_compaction(disk: &Disk, replicas: &[Replica], entries: usize) -> bool {
     //|checkpoint // TODO store-checkpoint: compare `disk.log().len()` with that limit.
     //|checkpoint false
     //<checkpoint
-    let room: usize = replicas.iter().map(|replica| 2 + replica.raft.state.values.len()).sum();
-    disk.log().len() > entries + room
+    let allowance: usize = replicas.iter().map(|replica| 2 + replica.raft.state.values.len()).sum();
+    disk.log().len() > entries + allowance
     //>
 }
 
-/// Replaces all records by a checkpoint of each replica. A crash may fall between any two writes.
+/// Replaces all records with one checkpoint per replica. A crash can happen between any two writes.
 fn compact(disk: &mut Disk, replicas: &[Replica]) {
     //|checkpoint // TODO store-checkpoint: use `disk.append` and `disk.discard`.
     //<checkpoint

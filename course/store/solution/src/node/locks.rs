@@ -1,10 +1,11 @@
 //<5
-//! The transactions that a shard has prepared, with their locks.
+//! A shard's prepared transactions and the locks that they hold.
 //!
-//! RULES       1. Readers share a key. A writer shares it with nobody.
-//!             2. A transaction's first group decides its fate: the first `End` in its log wins.
-//!             3. That group remembers a commit until all other groups have committed. So a
-//!                transaction that it does not know is aborted, or is over everywhere [mohan1986].
+//! 1. Reads take shared locks, and writes take exclusive locks.
+//! 2. A transaction's first group decides its outcome. The first `End` in that group's log wins.
+//! 3. That group remembers a commit until all other groups have committed. An unknown transaction
+//!    has therefore either aborted or finished everywhere, a rule known as presumed abort
+//!    [mohan1986].
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,7 @@ type Writes = BTreeMap<String, Value>;
 pub struct Locks {
     group: Group,
     prepared: BTreeMap<TxnId, Prepared>,
-    /// The commits that this group has decided, with the groups that must hear of them.
+    /// The transactions that this group decided to commit, and the groups that take part in each.
     committed: BTreeMap<TxnId, Vec<Group>>,
 }
 
@@ -37,9 +38,10 @@ impl Locks {
         Self { group, ..Self::default() }
     }
 
-    /// Whether the operation must wait.
-    pub fn block(&self, op: &Op) -> bool {
-        //|commit // TODO store-commit: compare it with the operations of all prepared transactions.
+    /// Returns whether `op` has to wait for a lock.
+    pub fn conflicts_with(&self, op: &Op) -> bool {
+        //|commit // TODO store-commit: check `op` against the operations of every prepared
+        //|commit // transaction.
         //|commit false
         //<commit
         let mut held = self.prepared.values().flat_map(|prepared| &prepared.ops);
@@ -52,10 +54,10 @@ impl Locks {
         self.prepared.insert(txn, Prepared { ops: ops.into(), writes, groups: groups.into() });
     }
 
-    /// Releases the locks. Returns what is left to write; `None` if the transaction is aborted.
+    /// Releases a transaction's locks. Returns the writes left to apply, or `None` if it aborted.
     pub fn end(&mut self, txn: TxnId, commit: bool) -> Option<Writes> {
-        //|commit // TODO store-commit: see the rules at the top of this file. The call may be a
-        //|commit // second one.
+        //|commit // TODO store-commit: follow the rules at the top of this file. The transaction
+        //|commit // may already have ended.
         //|commit None
         //<commit
         let Some(Prepared { ops, writes, groups }) = self.prepared.remove(&txn) else {
@@ -73,7 +75,7 @@ impl Locks {
         self.committed.remove(&txn);
     }
 
-    /// Each transaction that somebody must still finish, with its groups.
+    /// Returns each transaction that still needs a coordinator, along with its groups.
     pub fn unfinished(&self) -> impl Iterator<Item = (&TxnId, &Vec<Group>)> {
         self.prepared.iter().map(|(txn, held)| (txn, &held.groups)).chain(&self.committed)
     }

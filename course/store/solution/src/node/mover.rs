@@ -1,30 +1,30 @@
 //<4
-//! The mover: carries out the directory's plan.
+//! The mover, which migrates shards according to the directory's plan.
 //!
-//! IDEA        A shard moves by changing the members of its group, so it is served all the time,
-//!             and its sessions and locks come along. The directory's leader tells each group where
-//!             it belongs, until all have arrived. A machine with a shard that the plan has given
-//!             away sends the same command, to learn when it may delete its copy.
-//! RULES       The mover keeps nothing on disk: a new leader asks all groups again.
-//! READ NEXT   raft/membership.rs
+//! A shard moves by changing its group's members (see `raft/membership.rs`), so it stays available
+//! and keeps its sessions and locks. The directory's leader sends `Assign` to each group until they
+//! have all moved. A machine that still holds a reassigned shard sends the same command to find out
+//! when it can delete its copy.
+//!
+//! The mover has no persistent state. A new leader simply asks every group again.
 
 use std::collections::BTreeMap;
 
 use splitbrain::NodeId;
 
-use super::call::{Answer, Command};
+use super::call::{Command, Reply};
 use super::clerk::{Clerk, Purpose};
 use super::directory::DIRECTORY;
 use super::outbox::{Message, Outbox};
 use super::plan::{Group, Plan};
 use super::replica::Replica;
 
-/// A machine asks for a later plan in its first tick, and then this often.
+/// How often a machine asks its peers for a newer plan, starting on its first tick.
 const GOSSIP_TICKS: u64 = 20;
 
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Mover {
-    /// For each group, the version of the last plan that it has carried out.
+    /// The latest plan version for which each group has finished moving.
     arrived: BTreeMap<Group, u64>,
 }
 
@@ -32,9 +32,10 @@ impl Mover {
     pub fn tick(&mut self, id: NodeId, replicas: &[Replica], clerk: &mut Clerk) {
         let directory = &replicas[DIRECTORY].raft;
         if directory.is_leader() && directory.state.directory.is_moving {
-            self.carry_out_plan(clerk);
+            self.execute_plan(clerk);
         }
-        //|balance // TODO store-balance: `assign` each group of which this machine has an old copy.
+        //|balance // TODO store-balance: call `assign` for each group that this machine still
+        //|balance // stores but no longer belongs to in the plan.
         //<balance
         for replica in replicas {
             if replica.raft.has_state() && !clerk.plan.members(replica.group).contains(&id) {
@@ -44,12 +45,13 @@ impl Mover {
         //>
     }
 
-    /// One tick of the directory's leader, until the plan is settled.
-    fn carry_out_plan(&self, clerk: &mut Clerk) {
+    /// Runs on the directory's leader on every tick until the plan is settled.
+    fn execute_plan(&self, clerk: &mut Clerk) {
         let version = clerk.plan.version;
-        //|moves // TODO store-moves: this is right only for a single group.
+        //|moves // TODO store-moves: this only handles one group. Assign all of them, and settle
+        //|moves // the plan once they have all moved.
         //|moves if self.arrived.get(&DIRECTORY) == Some(&version) {
-        //|moves     clerk.call(DIRECTORY, Command::Settle(version), Purpose::Nothing);
+        //|moves     clerk.call(DIRECTORY, Command::Settle(version), Purpose::Background);
         //|moves } else {
         //|moves     assign(DIRECTORY, clerk);
         //|moves }
@@ -59,32 +61,34 @@ impl Mover {
             assign(group, clerk);
         }
         if clerk.plan.groups().all(|group| has_arrived(&group)) {
-            clerk.call(DIRECTORY, Command::Settle(version), Purpose::Nothing);
+            clerk.call(DIRECTORY, Command::Settle(version), Purpose::Background);
         }
         //>
     }
 
-    pub fn on_answer(&mut self, replica: &mut Replica, version: u64, answer: Answer) {
-        if let Answer::Moved { at, members } = answer {
+    pub fn on_reply(&mut self, replica: &mut Replica, version: u64, reply: Reply) {
+        if let Reply::Moved { at, members } = reply {
             self.arrived.insert(replica.group, version);
             replica.raft.release(at, members);
         }
     }
 }
 
-/// Tells a group where the plan wants it, unless such a call is open. It answers when it is there.
+/// Sends a group its planned members, unless that call is already pending. The call completes when
+/// the group has moved.
 fn assign(group: Group, clerk: &mut Clerk) {
     let (version, members) = (clerk.plan.version, clerk.plan.members(group).clone());
     let purpose = Purpose::Move { group, version };
-    if !clerk.is_calling(purpose) {
+    if !clerk.is_pending(purpose) {
         clerk.call(group, Command::Assign { version, members }, purpose);
     }
 }
 
-/// Announces a new plan, and asks for one that this machine may have missed. An old plan costs only
-/// time: a machine that does not lead a group executes nothing for it. `decided` is the plan in
-/// this machine's copy of the directory, if it has one.
-pub fn spread(
+/// Announces a new plan, and periodically asks for any that this machine has missed.
+///
+/// A stale plan only causes delays, because only a group's leader accepts its calls. `decided` is
+/// the plan in this machine's replica of the directory, if it has one.
+pub fn gossip_plan(
     decided: &Plan,
     ticks: u64,
     peers: impl Iterator<Item = NodeId>,
@@ -92,7 +96,7 @@ pub fn spread(
     outbox: &mut Outbox,
 ) {
     let is_new = decided.version > clerk.plan.version;
-    clerk.learn(decided);
+    clerk.update_plan(decided);
     //|members // TODO store-members: send `Message::Plan` or `Message::PlanAfter` to the peers.
     //<members
     if is_new {

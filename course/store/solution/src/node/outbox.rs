@@ -1,4 +1,4 @@
-//! The messages between machines, and the place where they wait for the next sync.
+//! The messages that machines exchange, and the outbox that holds them until the next sync.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use splitbrain::store::Store;
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, story};
 
-//|5 use super::call::{Answer, Call, CallId};
-use super::call::{Answer, Call, CallId, TxnId}; //<5
+//|5 use super::call::{Call, CallId, Reply};
+use super::call::{Call, CallId, Reply, TxnId}; //<5
 //|4 use super::plan::Group;
 use super::plan::{Group, Plan}; //<4
 use super::raft;
@@ -19,20 +19,20 @@ use super::shard::Shard;
 pub enum Message {
     Raft(Group, raft::Message<Call, Shard>),
     Call(Group, Call),
-    Answer(CallId, Answer),
-    /// The sender does not lead the group. Perhaps it knows who does.
+    Reply(CallId, Reply),
+    /// The sender is not the group's leader. Includes the leader, if it is known.
     Redirect(CallId, Option<NodeId>),
     //<3
-    /// Messages of any groups, for the price of one.
+    /// Several messages for the same machine, possibly from different groups.
     Batch(Vec<Self>),
     //>
     //<4
-    /// Does the receiver know a plan with a later version?
+    /// Asks for a plan that is newer than this version.
     PlanAfter(u64),
     Plan(Plan),
     //>
     //<5
-    /// The sender still works on this transaction.
+    /// A heartbeat from the transaction's coordinator.
     Alive(TxnId),
     //>
 }
@@ -40,42 +40,42 @@ pub enum Message {
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Outbox {
     messages: BTreeMap<NodeId, Vec<Message>>,
-    replies: Vec<(RequestId, Answer)>,
+    replies: Vec<(RequestId, Reply)>,
 }
 
 impl Outbox {
-    /// Sends a message after the next sync, perhaps to this very machine.
+    /// Queues a message until the next sync. The recipient may be this machine.
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: Message) {
-        // Raft has said itself which of its lines has made a message.
+        // Raft has already recorded which source line sent each of its messages.
         if !matches!(message, Message::Raft(..)) {
             story::queued(to, &message);
         }
         self.messages.entry(to).or_default().push(message);
     }
 
-    pub fn reply(&mut self, client: RequestId, answer: Answer) {
-        self.replies.push((client, answer));
+    pub fn reply(&mut self, client: RequestId, reply: Reply) {
+        self.replies.push((client, reply));
     }
 
-    pub fn refuse(&mut self, client: RequestId, code: ErrorCode) {
-        self.reply(client, Answer::Failed(code));
+    pub fn reject(&mut self, client: RequestId, code: ErrorCode) {
+        self.reply(client, Reply::Failed(code));
     }
     //<6
 
-    /// The requests whose answers are about to leave.
-    pub fn answered(&self) -> impl Iterator<Item = RequestId> {
+    /// Returns the requests whose responses are about to be sent.
+    pub fn completed_requests(&self) -> impl Iterator<Item = RequestId> {
         self.replies.iter().map(|(client, _)| *client)
     }
     //>
 
-    /// Takes out the messages to one machine.
+    /// Removes and returns the messages for one machine.
     pub fn take(&mut self, to: NodeId) -> Vec<Message> {
         self.messages.remove(&to).unwrap_or_default()
     }
 
-    /// Sends everything.
-    pub fn empty(&mut self, cx: &mut Context<impl Node<Api = Store, Message = Message>>) {
+    /// Sends all queued messages and responses.
+    pub fn send_all(&mut self, cx: &mut Context<impl Node<Api = Store, Message = Message>>) {
         for (to, messages) in take(&mut self.messages) {
             //|heartbeats // TODO store-heartbeats: send several messages as one `Batch`. //<3
             //|heartbeats messages.into_iter().for_each(|message| cx.send(to, message));
@@ -86,19 +86,19 @@ impl Outbox {
             }
             //>
         }
-        for (client, answer) in take(&mut self.replies) {
-            match answer {
-                Answer::Ok(response) => cx.reply(client, response),
-                Answer::Failed(code) => cx.reply_error(client, code, ""),
+        for (client, reply) in take(&mut self.replies) {
+            match reply {
+                Reply::Ok(response) => cx.reply(client, response),
+                Reply::Failed(code) => cx.reply_error(client, code, ""),
                 //<4
-                other => unreachable!("no command of a client has the answer {other:?}"),
+                other => unreachable!("unexpected reply to a client command: {other:?}"),
                 //>
             }
         }
     }
 }
 
-/// A story calls a message by its first word, so that word says what is inside.
+/// Failure timelines label a message with its first word, so that word should describe its content.
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -106,7 +106,7 @@ impl fmt::Debug for Message {
                 write!(f, "{:?} in term {} of group {group}", message.body, message.term)
             }
             Self::Call(group, call) => write!(f, "{:?} for group {group}", call.command),
-            Self::Answer(id, answer) => write!(f, "Answer({answer:?} to {id:?})"),
+            Self::Reply(id, reply) => write!(f, "Reply({reply:?} to {id:?})"),
             Self::Redirect(id, leader) => write!(f, "Redirect({id:?} to {leader:?})"),
             Self::Batch(all) => write!(f, "Batch({all:?})"), //<3
             //<4

@@ -1,9 +1,8 @@
-//! The plan: which group has which keys, and which machines are its members.
+//! The plan, which maps keys to groups and groups to machines.
 //<3
 //!
-//! IDEA        There are more shards than machines, and their number never changes. So each machine
-//!             can have an equal share of replicas and of leaders, and a key never changes its
-//!             group.
+//! There are more shards than machines, so replicas and leaders can be spread evenly. The number of
+//! shards is fixed, so a key always belongs to the same group.
 //>
 
 use std::ops::Range;
@@ -13,7 +12,7 @@ use splitbrain::NodeId;
 
 use super::raft::Members;
 
-/// The number of a shard, and of the group that replicates it.
+/// Identifies a shard and the group that replicates it.
 pub type Group = usize;
 
 /// A group of three survives the loss of one machine.
@@ -25,22 +24,22 @@ pub struct Plan {
     pub version: u64,
     pub machines: Vec<NodeId>,
     //>
-    /// The first member of each group should lead it.
+    /// The members of each group, starting with its preferred leader.
     groups: Vec<Members>,
 }
 
 impl Plan {
-    /// The plan that all machines compute when the cluster begins.
-    //|3 pub fn first(machines: &[NodeId]) -> Self {
+    /// Returns the plan for a new cluster. Every machine computes the same one.
+    //|3 pub fn initial(machines: &[NodeId]) -> Self {
     //<3
-    pub fn first(machines: Vec<NodeId>, shards: u64) -> Self {
+    pub fn initial(machines: Vec<NodeId>, shards: u64) -> Self {
         //>
-        //|shards // TODO store-shards: make `shards` groups, spread over all machines. //<3
+        //|shards // TODO store-shards: create `shards` groups, spread across all machines. //<3
         //|shards let groups = vec![machines.iter().copied().take(REPLICAS).collect()];
         //<shards
         let from = |first| machines.iter().copied().cycle().skip(first);
         let members = |group| from(group).take(REPLICAS.min(machines.len())).collect();
-        let shards = Group::try_from(shards).expect("there are few shards");
+        let shards = Group::try_from(shards).expect("the shard count fits");
         let groups = (0..shards).map(members).collect();
         //>
         //|4 Self { groups }
@@ -59,7 +58,7 @@ impl Plan {
     //|3     0
     //|3 }
     //<3
-    /// The hash is our own, because that of the standard library may change with the compiler.
+    /// Maps a key to its group. This avoids the standard hasher, which can change between releases.
     pub fn group_of(&self, key: &str) -> Group {
         //|shards // TODO store-shards: hash all bytes of the key.
         //|shards 0
@@ -68,29 +67,29 @@ impl Plan {
             (hash ^ u64::from(byte)).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(32)
         };
         let hash = key.bytes().fold(0, mix);
-        Group::try_from(hash % self.groups.len() as u64).expect("it is below a length")
+        Group::try_from(hash % self.groups.len() as u64).expect("it is a valid index")
         //>
     }
     //>
     //<4
 
-    /// The newcomer takes replicas from the fullest machines, until it has its share.
+    /// Adds a machine, which takes replicas from the fullest machines until it has its share.
     pub fn add(&mut self, newcomer: NodeId) {
-        //|directory // TODO store-directory: note the machine, `fill` the groups, and `finish`.
-        //|share // TODO store-share: before `finish`, give it its share.
+        //|directory // TODO store-directory: add it to `machines`, then call `fill` and `finish`.
+        //|share // TODO store-share: move replicas to the new machine before calling `finish`.
         //<directory
         self.machines.push(newcomer);
         self.fill();
         //<share
         loop {
-            let without = self.groups().filter(|group| !self.groups[*group].contains(&newcomer));
-            let places = without.flat_map(|group| (0..REPLICAS).map(move |place| (group, place)));
-            match places.max_by_key(|&(group, place)| self.replicas_on(self.groups[group][place])) {
-                Some((group, place))
-                    if self.replicas_on(self.groups[group][place])
+            let eligible = self.groups().filter(|group| !self.groups[*group].contains(&newcomer));
+            let slots = eligible.flat_map(|group| (0..REPLICAS).map(move |slot| (group, slot)));
+            match slots.max_by_key(|&(group, slot)| self.replicas_on(self.groups[group][slot])) {
+                Some((group, slot))
+                    if self.replicas_on(self.groups[group][slot])
                         > self.replicas_on(newcomer) + 1 =>
                 {
-                    self.groups[group][place] = newcomer;
+                    self.groups[group][slot] = newcomer;
                 }
                 _ => break,
             }
@@ -100,10 +99,10 @@ impl Plan {
         //>
     }
 
-    /// Only the replicas of the leaving machine move.
+    /// Removes a machine. Only the replicas on that machine move.
     pub fn remove(&mut self, leaving: NodeId) {
-        //|directory // TODO store-directory: take it out everywhere, `fill` the groups, and
-        //|directory // `finish`.
+        //|directory // TODO store-directory: remove it from `machines` and from every group, then
+        //|directory // call `fill` and `finish`.
         //<directory
         for members in self.groups.iter_mut().chain([&mut self.machines]) {
             members.retain(|member| *member != leaving);
@@ -113,32 +112,33 @@ impl Plan {
         //>
     }
 
-    /// Gives each group that lacks a member the emptiest machine.
+    /// Adds the least loaded machine to each group that is short of a member.
     fn fill(&mut self) {
-        //|directory // TODO store-directory: a group has `REPLICAS` members, if there are so many
-        //|directory // machines.
+        //|directory // TODO store-directory: give each group `REPLICAS` members, provided that
+        //|directory // there are enough machines.
         //<directory
         for group in self.groups() {
-            let free = self.machines.iter().filter(|it| !self.groups[group].contains(it));
-            let emptiest = free.copied().min_by_key(|machine| self.replicas_on(*machine));
+            let candidates = self.machines.iter().filter(|node| !self.groups[group].contains(node));
+            let least_loaded = candidates.copied().min_by_key(|machine| self.replicas_on(*machine));
             if self.groups[group].len() < REPLICAS {
-                self.groups[group].extend(emptiest);
+                self.groups[group].extend(least_loaded);
             }
         }
         //>
     }
 
-    /// Evens out the leaders, which moves no data, and gives the plan its version.
+    /// Balances the leaders, which moves no data, and increments the plan's version.
     fn finish(&mut self) {
-        //|share // TODO store-share: in each group, put a member first that leads few others.
+        //|share // TODO store-share: reorder each group so that it starts with a member that leads
+        //|share // few other groups.
         //<share
         for group in self.groups() {
             let leads =
                 |machine| self.groups.iter().filter(|members| members[0] == machine).count();
             let members = &self.groups[group];
-            let idlest = (0..members.len()).min_by_key(|place| leads(members[*place])).unwrap_or(0);
-            if leads(members[0]) > leads(members[idlest]) + 1 {
-                self.groups[group].swap(0, idlest);
+            let best = (0..members.len()).min_by_key(|slot| leads(members[*slot])).unwrap_or(0);
+            if leads(members[0]) > leads(members[best]) + 1 {
+                self.groups[group].swap(0, best);
             }
         }
         //>

@@ -1,9 +1,11 @@
-//! Raft for one group, with commands of the type `C` and a state machine of the type `S`.
+//! Raft for a single group, with command type `C` and state machine type `S`.
 //!
-//! IDEA        It is a plain value without timers, disk or network, so a machine can have hundreds.
-//!             Its inputs are method calls. Its outputs wait in `unsaved` and `outbox`.
-//! RULES       The owner syncs `unsaved` before it sends `outbox`, or tells anybody about a commit.
-//! READ NEXT   raft/message.rs → election.rs → replication.rs → durable.rs → log.rs
+//! `Raft` is a plain value with no timers or I/O, so one machine can run hundreds of groups. It
+//! receives input through method calls, and queues its output in `unsaved` and `outbox`. The caller
+//! must sync `unsaved` to disk before it sends `outbox` or acknowledges a commit.
+//!
+//! Start with `raft/message.rs`, followed by `election.rs`, `replication.rs`, `durable.rs` and
+//! `log.rs`.
 
 mod durable;
 mod election;
@@ -20,14 +22,14 @@ use splitbrain::store::Status;
 use splitbrain::{NodeId, Shapes, story};
 
 pub use durable::Record;
-pub use election::ELECTION_TICKS;
+pub use election::ELECTION_TIMEOUT_TICKS;
 use log::{Index, Log, Payload, Term};
 pub use log::{LogId, Members};
 use message::Body;
 pub use message::{Message, Round};
 use replication::Leader;
 
-/// What commands and state machines must be able to do.
+/// The trait bounds for commands and state machines.
 pub trait Data: Clone + Debug {}
 impl<T: Clone + Debug> Data for T {}
 
@@ -37,24 +39,24 @@ pub struct Raft<C, S> {
     term: Term,
     voted_for: Option<NodeId>,
     log: Log<C>,
-    /// The state machine after the entry `applied`. The owner applies the commands.
+    /// The state machine as of `last_applied`. The caller applies commands to it.
     pub state: S,
     //<4
-    /// False on a machine that is no member and keeps no copy. Only a snapshot changes that.
+    /// False on a non-member that has no copy of the state, until it receives a snapshot.
     has_state: bool,
     //>
-    commit: Index,
-    applied: Index,
+    commit_index: Index,
+    last_applied: Index,
     role: Role,
-    /// The ticks since a leader was heard, or an election began.
-    silence: u32,
-    /// The last round of messages to followers, in any term.
+    /// The ticks since this replica last heard from a leader, granted a vote or started a campaign.
+    election_elapsed: u32,
+    /// The latest round of messages sent to followers. It keeps increasing across terms.
     round: Round,
     pub unsaved: VecDeque<Record<C, S>>,
     pub outbox: VecDeque<(NodeId, Message<C, S>)>,
 }
 
-/// It only tells whether a status has changed, so a verdict need not show it.
+/// Used only to detect status changes, so its contents are hidden from failure reports.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Summary(Term, Option<NodeId>, bool, [LogId; 2], [Index; 2]);
 
@@ -69,16 +71,16 @@ enum Role {
     Follower {
         leader: Option<NodeId>,
     },
-    /// In a trial, it only asks whether it could win, and disturbs nobody [thesis §9.6].
+    /// During a pre-vote, a candidate only asks whether it could win an election [thesis §9.6].
     Candidate {
-        is_trial: bool,
+        is_pre_vote: bool,
         votes: BTreeSet<NodeId>,
     },
     Leader(Leader),
 }
 
 impl<C: Data, S: Data + Default> Raft<C, S> {
-    /// A group's replica before its first entry. After a crash, `redo` restores the rest.
+    /// Creates a replica with an empty log. After a crash, use `replay` to restore its state.
     pub fn new(id: NodeId, members: Members, state: S) -> Self {
         Self {
             id,
@@ -87,10 +89,10 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
             has_state: members.contains(&id), //<4
             log: Log::after(LogId::default(), members),
             state,
-            commit: 0,
-            applied: 0,
+            commit_index: 0,
+            last_applied: 0,
             role: Role::Follower { leader: None },
-            silence: 0,
+            election_elapsed: 0,
             round: 0,
             unsaved: VecDeque::new(),
             outbox: VecDeque::new(),
@@ -98,37 +100,43 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
     }
 
     pub fn on_message(&mut self, from: NodeId, Message { body, term }: Message<C, S>) {
-        // [raft §5.1] A later term makes everybody a follower, and an earlier one is rejected.
+        // [raft §5.1] Become a follower on seeing a higher term, and reject messages from lower
+        // terms.
         if term > self.term {
             self.enter_term(term, None);
         }
         match body {
-            Body::Stale => {}
-            _ if term < self.term => self.send(from, Body::Stale),
-            Body::RequestVote { is_trial, last } => self.on_request_vote(from, is_trial, last),
-            Body::Vote { is_trial } => self.on_vote(from, is_trial),
-            Body::Append(append) => self.on_append(from, append),
-            Body::Install { snapshot, round } => self.on_install(from, *snapshot, round),
-            Body::Accepted { matched, round } => self.on_accepted(from, matched, round),
-            Body::Rejected { next, round } => self.on_rejected(from, next, round),
-            Body::TakeOver => self.stand(false), //<4
+            Body::StaleTerm => {}
+            _ if term < self.term => self.send(from, Body::StaleTerm),
+            Body::RequestVote { is_pre_vote, last } => {
+                self.on_request_vote(from, is_pre_vote, last);
+            }
+            Body::Vote { is_pre_vote } => self.on_vote(from, is_pre_vote),
+            Body::AppendEntries(append) => self.on_append_entries(from, append),
+            Body::InstallSnapshot { snapshot, round } => {
+                self.on_install_snapshot(from, *snapshot, round);
+            }
+            Body::Accepted { match_index, round } => self.on_accepted(from, match_index, round),
+            Body::Rejected { next_index, round } => self.on_rejected(from, next_index, round),
+            Body::TimeoutNow => self.campaign(false), //<4
         }
     }
 
-    /// `dice` is a random number below `ELECTION_TICKS`.
-    pub fn tick(&mut self, ticks: u64, dice: u32) {
-        if self.is_leader() { self.tick_as_leader(ticks) } else { self.wait_for_leader(dice) }
+    /// Advances time by one tick. `jitter` is a random number below `ELECTION_TIMEOUT_TICKS`.
+    pub fn tick(&mut self, ticks: u64, jitter: u32) {
+        if self.is_leader() { self.tick_heartbeat(ticks) } else { self.tick_election(jitter) }
     }
 
-    /// The next committed command. The owner applies it to `state` at once.
+    /// Returns the next committed command, which the caller must immediately apply to `state`.
     pub fn next_committed(&mut self) -> Option<C> {
-        //|machine // TODO store-machine: count `applied` up to `commit`. Skip the entries that have
-        //|machine // no command.
+        //|machine // TODO store-machine: advance `last_applied` towards `commit_index`, and return
+        //|machine // the first command that you find. Skip entries that have no command.
         //|machine None
         //<machine
-        while self.applied < self.commit {
-            self.applied += 1;
-            if let Payload::Command(command) = &self.log.after_index(self.applied - 1)[0].payload {
+        while self.last_applied < self.commit_index {
+            self.last_applied += 1;
+            let entry = &self.log.entries_after(self.last_applied - 1)[0];
+            if let Payload::Command(command) = &entry.payload {
                 return Some(command.clone());
             }
         }
@@ -140,62 +148,63 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// The leader, if it is known and is another machine.
-    pub fn follows(&self) -> Option<NodeId> {
+    /// Returns the leader that this replica is following, if any.
+    pub fn known_leader(&self) -> Option<NodeId> {
         if let Role::Follower { leader } = self.role { leader } else { None }
     }
 
-    /// All that a status depends on.
+    /// Returns a value that changes whenever the status does.
     pub fn summary(&self) -> Summary {
         let log = [self.log.base, self.log.last()];
-        Summary(self.term, self.voted_for, self.is_leader(), log, [self.commit, self.applied])
+        let indexes = [self.commit_index, self.last_applied];
+        Summary(self.term, self.voted_for, self.is_leader(), log, indexes)
     }
 
-    /// What the judge of Raft's rules wants to know. With `state`, it also compares that.
+    /// Returns the status for the Raft checker, which also compares `state` if it is provided.
     pub fn status(&self, group: usize, state: Option<&impl Hash>) -> Status {
-        let terms = self.log.after_index(self.log.base.index).iter().map(|entry| entry.term);
+        let terms = self.log.entries_after(self.log.base.index).iter().map(|entry| entry.term);
         let status = Status::new(group, self.term).vote(self.voted_for).leads(self.is_leader());
-        let status = status.members(self.log.members().iter().copied()).commit(self.commit);
+        let status = status.members(self.log.members().iter().copied()).commit(self.commit_index);
         let status = status.snapshot(self.log.base.index, self.log.base.term).log(terms);
-        state.into_iter().fold(status, |status, state| status.state(self.applied, state))
+        state.into_iter().fold(status, |status, state| status.state(self.last_applied, state))
     }
 
     /// Adds the fields that a failure timeline follows.
     pub fn describe(&self, fields: &mut fmt::DebugStruct<'_, '_>) {
         fields.field("term", &self.term).field("voted_for", &self.voted_for);
-        fields.field("last_index", &self.log.last().index).field("commit", &self.commit);
+        fields.field("last_index", &self.log.last().index).field("commit", &self.commit_index);
     }
 
-    /// Draws the term and the log, with these words for a command.
-    pub fn show(&self, shapes: &mut Shapes, words: impl Fn(&C) -> String) {
-        let entries = self.log.after_index(self.log.base.index).iter().map(|entry| {
-            let words = match &entry.payload {
+    /// Draws the term and the log, using `label` to describe each command.
+    pub fn show(&self, shapes: &mut Shapes, label: impl Fn(&C) -> String) {
+        let entries = self.log.entries_after(self.log.base.index).iter().map(|entry| {
+            let label = match &entry.payload {
                 Payload::Noop => String::new(),
-                Payload::Command(command) => words(command),
+                Payload::Command(command) => label(command),
                 Payload::Members(members) => format!("{members:?}"), //<4
             };
-            (entry.term, words)
+            (entry.term, label)
         });
         shapes.value("term", self.term);
-        shapes.log("log", self.log.base.index as u64 + 1, entries, self.commit as u64);
+        shapes.log("log", self.log.base.index as u64 + 1, entries, self.commit_index as u64);
     }
 
-    /// Raises the commit index. It never falls.
+    /// Advances the commit index, which never decreases.
     #[track_caller]
     fn commit_up_to(&mut self, index: Index) {
-        if index > self.commit {
+        if index > self.commit_index {
             story::decided(|| format!("commits up to entry {index}"));
-            self.commit = index;
+            self.commit_index = index;
         }
     }
 
-    /// Whether more than half of the members agree.
+    /// Returns whether `agrees` is true for more than half of the members.
     fn is_majority(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
         let members = self.log.members();
         2 * members.iter().filter(|member| agrees(**member)).count() > members.len()
     }
 
-    /// Sends a message with the present term, after the next sync.
+    /// Queues a message with the current term, to be sent after the next sync.
     #[track_caller]
     fn send(&mut self, to: NodeId, body: Body<C, S>) {
         story::queued(to, &body);

@@ -1,7 +1,7 @@
-//! A replica: one machine's member of one group. It connects calls, Raft and the shard.
+//! One member of a group, which passes calls to Raft and applies committed ones to the shard.
 //!
-//! RULES       A write is answered when it is committed. A read needs no entry, but a majority must
-//!             confirm the leader after the read has arrived [thesis §6.4].
+//! A write gets its reply once it is committed. A read needs no log entry, but a majority must
+//! confirm the leader after the read arrives [thesis §6.4].
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
@@ -10,7 +10,7 @@ use splitbrain::store::Status;
 use splitbrain::{NodeId, Shapes};
 
 //|4 use super::call::{Call, CallId};
-use super::call::{Answer, Call, CallId, Command}; //<4
+use super::call::{Call, CallId, Command, Reply}; //<4
 use super::directory::{DIRECTORY, Directory}; //<4
 use super::locks::Locks; //<5
 use super::outbox::{Message, Outbox};
@@ -18,16 +18,16 @@ use super::plan::{Group, Plan};
 use super::raft::{Raft, Round, Summary};
 use super::shard::Shard;
 
-/// The judge compares the states of shards with up to so many keys. Larger ones take long to hash.
-const COMPARED_KEYS: usize = 16;
+/// The checker only compares shards with at most this many keys, as larger ones are slow to hash.
+const MAX_COMPARED_KEYS: usize = 16;
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Replica {
     pub group: Group,
     pub raft: Raft<Call, Shard>,
-    /// The calls that this leader has appended, and not yet answered.
+    /// The calls that this leader has appended but not yet replied to.
     proposed: BTreeSet<CallId>,
-    /// Each read with the round of heartbeats that it waits for.
+    /// Pending reads, each with the heartbeat round that it is waiting for.
     reads: VecDeque<(Round, Call)>,
     reported: Option<Summary>,
     reported_role: Option<&'static str>,
@@ -42,15 +42,15 @@ impl fmt::Debug for Replica {
 }
 
 impl Replica {
-    /// The replica as it is before its first start.
-    pub fn new(id: NodeId, group: Group, first: &Plan) -> Self {
-        let members = first.members(group).clone();
+    /// Creates a replica in its initial state, before anything is recovered from disk.
+    pub fn new(id: NodeId, group: Group, initial: &Plan) -> Self {
+        let members = initial.members(group).clone();
         //|4 let shard = Shard::default();
         //<4
         let mut shard = Shard::default();
-        shard.assigned = (first.version, members.clone());
+        shard.assigned = (initial.version, members.clone());
         if group == DIRECTORY {
-            shard.directory = Directory::new(first.clone());
+            shard.directory = Directory::new(initial.clone());
         }
         //>
         shard.locks = Locks::new(group); //<5
@@ -60,11 +60,11 @@ impl Replica {
     }
 
     pub fn on_call(&mut self, call: Call, outbox: &mut Outbox) {
-        if !self.raft.takes_commands() {
+        if !self.raft.accepts_proposals() {
             return self.redirect(call.id, outbox);
         }
-        //|reads // TODO store-reads: let a read wait in `reads`, for a round that begins from now
-        //|reads // on.
+        //|reads // TODO store-reads: queue a read in `reads`, to wait for a heartbeat round that
+        //|reads // hasn't started yet.
         //<reads
         if call.command.is_read() {
             return self.reads.push_back((self.raft.confirm_leadership(), call));
@@ -75,10 +75,10 @@ impl Replica {
         }
     }
 
-    /// `tail` applied entries stay in memory for followers that lag, and one more for each key. For
-    /// a follower that lags further, a snapshot is cheaper.
-    pub fn tick(&mut self, ticks: u64, dice: u32, tail: usize) {
-        self.raft.tick(ticks, dice);
+    /// Advances time by one tick. Keeps `tail` applied entries, plus one per key, in memory for
+    /// slow followers. If a follower is further behind than that, a snapshot is cheaper.
+    pub fn tick(&mut self, ticks: u64, jitter: u32, tail: usize) {
+        self.raft.tick(ticks, jitter);
         self.raft.trim_log(tail + self.raft.state.values.len());
         //<4
         if self.raft.is_leader() {
@@ -87,25 +87,27 @@ impl Replica {
         //>
     }
 
-    /// Sends what Raft wants to send, applies what is committed, and answers what can be answered.
+    /// Queues Raft's messages, applies committed entries, and replies to completed calls.
     pub fn advance(&mut self, outbox: &mut Outbox) {
         self.raft.replicate();
         while let Some((to, message)) = self.raft.outbox.pop_front() {
             outbox.send(to, Message::Raft(self.group, message));
         }
         while let Some(call) = self.raft.next_committed() {
-            let answer = self.raft.state.apply(&call);
-            let answer = self.moved(&call).or(answer); //<4
-            if let (true, Some(answer)) = (self.proposed.remove(&call.id), answer) {
-                outbox.send(call.id.caller, Message::Answer(call.id, answer));
+            let reply = self.raft.state.apply(&call);
+            let reply = self.moved(&call).or(reply); //<4
+            if let (true, Some(reply)) = (self.proposed.remove(&call.id), reply) {
+                outbox.send(call.id.caller, Message::Reply(call.id, reply));
             }
         }
-        //|reads // TODO store-reads: `execute` and answer the reads whose round is confirmed.
+        //|reads // TODO store-reads: `execute` and reply to each read whose round has been
+        //|reads // confirmed.
         //<reads
-        while let Some((_, call)) = self.reads.pop_front_if(|(round, _)| self.raft.may_read(*round))
+        while let Some((_, call)) =
+            self.reads.pop_front_if(|(round, _)| self.raft.can_serve_read(*round))
         {
-            let answer = self.raft.state.execute(&call.command);
-            outbox.send(call.id.caller, Message::Answer(call.id, answer));
+            let reply = self.raft.state.execute(&call.command);
+            outbox.send(call.id.caller, Message::Reply(call.id, reply));
         }
         //>
         if !self.raft.is_leader() {
@@ -117,22 +119,22 @@ impl Replica {
         }
     }
 
-    /// Its status for the judge, if that has changed.
-    pub fn news(&mut self) -> Option<Status> {
-        let state = Some(&self.raft.state).filter(|it| it.values.len() <= COMPARED_KEYS);
+    /// Returns the status to report to the checker, if it has changed since the last call.
+    pub fn status_change(&mut self) -> Option<Status> {
+        let state = Some(&self.raft.state).filter(|shard| shard.values.len() <= MAX_COMPARED_KEYS);
         let state = state.filter(|_| self.raft.has_state()); //<4
         let before = self.reported.replace(self.raft.summary());
         (before != self.reported).then(|| self.raft.status(self.group, state))
     }
 
-    /// Its role, if that has changed since the last call.
+    /// Returns the replica's role, if it has changed since the last call.
     pub fn role_change(&mut self) -> Option<&'static str> {
         let role = if self.raft.is_leader() { "leader" } else { "follower" };
         (self.reported_role.replace(role) != Some(role)).then_some(role)
     }
 
     pub fn show_log(&self, shapes: &mut Shapes) {
-        self.raft.show(shapes, |call| call.command.words());
+        self.raft.show(shapes, |call| call.command.label());
     }
 
     pub fn show(&self, shapes: &mut Shapes) {
@@ -143,18 +145,18 @@ impl Replica {
     }
 
     fn redirect(&self, id: CallId, outbox: &mut Outbox) {
-        outbox.send(id.caller, Message::Redirect(id, self.raft.follows()));
+        outbox.send(id.caller, Message::Redirect(id, self.raft.known_leader()));
     }
     //<4
 
-    /// The answer to an assignment, once the group has exactly the assigned members.
-    fn moved(&self, call: &Call) -> Option<Answer> {
+    /// Returns the reply to an `Assign` call, once the group has exactly the assigned members.
+    fn moved(&self, call: &Call) -> Option<Reply> {
         let Command::Assign { version, .. } = call.command else { return None };
-        let ((at, members), (known, wanted)) =
+        let ((at, members), (known, target)) =
             (self.raft.applied_members(), &self.raft.state.assigned);
-        let is_there =
-            members.len() == wanted.len() && wanted.iter().all(|it| members.contains(it));
-        (version <= *known && is_there).then_some(Answer::Moved { at, members })
+        let has_moved =
+            members.len() == target.len() && target.iter().all(|node| members.contains(node));
+        (version <= *known && has_moved).then_some(Reply::Moved { at, members })
     }
     //>
 }

@@ -1,57 +1,58 @@
-//! The answers that a shard has given, so that it executes no call twice [thesis §6.3].
+//! Client sessions, which save replies so that a retried call is only executed once [thesis §6.3].
 //!
-//! RULES       They are part of the replicated state: a new leader and a snapshot have them, too.
-//!             An answer is forgotten only when its caller waits for it no more.
+//! Sessions are part of the replicated state, so they survive leader changes and are included in
+//! snapshots. A reply is only deleted once its caller has stopped waiting for it.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use splitbrain::NodeId;
 
-use super::call::{Answer, Call, CallId};
+use super::call::{Call, CallId, Reply};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct Sessions(BTreeMap<NodeId, Session>);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 struct Session {
-    /// The boot and the number of the oldest call that may still be open.
+    /// The boot number and call number of the oldest call that may still be pending.
     oldest: (u32, u64),
-    answers: BTreeMap<(u32, u64), Answer>,
+    replies: BTreeMap<(u32, u64), Reply>,
 }
 
-pub enum Seen {
-    Never,
-    Answered(Answer),
-    /// Nobody waits for the call, and nobody knows whether it was executed.
+pub enum CallStatus {
+    New,
+    Completed(Reply),
+    /// The caller has stopped waiting, and there is no record of whether the call was executed.
     Forgotten,
 }
 
 impl Sessions {
-    /// What is known of a committed call. Also forgets the answers that its caller needs no more.
-    pub fn look_up(&mut self, call: &Call) -> Seen {
-        //|forget // TODO store-forget: raise `oldest`, and drop what is below it.
-        //|retries // TODO store-retries: find the answer by the caller, its boot and the number.
-        //|retries Seen::Never
+    /// Looks up a committed call, and deletes the replies that its caller no longer needs.
+    pub fn look_up(&mut self, call: &Call) -> CallStatus {
+        //|forget // TODO store-forget: advance `oldest`, and delete the replies to earlier calls.
+        //|retries // TODO store-retries: find the saved reply by caller, boot number and call
+        //|retries // number.
+        //|retries CallStatus::New
         //<retries
         let CallId { caller, boot, number } = call.id;
         let session = self.0.entry(caller).or_default();
         //<forget
         session.oldest = session.oldest.max((boot, call.oldest));
-        session.answers = session.answers.split_off(&session.oldest);
+        session.replies = session.replies.split_off(&session.oldest);
         //>
-        match session.answers.get(&(boot, number)) {
-            Some(answer) => Seen::Answered(answer.clone()),
-            None if (boot, number) < session.oldest => Seen::Forgotten, //<forget
-            None => Seen::Never,
+        match session.replies.get(&(boot, number)) {
+            Some(reply) => CallStatus::Completed(reply.clone()),
+            None if (boot, number) < session.oldest => CallStatus::Forgotten, //<forget
+            None => CallStatus::New,
         }
         //>
     }
 
-    pub fn remember(&mut self, id: CallId, answer: Answer) {
-        //|retries // TODO store-retries: keep the answer under the name of the call.
+    pub fn remember(&mut self, id: CallId, reply: Reply) {
+        //|retries // TODO store-retries: save the reply under the call's ID.
         //<retries
-        self.0.entry(id.caller).or_default().answers.insert((id.boot, id.number), answer);
+        self.0.entry(id.caller).or_default().replies.insert((id.boot, id.number), reply);
         //>
     }
 }

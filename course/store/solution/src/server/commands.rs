@@ -1,4 +1,4 @@
-//! The commands of Redis as operations of the store, and their results as replies.
+//! Translates Redis commands into store operations, and their results into replies.
 
 use splitbrain::ErrorCode;
 use splitbrain::store::{Op, Request, Value};
@@ -6,46 +6,47 @@ use splitbrain::store::{Op, Request, Value};
 use super::resp::Reply;
 
 const NAMES: &str = "PING GET SET DEL APPEND INCR INCRBY MGET MSET MULTI EXEC DISCARD JOIN LEAVE";
-const NO_NUMBER: &str = "value is not an integer or out of range";
+const NOT_AN_INTEGER: &str = "value is not an integer or out of range";
 
 pub enum Command {
     Query(Query),
     Multi,
     Exec,
     Discard,
-    /// A request of the operator.
-    Order(Request),
+    /// An operator's request to add or remove a machine.
+    Admin(Request),
 }
 
 /// A command that can be part of a transaction.
 pub struct Query {
     pub ops: Vec<Op>,
-    shape: Shape,
+    format: Format,
 }
 
-/// How the results of its operations become one reply.
-enum Shape {
+/// How to combine the results of a query's operations into one reply.
+enum Format {
     Fixed(Reply),
     Value,
     Values,
-    Number,
+    Integer,
     /// The number of keys that had a value.
     Count,
 }
 
 impl Command {
-    pub fn parse(words: &[Vec<u8>]) -> Result<Self, String> {
-        let words: Result<Vec<&str>, _> = words.iter().map(|word| str::from_utf8(word)).collect();
-        let words = words.map_err(|_| "commands, keys and values must be UTF-8")?;
-        let (name, arguments) = words.split_first().ok_or("the command is empty")?;
+    pub fn parse(args: &[Vec<u8>]) -> Result<Self, String> {
+        let parts: Result<Vec<&str>, _> = args.iter().map(|arg| str::from_utf8(arg)).collect();
+        let parts = parts.map_err(|_| "commands, keys and values must be UTF-8")?;
+        let (name, arguments) = parts.split_first().ok_or("the command is empty")?;
         Ok(match (name.to_ascii_uppercase().as_str(), arguments) {
             ("MULTI", []) => Self::Multi,
             ("EXEC", []) => Self::Exec,
             ("DISCARD", []) => Self::Discard,
-            //|operations // TODO store-operations: `JOIN n4` and `LEAVE n1` are orders.
+            //|operations // TODO store-operations: parse `JOIN n4` and `LEAVE n1` as `Admin`
+            //|operations // commands.
             //<operations
-            ("JOIN", [node]) => Self::Order(Request::Join(node.parse()?)),
-            ("LEAVE", [node]) => Self::Order(Request::Leave(node.parse()?)),
+            ("JOIN", [node]) => Self::Admin(Request::Join(node.parse()?)),
+            ("LEAVE", [node]) => Self::Admin(Request::Leave(node.parse()?)),
             //>
             (name, _) => Self::Query(Query::parse(name, arguments)?),
         })
@@ -57,25 +58,27 @@ impl Query {
         let keys = arguments.iter().map(|key| String::from(*key));
         let write = |pair: &[&str]| Op::Write { key: pair[0].into(), value: pair[1].into() };
         let add = |key: &str, amount| vec![Op::Add { key: key.into(), amount, floor: None }];
-        let (shape, ops) = match (name, arguments) {
-            ("PING", []) => (Shape::Fixed(Reply::Status("PONG")), Vec::new()),
-            ("PING", &[text]) => (Shape::Fixed(Reply::Value(Some(text.into()))), Vec::new()),
-            ("GET", &[key]) => (Shape::Value, vec![Op::Read { key: key.into() }]),
+        let (format, ops) = match (name, arguments) {
+            ("PING", []) => (Format::Fixed(Reply::Status("PONG")), Vec::new()),
+            ("PING", &[text]) => (Format::Fixed(Reply::Value(Some(text.into()))), Vec::new()),
+            ("GET", &[key]) => (Format::Value, vec![Op::Read { key: key.into() }]),
             //|commands ("SET", [_, _]) => {
-            //|commands     (Shape::Fixed(Reply::Status("OK")), vec![write(arguments)])
+            //|commands     (Format::Fixed(Reply::Status("OK")), vec![write(arguments)])
             //|commands }
-            //|commands // TODO store-commands: the other commands.
+            //|commands // TODO store-commands: parse the remaining commands.
             //<commands
-            ("MGET", [_, ..]) => (Shape::Values, keys.map(|key| Op::Read { key }).collect()),
-            ("DEL", [_, ..]) => (Shape::Count, keys.map(|key| Op::Delete { key }).collect()),
+            ("MGET", [_, ..]) => (Format::Values, keys.map(|key| Op::Read { key }).collect()),
+            ("DEL", [_, ..]) => (Format::Count, keys.map(|key| Op::Delete { key }).collect()),
             ("SET", [_, _]) | ("MSET", [_, ..]) if arguments.len().is_multiple_of(2) => {
-                (Shape::Fixed(Reply::Status("OK")), arguments.chunks(2).map(write).collect())
+                (Format::Fixed(Reply::Status("OK")), arguments.chunks(2).map(write).collect())
             }
             ("APPEND", &[key, value]) => {
-                (Shape::Number, vec![Op::Append { key: key.into(), value: value.into() }])
+                (Format::Integer, vec![Op::Append { key: key.into(), value: value.into() }])
             }
-            ("INCR", [key]) => (Shape::Number, add(key, 1)),
-            ("INCRBY", [key, by]) => (Shape::Number, add(key, by.parse().map_err(|_| NO_NUMBER)?)),
+            ("INCR", [key]) => (Format::Integer, add(key, 1)),
+            ("INCRBY", [key, by]) => {
+                (Format::Integer, add(key, by.parse().map_err(|_| NOT_AN_INTEGER)?))
+            }
             //>
             ("SET", [_, _, _, ..]) => return Err("SET options are not supported".into()),
             _ if NAMES.split(' ').any(|known| known == name) => {
@@ -83,40 +86,40 @@ impl Query {
             }
             _ => return Err(format!("unknown command '{name:.40}'; try one of {NAMES}")),
         };
-        Ok(Self { ops, shape })
+        Ok(Self { ops, format })
     }
 
-    /// Takes its own results from those of its transaction.
+    /// Builds the reply, consuming this query's share of the transaction's results.
     pub fn reply(self, results: &mut impl Iterator<Item = Value>) -> Reply {
         let mut own: Vec<Value> = results.take(self.ops.len()).collect();
-        match self.shape {
-            Shape::Fixed(reply) => reply,
-            Shape::Value => Reply::Value(own.pop().flatten()),
-            //|commands // TODO store-commands: the other shapes.
-            //|commands _ => Reply::error("not written yet"),
+        match self.format {
+            Format::Fixed(reply) => reply,
+            Format::Value => Reply::Value(own.pop().flatten()),
+            //|commands // TODO store-commands: handle the remaining reply formats.
+            //|commands _ => Reply::error("not implemented"),
             //<commands
-            Shape::Values => Reply::List(own.into_iter().map(Reply::Value).collect()),
-            Shape::Number => {
+            Format::Values => Reply::Array(own.into_iter().map(Reply::Value).collect()),
+            Format::Integer => {
                 let number = own.pop().flatten().and_then(|text| text.parse().ok());
-                number.map_or_else(|| Reply::error(NO_NUMBER), Reply::Number)
+                number.map_or_else(|| Reply::error(NOT_AN_INTEGER), Reply::Integer)
             }
-            Shape::Count => Reply::Number(own.iter().map(|old| i64::from(old.is_some())).sum()),
+            Format::Count => Reply::Integer(own.iter().map(|old| i64::from(old.is_some())).sum()),
             //>
         }
     }
 }
 
-/// The reply for an error of the node. `TRYAGAIN` promises that nothing was executed.
-pub fn failure((code, text): (ErrorCode, String)) -> Reply {
-    let why = if text.is_empty() { code.to_string() } else { text };
-    //|commands // TODO store-commands: which errors may say this?
-    //|commands Reply::Error(format!("TRYAGAIN {why}"))
+/// Converts a node error into a reply. `TRYAGAIN` guarantees that nothing was executed.
+pub fn error_reply((code, text): (ErrorCode, String)) -> Reply {
+    let reason = if text.is_empty() { code.to_string() } else { text };
+    //|commands // TODO store-commands: choose between `ERR`, `TRYAGAIN` and `UNKNOWN`.
+    //|commands Reply::Error(format!("TRYAGAIN {reason}"))
     //<commands
     match code {
-        ErrorCode::MALFORMED_REQUEST => Reply::error(NO_NUMBER),
-        ErrorCode::NOT_SUPPORTED | ErrorCode::NODE_NOT_FOUND => Reply::error(&why),
-        _ if code.is_definite() => Reply::Error(format!("TRYAGAIN {why}: nothing was executed")),
-        _ => Reply::Error(format!("UNKNOWN {why}: the command may still be executed")),
+        ErrorCode::MALFORMED_REQUEST => Reply::error(NOT_AN_INTEGER),
+        ErrorCode::NOT_SUPPORTED | ErrorCode::NODE_NOT_FOUND => Reply::error(&reason),
+        _ if code.is_definite() => Reply::Error(format!("TRYAGAIN {reason}: nothing was executed")),
+        _ => Reply::Error(format!("UNKNOWN {reason}: the command may still be executed")),
     }
     //>
 }

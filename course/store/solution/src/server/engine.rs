@@ -1,7 +1,7 @@
-//! The thread of the node: it takes inputs and expired timers, and does the node's actions.
+//! The event loop, which passes inputs and expired timers to the node and performs its actions.
 //!
-//! RULES       A timer runs after the inputs that were waiting when it expired. So with a timer of
-//!             zero, a node collects all that has arrived during one sync for the next one.
+//! A timer fires after the inputs that were already queued when it expired. A node can therefore
+//! use a zero-length timer to batch everything that arrived during a sync.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -11,22 +11,22 @@ use std::time::{Duration, Instant};
 use splitbrain::store::host::{Action, Answer, Host};
 use splitbrain::{ErrorCode, Node, NodeId, RequestId};
 
-use super::input::{Input, WAITING_MAX};
+use super::input::{INBOX_CAPACITY, Input};
 use super::options::Options;
 use super::peers::Link;
 use super::storage::Storage;
 use super::timers::Timers;
 use crate::node::Machine;
 
-/// A node need not answer, but a client of Redis waits for ever.
-const PATIENCE: Duration = Duration::from_secs(8);
+/// The node might never respond, and a Redis client would wait forever.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 
 type Timer = <Machine as Node>::Timer;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Alarm {
     Node(Timer),
-    GiveUp(RequestId),
+    Timeout(RequestId),
 }
 
 pub struct Engine {
@@ -36,8 +36,8 @@ pub struct Engine {
     timers: Timers<Alarm>,
     links: BTreeMap<NodeId, Link>,
     clients: BTreeMap<RequestId, Sender<Answer>>,
-    /// Messages to this machine. In a full inbox, they would wait for this very thread.
-    own: Vec<Input>,
+    /// Messages from the node to itself. Sending them through a full inbox would deadlock.
+    loopback: Vec<Input>,
 }
 
 impl Engine {
@@ -47,25 +47,26 @@ impl Engine {
         let id = options.id;
         let links = options.peers.iter().map(|(peer, at)| (*peer, Link::start(id, *at))).collect();
         let (timers, clients) = (Timers::new(), BTreeMap::new());
-        let mut engine = Self { id, host, storage, timers, links, clients, own: Vec::new() };
+        let mut engine = Self { id, host, storage, timers, links, clients, loopback: Vec::new() };
         engine.perform(actions)?;
         Ok(engine)
     }
 
     /// Runs until the disk fails.
     pub fn run(mut self, inputs: &Receiver<Input>) -> io::Result<()> {
-        //|engine // TODO store-engine: in a loop: wait for an input, until the next timer; handle
-        //|engine // all inputs that wait, and `own`; then the timers that had expired before.
+        //|engine // TODO store-engine: in a loop, wait for an input or the next timer. Handle
+        //|engine // `loopback` and all queued inputs, and then fire the timers that had already
+        //|engine // expired.
         //|engine inputs.iter().for_each(drop);
         //|engine Ok(())
         //<engine
         loop {
-            let mut batch = std::mem::take(&mut self.own);
+            let mut batch = std::mem::take(&mut self.loopback);
             if batch.is_empty() {
                 batch.extend(inputs.recv_timeout(self.timers.until_next()));
             }
             let now = Instant::now();
-            batch.extend(inputs.try_iter().take(WAITING_MAX));
+            batch.extend(inputs.try_iter().take(INBOX_CAPACITY));
             for input in batch {
                 self.on_input(input)?;
             }
@@ -82,20 +83,20 @@ impl Engine {
     }
 
     fn on_input(&mut self, input: Input) -> io::Result<()> {
-        //|engine // TODO store-engine: hand it to the host, and `perform` its actions. Remember the
-        //|engine // client of a request, and when to give it up.
+        //|engine // TODO store-engine: pass the input to the host, and `perform` the resulting
+        //|engine // actions. For a request, also save its client and set a timeout.
         //|engine Ok(())
         //<engine
         let actions = match input {
             Input::Request(request, client) => {
                 let (id, actions) = self.host.on_request(request);
                 self.clients.insert(id, client);
-                self.timers.set(Alarm::GiveUp(id), PATIENCE);
+                self.timers.set(Alarm::Timeout(id), REQUEST_TIMEOUT);
                 actions
             }
             Input::Message(from, bytes) => {
                 let actions = self.host.on_message(from, &bytes);
-                actions.inspect_err(|why| eprintln!("warning: {why}")).unwrap_or_default()
+                actions.inspect_err(|error| eprintln!("warning: {error}")).unwrap_or_default()
             }
         };
         self.perform(actions)
@@ -103,12 +104,12 @@ impl Engine {
     }
 
     fn on_alarm(&mut self, alarm: Alarm) -> io::Result<()> {
-        //|engine // TODO store-engine: a request that is given up gets `TIMEOUT`.
+        //|engine // TODO store-engine: fire the node's timer, or fail the request with `TIMEOUT`.
         //|engine Ok(())
         //<engine
         let actions = match alarm {
             Alarm::Node(timer) => self.host.on_timer(timer),
-            Alarm::GiveUp(id) => {
+            Alarm::Timeout(id) => {
                 self.host.give_up(id);
                 vec![Action::Reply(id, Err((ErrorCode::TIMEOUT, String::new())))]
             }
@@ -118,24 +119,24 @@ impl Engine {
     }
 
     fn perform(&mut self, actions: Vec<Action<Timer>>) -> io::Result<()> {
-        //|engine // TODO store-engine: do each action, in their order.
+        //|engine // TODO store-engine: perform each action in order.
         //|engine Ok(())
         //<engine
         for action in actions {
             match action {
                 Action::Sync(record) => self.storage.save(&record)?,
                 Action::Send(to, bytes) if to == self.id => {
-                    self.own.push(Input::Message(to, bytes));
+                    self.loopback.push(Input::Message(to, bytes));
                 }
                 Action::Send(to, bytes) => {
                     if let Some(link) = self.links.get(&to) {
                         link.send(bytes);
                     }
                 }
-                Action::Reply(id, answer) => {
-                    self.timers.cancel(Alarm::GiveUp(id));
+                Action::Reply(id, response) => {
+                    self.timers.cancel(Alarm::Timeout(id));
                     if let Some(client) = self.clients.remove(&id) {
-                        _ = client.send(answer);
+                        _ = client.send(response);
                     }
                 }
                 Action::SetTimer(timer, after) => self.timers.set(Alarm::Node(timer), after),

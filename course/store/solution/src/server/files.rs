@@ -1,4 +1,4 @@
-//! A real folder, in place of the simulated one of stage 1.
+//! Implements the `Folder` trait from stage 1 on a real directory.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write};
@@ -8,29 +8,29 @@ use splitbrain::store::storage::Folder;
 
 pub struct Files {
     path: PathBuf,
-    /// The folder itself. It is locked until the process ends.
-    folder: File,
+    /// A handle to the directory, which stays locked until the process exits.
+    directory: File,
 }
 
 impl Files {
     pub fn open(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
-        let new = path.ancestors().take_while(|folder| !folder.exists()).count();
+        let new = path.ancestors().take_while(|directory| !directory.exists()).count();
         fs::create_dir_all(&path)?;
-        // The name of a folder must be synced like any other.
+        // Like a file, a new directory is only durable once its parent has been synced.
         for parent in path.ancestors().skip(1).take(new.max(1)) {
             File::open(parent)?.sync_all()?;
         }
-        let folder = File::open(&path)?;
-        match folder.try_lock() {
-            Ok(()) => Ok(Self { path, folder }),
+        let directory = File::open(&path)?;
+        match directory.try_lock() {
+            Ok(()) => Ok(Self { path, directory }),
             Err(TryLockError::WouldBlock) => Err(io::Error::other("in use by another server")),
-            Err(TryLockError::Error(why)) => Err(why),
+            Err(TryLockError::Error(error)) => Err(error),
         }
     }
 }
 
-//|files // TODO store-files: also let the engine `replace` the log when it `has_doubled`.
+//|files // TODO store-files: also make the engine `replace` the log when it `has_doubled`.
 impl Folder for Files {
     fn list(&mut self) -> io::Result<Vec<String>> {
         //|files Ok(Vec::new()) // TODO store-files
@@ -89,7 +89,7 @@ impl Folder for Files {
     fn sync_folder(&mut self) -> io::Result<()> {
         //|files Ok(()) // TODO store-files
         //<files
-        self.folder.sync_all()
+        self.directory.sync_all()
         //>
     }
 }

@@ -1,4 +1,4 @@
-//! What the threads of the sockets hand to the thread of the node.
+//! The inputs that connection threads send to the node's thread.
 
 use std::sync::mpsc::{Sender, SyncSender};
 
@@ -6,13 +6,13 @@ use splitbrain::NodeId;
 use splitbrain::store::Request;
 use splitbrain::store::host::Answer;
 
-/// If so many inputs wait, sockets are not read any more, and TCP slows the senders down.
-pub const WAITING_MAX: usize = 256;
+/// When the inbox is full, the server stops reading from its sockets and TCP applies backpressure.
+pub const INBOX_CAPACITY: usize = 256;
 
 pub type Inbox = SyncSender<Input>;
 
 pub enum Input {
-    /// A request, and the way back for its answer.
+    /// A client's request, and the channel for its response.
     Request(Request, Sender<Answer>),
     Message(NodeId, Vec<u8>),
 }

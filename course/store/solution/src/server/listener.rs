@@ -8,27 +8,33 @@ use splitbrain::ms;
 
 use super::input::Inbox;
 
-/// For each of the two ports. A process may usually open 1,024 files, and the log needs some.
-const CONNECTIONS_MAX: usize = 400;
+/// The limit for each of the two ports. It leaves the log some of the usual 1,024 file descriptors.
+const MAX_CONNECTIONS: usize = 400;
 
 type Serve = fn(&TcpStream, &Inbox) -> io::Result<()>;
 
-/// Listens in the background. A connection beyond the limit gets `refusal`, and is closed.
-pub fn start(at: SocketAddr, serve: Serve, refusal: &'static [u8], inbox: Inbox) -> io::Result<()> {
-    let listener = TcpListener::bind(at).map_err(|why| io::Error::other(format!("{at}: {why}")))?;
+/// Listens in the background. Connections over the limit are sent `rejection` and then closed.
+pub fn start(
+    address: SocketAddr,
+    serve: Serve,
+    rejection: &'static [u8],
+    inbox: Inbox,
+) -> io::Result<()> {
+    let listener = TcpListener::bind(address)
+        .map_err(|error| io::Error::other(format!("{address}: {error}")))?;
     thread::spawn(move || {
         let mut open: Vec<JoinHandle<_>> = Vec::new();
         for stream in listener.incoming() {
             open.retain(|thread| !thread.is_finished());
             let inbox = inbox.clone();
             match stream {
-                Ok(mut stream) if open.len() >= CONNECTIONS_MAX => _ = stream.write_all(refusal),
-                // An error of a connection ends only that connection.
+                Ok(mut stream) if open.len() >= MAX_CONNECTIONS => _ = stream.write_all(rejection),
+                // An I/O error only closes the connection on which it occurred.
                 Ok(stream) => {
                     open.extend(thread::Builder::new().spawn(move || serve(&stream, &inbox)));
                 }
-                Err(why) => {
-                    eprintln!("warning: {at}: {why}");
+                Err(error) => {
+                    eprintln!("warning: {address}: {error}");
                     thread::sleep(ms(100));
                 }
             }

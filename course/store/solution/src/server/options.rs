@@ -1,4 +1,4 @@
-//! The command line.
+//! Parses the command-line options.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, ToSocketAddrs};
@@ -52,7 +52,7 @@ impl Options {
             members = peers.keys().copied().chain([id]).collect();
         }
         let place = Place::new(id, peers.len().max(1), &members)
-            .map_err(|why| format!("{why}; see --peers"))?;
+            .map_err(|error| format!("{error}; see --peers"))?;
         let peer_listen = peer_listen.or(peers.remove(&id));
         let data = data.unwrap_or_else(|| format!("data/{id}").into());
         Ok(Self { id, place, listen, peer_listen, peers, data })
@@ -65,6 +65,6 @@ fn peer(text: &str) -> Result<(NodeId, SocketAddr), String> {
 }
 
 fn address(text: &str) -> Result<SocketAddr, String> {
-    let mut found = text.to_socket_addrs().map_err(|why| format!("{text:?}: {why}"))?;
+    let mut found = text.to_socket_addrs().map_err(|error| format!("{text:?}: {error}"))?;
     found.next().ok_or(format!("{text:?} has no address"))
 }

@@ -1,105 +1,109 @@
-//! RESP 2, the protocol of Redis: bytes to words, and replies to bytes.
+//! Parses commands and encodes replies in RESP 2, the Redis protocol.
 
 use std::io::{self, BufRead, Read, Write};
 
-/// The limits of a command, and of all commands of a transaction together.
-pub const WORDS_MAX: usize = 1_024;
-pub const BYTES_MAX: usize = 1 << 20;
-const LINE_MAX: u64 = 64 << 10;
+/// The size limits for a single command, and for a whole transaction.
+pub const MAX_ARGS: usize = 1_024;
+pub const MAX_BYTES: usize = 1 << 20;
+const MAX_LINE_BYTES: u64 = 64 << 10;
 
 pub enum Reply {
     Status(&'static str),
-    /// Its first word is its kind, such as `ERR`.
+    /// An error message, whose first word is an error code such as `ERR`.
     Error(String),
-    Number(i64),
+    Integer(i64),
     Value(Option<String>),
-    List(Vec<Self>),
+    Array(Vec<Self>),
     /// The reply to `EXEC` after a conflict.
-    NoList,
+    NullArray,
 }
 
-/// Waits for the next command. After the error `InvalidData`, nobody knows where another begins.
-pub fn read_command(from: &mut impl BufRead) -> io::Result<Vec<Vec<u8>>> {
-    //|resp // TODO store-resp: read a line. With `*`, so many words follow, each behind its length.
-    //|resp // Else the line has the words. `from.take(length).read_to_end` reads a word.
+/// Reads the next command. After an `InvalidData` error, the stream is out of sync and can't be
+/// used.
+pub fn read_command(reader: &mut impl BufRead) -> io::Result<Vec<Vec<u8>>> {
+    //|resp // TODO store-resp: read a line. `*N` is followed by N arguments, each prefixed with its
+    //|resp // length. Read them with `reader.take(length).read_to_end`. Split any other line on
+    //|resp // spaces.
     //|resp Err(io::ErrorKind::UnexpectedEof.into())
     //<resp
-    let line = read_line(from)?;
+    let line = read_line(reader)?;
     let Some(count) = line.strip_prefix(b"*") else {
-        // An inline command, as people type it into `nc`.
-        let words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
-        return Ok(words.map(Vec::from).collect());
+        // This is an inline command, such as one typed into `nc`.
+        let args = line.split(u8::is_ascii_whitespace).filter(|arg| !arg.is_empty());
+        return Ok(args.map(Vec::from).collect());
     };
-    let (mut words, mut room) = (Vec::new(), BYTES_MAX);
-    for _ in 0..number(count, WORDS_MAX, "words")? {
-        let line = read_line(from)?;
-        let length = line.strip_prefix(b"$").ok_or_else(|| invalid("a word begins with $"))?;
-        let length = number(length, room, "bytes")?;
-        room = room.saturating_sub(length);
-        let mut word = Vec::new();
-        from.take(length as u64).read_to_end(&mut word)?;
-        if !read_line(from)?.is_empty() {
-            return Err(invalid("a word is longer than announced"));
+    let (mut args, mut remaining) = (Vec::new(), MAX_BYTES);
+    for _ in 0..number(count, MAX_ARGS, "arguments")? {
+        let line = read_line(reader)?;
+        let length = line.strip_prefix(b"$").ok_or_else(|| invalid("expected '$'"))?;
+        let length = number(length, remaining, "bytes")?;
+        remaining = remaining.saturating_sub(length);
+        let mut arg = Vec::new();
+        reader.take(length as u64).read_to_end(&mut arg)?;
+        if !read_line(reader)?.is_empty() {
+            return Err(invalid("an argument exceeds its declared length"));
         }
-        words.push(word);
+        args.push(arg);
     }
-    Ok(words)
+    Ok(args)
     //>
 }
 
-/// The next line, without its line break.
-fn read_line(from: &mut impl BufRead) -> io::Result<Vec<u8>> {
-    //|resp // TODO store-resp: use `read_until`. Without a line break, the connection has ended.
+/// Reads a line and strips its line ending.
+fn read_line(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
+    //|resp // TODO store-resp: use `read_until`. A missing newline means that the connection was
+    //|resp // closed.
     //|resp Ok(Vec::new())
     //<resp
     let mut line = Vec::new();
-    //|backpressure from.read_until(b'\n', &mut line)?;
-    let length = from.take(LINE_MAX).read_until(b'\n', &mut line)?; //<backpressure
+    //|backpressure reader.read_until(b'\n', &mut line)?;
+    let length = reader.take(MAX_LINE_BYTES).read_until(b'\n', &mut line)?; //<backpressure
     match line.pop() {
         Some(b'\n') => {
             line.pop_if(|last| *last == b'\r');
             Ok(line)
         }
         //<backpressure
-        _ if length as u64 == LINE_MAX => Err(invalid("a line is longer than 64 KiB")),
+        _ if length as u64 == MAX_LINE_BYTES => Err(invalid("a line is longer than 64 KiB")),
         //>
         _ => Err(io::ErrorKind::UnexpectedEof.into()),
     }
     //>
 }
 
-fn number(digits: &[u8], most: usize, unit: &str) -> io::Result<usize> {
+fn number(digits: &[u8], max: usize, unit: &str) -> io::Result<usize> {
     let number: Option<usize> = String::from_utf8_lossy(digits).parse().ok();
-    //|backpressure // TODO store-backpressure: believe no number above `most`, and limit each line.
-    let number = number.filter(|number| *number <= most); //<backpressure
-    number.ok_or_else(|| invalid(&format!("expected a number of {unit} from 0 to {most}")))
+    //|backpressure // TODO store-backpressure: reject numbers above `max`, and limit the line
+    //|backpressure // length in `read_line`.
+    let number = number.filter(|number| *number <= max); //<backpressure
+    number.ok_or_else(|| invalid(&format!("expected a number of {unit} from 0 to {max}")))
 }
 
-fn invalid(why: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, why)
+fn invalid(message: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, message)
 }
 
 impl Reply {
-    pub fn error(why: &str) -> Self {
-        Self::Error(format!("ERR {why}"))
+    pub fn error(message: &str) -> Self {
+        Self::Error(format!("ERR {message}"))
     }
 
-    pub fn write(&self, to: &mut impl Write) -> io::Result<()> {
-        //|resp // TODO store-resp: the text of the stage has the form of each reply.
+    pub fn write(&self, writer: &mut impl Write) -> io::Result<()> {
+        //|resp // TODO store-resp: encode each kind of reply as shown in the instructions.
         //|resp Ok(())
         //<resp
         match self {
-            Self::Status(text) => write!(to, "+{text}\r\n"),
-            // An error may quote the client. A line break in it would begin another reply.
-            Self::Error(text) => write!(to, "-{}\r\n", text.replace(char::is_control, " ")),
-            Self::Number(number) => write!(to, ":{number}\r\n"),
-            Self::Value(Some(text)) => write!(to, "${}\r\n{text}\r\n", text.len()),
-            Self::Value(None) => write!(to, "$-1\r\n"),
-            Self::List(items) => {
-                write!(to, "*{}\r\n", items.len())?;
-                items.iter().try_for_each(|item| item.write(to))
+            Self::Status(text) => write!(writer, "+{text}\r\n"),
+            // An error can quote the client's input, in which a newline would start another reply.
+            Self::Error(text) => write!(writer, "-{}\r\n", text.replace(char::is_control, " ")),
+            Self::Integer(number) => write!(writer, ":{number}\r\n"),
+            Self::Value(Some(text)) => write!(writer, "${}\r\n{text}\r\n", text.len()),
+            Self::Value(None) => write!(writer, "$-1\r\n"),
+            Self::Array(items) => {
+                write!(writer, "*{}\r\n", items.len())?;
+                items.iter().try_for_each(|item| item.write(writer))
             }
-            Self::NoList => write!(to, "*-1\r\n"),
+            Self::NullArray => write!(writer, "*-1\r\n"),
         }
         //>
     }

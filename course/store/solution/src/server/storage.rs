@@ -1,7 +1,7 @@
-//! The log of stage 1 on real files, and the moment to compact it.
+//! Runs the write-ahead log from stage 1 on real files, and decides when to compact it.
 //!
-//! IDEA        The log is replaced when it has doubled. So compaction costs the same for each byte
-//!             that is written, however large the store is.
+//! The log is compacted whenever it doubles in size, so the amortized cost per byte written doesn't
+//! depend on the size of the store.
 
 use std::io;
 use std::path::Path;
@@ -11,19 +11,19 @@ use splitbrain::store::storage::WriteAheadLog;
 use super::files::Files;
 use crate::log::Log;
 
-/// A smaller log is not worth the syncs of a compaction.
-const BYTES_MIN: usize = 1 << 20;
+/// Logs below this size aren't worth compacting.
+const MIN_COMPACTION_BYTES: usize = 1 << 20;
 
 pub struct Storage {
     log: Log,
     bytes: usize,
-    /// The bytes after the last compaction of this process.
+    /// The size after the last compaction, or 0 if there has been none since startup.
     compacted: usize,
 }
 
 impl Storage {
-    pub fn open(folder: &Path) -> io::Result<(Self, Vec<Vec<u8>>)> {
-        let (log, records) = Log::open(Box::new(Files::open(folder)?))?;
+    pub fn open(directory: &Path) -> io::Result<(Self, Vec<Vec<u8>>)> {
+        let (log, records) = Log::open(Box::new(Files::open(directory)?))?;
         Ok((Self { log, bytes: records.iter().map(Vec::len).sum(), compacted: 0 }, records))
     }
 
@@ -34,7 +34,7 @@ impl Storage {
     }
 
     pub fn has_doubled(&self) -> bool {
-        self.bytes > BYTES_MIN.max(2 * self.compacted)
+        self.bytes > MIN_COMPACTION_BYTES.max(2 * self.compacted)
     }
 
     pub fn replace(&mut self, records: &[Vec<u8>]) -> io::Result<()> {

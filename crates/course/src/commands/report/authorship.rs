@@ -16,6 +16,7 @@ use splitbrain_core::Fingerprint;
 use splitbrain_judges::show::visible::count;
 
 use super::tokens::{self, Token};
+use crate::commands::edition::{Edition, archive};
 use crate::commands::snapshot::{Links, Snapshot};
 use crate::commands::{carried, provided};
 use crate::folder::{Folder, exercises};
@@ -29,13 +30,15 @@ const ROW_OF_WORDS: usize = 6;
 
 /// The token sequences in all of the course's code for the store.
 static STORE_HASHES: LazyLock<BTreeSet<u64>> = LazyLock::new(|| {
-    let versions = project().stages.iter().flat_map(|it| [it.interface(), it.ours()]);
-    let files = versions.chain([project().skeleton()]).flatten();
+    let stages = project().stages.iter().flat_map(|stage| Edition::ALL.map(|it| (it, stage)));
+    let versions = stages.flat_map(|(it, stage)| [it.interface(stage), it.solution(stage)]);
+    let files = versions.chain(Edition::ALL.map(Edition::skeleton)).flatten();
     let files = BTreeSet::from_iter(files.filter(|it| it.0.ends_with(".rs")).map(|it| it.1));
     // A store may have started out as the learner's Raft.
     let raft = exercises().iter().filter(|it| it.name == carried::EXERCISE);
     let others = raft.flat_map(|it| [it.skeleton, it.solution]);
     let others = others.chain(crate::project::text("provided/node.rs"));
+    let others = others.chain(excerpts(STORE)).chain(excerpts(carried::EXERCISE));
     &hashes(files.iter().map(String::as_str)) | &hashes(others)
 });
 
@@ -60,7 +63,8 @@ impl Share {
             [folder.skeleton.into(), folder.solution.into()].into()
         };
         let files = program.files.keys().filter(|it| program.is_code(it));
-        Self::count(files.map(|it| program.text(it)), &hashes(ours.iter().map(String::as_str)))
+        let known = &hashes(ours.iter().map(String::as_str)) | &hashes(excerpts(folder.name));
+        Self::count(files.map(|it| program.text(it)), &known)
     }
 
     /// The share in one directory or module of the store, not counting the provided modules.
@@ -87,6 +91,11 @@ impl Share {
     pub(super) fn percent(self) -> u64 {
         100 * self.own / self.all.max(1)
     }
+}
+
+/// The code that earlier releases provided for an exercise, where it differs by more than names.
+fn excerpts(exercise: &str) -> impl Iterator<Item = &'static str> {
+    archive("excerpts.txt").filter(move |(name, _)| *name == exercise).map(|(_, code)| code)
 }
 
 fn hashes<'a>(files: impl Iterator<Item = &'a str>) -> BTreeSet<u64> {
@@ -127,8 +136,8 @@ pub(super) fn is_our_text(text: &str) -> bool {
         let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
         Vec::from_iter(words.map(str::to_lowercase))
     };
-    let (own, ours) =
-        (words(text), words(&project().solution(project().stages.len())["DESIGN.md"]));
+    let notes = Edition::ALL.map(|edition| edition.design_note("solution")).concat();
+    let (own, ours) = (words(text), words(&notes));
     let known: BTreeSet<&[String]> = ours.windows(ROW_OF_WORDS).collect();
     let copied = own.windows(ROW_OF_WORDS).enumerate().filter(|(_, row)| known.contains(row));
     let copied: BTreeSet<usize> = copied.flat_map(|(at, _)| at..at + ROW_OF_WORDS).collect();
@@ -172,6 +181,17 @@ mod tests {
         let others = exercises().iter().filter(|it| others.contains(&it.name));
         let percent = percent(&Vec::from_iter(others.map(|it| it.solution.into())));
         assert!(percent >= 85, "{percent}");
+    }
+
+    #[test]
+    fn the_first_edition_is_credited_to_the_course() {
+        for stage in &project().stages {
+            for files in [Edition::First.interface(stage), Edition::First.solution(stage)] {
+                let share = Share::count(files.values().map(String::as_str), &STORE_HASHES);
+                assert!(share.all > 0 && share.own == 0, "{}: {share:?}", stage.name);
+            }
+        }
+        assert!(is_our_text(Edition::First.design_note("solution")));
     }
 
     #[test]

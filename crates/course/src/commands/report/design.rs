@@ -9,8 +9,9 @@ use anyhow::{Context, Result, anyhow, ensure};
 use pulldown_cmark::{Event, LinkType, Tag, TagEnd};
 
 use super::markdown::{parser, text};
+use crate::commands::edition::Edition;
 use crate::commands::placeholders;
-use crate::project::{STORE, project};
+use crate::project::STORE;
 
 pub(super) const FILE: &str = "store/DESIGN.md";
 /// The headings of the quoted sections.
@@ -26,7 +27,8 @@ pub(super) fn sections(root: &Path) -> Result<[String; 2]> {
 
 /// The design note as it may be published.
 pub(super) fn without_placeholders(root: &Path) -> Result<Option<String>> {
-    Ok(read(root, FILE)?.map(|it| placeholders::remove(&it, &project().skeleton()["DESIGN.md"])))
+    let templates = Edition::ALL.map(|edition| edition.design_note("skeleton")).concat();
+    Ok(read(root, FILE)?.map(|it| placeholders::remove(&it, &templates)))
 }
 
 /// All the Markdown of another note, for a file in the lab folder; `None` if it says nothing.
@@ -148,7 +150,7 @@ mod tests {
 
     #[test]
     fn the_skeleton_says_nothing() {
-        assert_eq!(sections_of(&project().skeleton()["DESIGN.md"]).unwrap(), ["", ""]);
+        assert_eq!(sections_of(Edition::Current.design_note("skeleton")).unwrap(), ["", ""]);
     }
 
     #[test]

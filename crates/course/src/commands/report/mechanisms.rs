@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
+use crate::commands::edition::Edition;
 use crate::commands::snapshot::Snapshot;
 
 #[derive(Deserialize)]
@@ -69,8 +70,10 @@ impl Mechanism {
                 && file.to_string_lossy().chars().all(is_plain)
         };
         let files = || store.files.keys().filter(is_candidate);
+        let spellings = Edition::ALL.map(|edition| edition.translate_code(&self.code));
+        let is_match = |line: &str| spellings.iter().any(|code| line.contains(code));
         let line = files().find_map(|file| {
-            let at = store.text(file).lines().position(|line| line.contains(&self.code))?;
+            let at = store.text(file).lines().position(is_match)?;
             // If the function opens with leftover instructions, link to the code below them.
             let body = store.text(file).lines().skip(at + 1).map(str::trim_start);
             let comments = Vec::from_iter(body.take_while(|line| line.starts_with("//")));
@@ -111,8 +114,11 @@ mod tests {
             };
             let stage = step.stage().unwrap();
             assert!(stage.modules.contains(module), "{test}");
-            let interface: String = stage.interface().into_values().collect();
-            assert_eq!(interface.matches(code).count(), 1, "{test}: {code}");
+            for edition in Edition::ALL {
+                let interface: String = edition.interface(stage).into_values().collect();
+                let code = edition.translate_code(code);
+                assert_eq!(interface.matches(&code).count(), 1, "{test}: {code}");
+            }
         }
     }
 }

@@ -4,10 +4,11 @@
 
 use std::collections::BTreeSet;
 
+use crate::commands::edition::{Edition, archive};
 use crate::commands::provided::MAIN;
 use crate::commands::snapshot::Snapshot;
 use crate::folder::Folder;
-use crate::project::{STORE, Stage, project};
+use crate::project::{Files, STORE, project};
 
 /// The start of the line that silences warnings about stubs. Its ending has varied by release.
 const UNUSED: &str = "#![allow(unused)] // delete this line";
@@ -39,9 +40,10 @@ fn edit(store: &mut Snapshot, change: impl Fn(bool, &str) -> String) {
 
 /// The lines of the TODO comments for finished steps, without their indentation.
 fn finished_comments(is_done: &dyn Fn(&Folder) -> bool) -> BTreeSet<String> {
-    let versions = project().stages.iter().map(Stage::interface).chain([project().skeleton()]);
+    let versions = interfaces().chain(Edition::ALL.map(Edition::skeleton));
+    let excerpts = archive("excerpts.txt").map(|(_, text)| text.into());
     let mut comments = BTreeSet::new();
-    for (_, text) in versions.flatten() {
+    for text in versions.flat_map(Files::into_values).chain(excerpts) {
         let mut is_finished = false;
         for line in text.lines().map(str::trim) {
             let comment = line.find("// TODO ").map_or(line, |at| &line[at..]);
@@ -54,6 +56,10 @@ fn finished_comments(is_done: &dyn Fn(&Folder) -> bool) -> BTreeSet<String> {
         }
     }
     comments
+}
+
+fn interfaces() -> impl Iterator<Item = Files> {
+    project().stages.iter().flat_map(|stage| Edition::ALL.map(|edition| edition.interface(stage)))
 }
 
 fn without(text: &str, comments: &BTreeSet<String>) -> String {
@@ -78,7 +84,7 @@ mod tests {
     #[test]
     fn only_the_courses_comments_for_finished_steps_are_removed() {
         let finished = finished_comments(&|step| step.name != "store-damage");
-        for (file, text) in project().stages.iter().flat_map(Stage::interface) {
+        for (file, text) in interfaces().flatten() {
             let cleaned = without(&text, &finished);
             let open = text.matches("TODO store-damage").count();
             assert_eq!(cleaned.matches("TODO").count(), open, "{file}:\n{cleaned}");

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_judges::show::visible::shown;
 
+use crate::commands::edition::Edition;
 use crate::commands::places;
 use crate::commands::snapshot::Snapshot;
 use crate::folder::Folder;
@@ -42,6 +43,7 @@ pub(super) fn details(folder: &Folder, snapshot: &Snapshot) -> String {
     let mut sections = folder.readme.split("\n## ");
     let section = sections.find_map(|it| it.strip_prefix(heading)?.strip_prefix('\n'));
     let section = section.unwrap_or(folder.readme).trim().replace("**", "");
+    let section = Edition::of(snapshot, folder).translate(&section);
     let page = format!("{page}\nFrom {}:\n\n{section}\n", instructions(folder).display());
     page.trim_start().into()
 }

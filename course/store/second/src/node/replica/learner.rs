@@ -1,4 +1,4 @@
-//! How chosen commands and whole states reach a replica, and when it lets go of them.
+//! The learner, which fetches chosen commands and snapshots, and deletes state that has moved away.
 
 use splitbrain::NodeId;
 
@@ -12,7 +12,7 @@ const RECENT: usize = 24;
 const FETCH_TICKS: u32 = 3;
 
 impl Replica {
-    /// Applies our vote for the next slot, which is chosen.
+    /// Applies the command that we accepted for the next slot, now that it has been chosen.
     pub(super) fn confirm(&mut self, out: &mut Outbox) -> Vec<(Tag, Outcome)> {
         if let Some(vote) = self.acceptor.votes.get(&(self.state().applied + 1)) {
             self.remember(vote.slot, vote.command.clone());
@@ -28,20 +28,20 @@ impl Replica {
     }
 
     pub(super) fn offer(&self, out: &mut Outbox) {
-        self.tell_others(&Paxos::Offer(self.state().applied), out);
+        self.broadcast(&Paxos::Offer(self.state().applied), out);
     }
 
     pub(super) fn fetch(&mut self, from: NodeId, out: &mut Outbox) {
         if self.fetch_pause == 0 {
             self.fetch_pause = FETCH_TICKS;
-            let applied = self.seat().map(|_| self.state().applied);
+            let applied = self.rank().map(|_| self.state().applied);
             out.send(from, self.state().group, Message::Fetch(applied));
         }
     }
 
     pub fn on_fetch(&self, from: NodeId, applied: Option<u64>, out: &mut Outbox) {
         let state = self.state();
-        let released = self.seat().is_none() && state.settled;
+        let released = self.rank().is_none() && state.settled;
         if released || applied >= Some(state.applied) || !state.config.members.contains(&from) {
             return;
         }
@@ -55,7 +55,7 @@ impl Replica {
     pub fn on_chosen(&mut self, commands: Vec<(u64, Command)>, out: &mut Outbox) {
         let before = self.state().applied;
         for (slot, command) in commands {
-            if slot == self.state().applied + 1 && self.seat().is_some() {
+            if slot == self.state().applied + 1 && self.rank().is_some() {
                 self.remember(slot, command.clone());
                 self.write(Record::Learn(command), out);
             }
@@ -73,7 +73,7 @@ impl Replica {
         }
     }
 
-    /// Deletes our copy: a settled epoch, not older than ours, does without this machine.
+    /// Deletes our copy once an epoch at least as new as ours has settled without this machine.
     pub fn on_settled(&mut self, config: Config, out: &mut Outbox) {
         let state = self.state();
         if (config.epoch, true) > (state.config.epoch, state.settled) {
@@ -85,7 +85,7 @@ impl Replica {
 
     fn caught_up(&mut self, out: &mut Outbox) {
         self.fetch_pause = 0;
-        if self.leads() {
+        if self.is_leader() {
             // What was chosen may differ from our proposals, so this ballot must not commit it.
             self.campaign(out);
         } else {

@@ -1,4 +1,4 @@
-//! The leader's side of Multi-Paxos: phase 1 once for a ballot, and phase 2 for each command.
+//! The leader's side of Multi-Paxos, which runs phase 1 per ballot and phase 2 per command.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -10,43 +10,44 @@ use crate::node::command::{Command, Outcome, Tag};
 use crate::node::message::{Message, Outbox, Paxos};
 
 const RESEND_TICKS: u32 = 3;
-const CACHED_ANSWERS: usize = 16;
+const CACHED_REPLIES: usize = 16;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Role {
     Follower,
-    /// The promises of the others: how far each has applied, and its votes behind that.
+    /// The promises received, each with the sender's last applied slot and its later votes.
     Candidate(BTreeMap<NodeId, (u64, Vec<Vote>)>),
     Leader(Leader),
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Leader {
-    /// For each slot behind the applied ones: who has accepted it.
-    open: BTreeMap<u64, BTreeSet<NodeId>>,
-    /// The ticks for which the first open slot has been the same.
+    /// The members that have accepted each slot that hasn't been applied yet.
+    pending: BTreeMap<u64, BTreeSet<NodeId>>,
+    /// How many ticks the first pending slot has been waiting.
     stalled: u32,
     callers: BTreeMap<Tag, BTreeSet<NodeId>>,
-    /// Saves a slot when a repeated call crosses its answer. Safety does not depend on it.
-    answered: VecDeque<(Tag, Outcome)>,
+    /// Avoids using a slot when a retry crosses its reply. This is only an optimization.
+    completed: VecDeque<(Tag, Outcome)>,
 }
 
 impl Replica {
-    /// The preferred leader does not wait if it knows of no rival.
+    /// The preferred leader campaigns immediately unless it knows of another proposer.
     pub(super) fn begin_epoch(&mut self, out: &mut Outbox) {
         self.role = Role::Follower;
-        self.silence = 0;
-        if self.seat() == Some(0) && (self.acceptor.promised == NO_BALLOT || self.majority() == 1) {
+        self.election_elapsed = 0;
+        if self.rank() == Some(0) && (self.acceptor.promised == NO_BALLOT || self.majority() == 1) {
             self.campaign(out);
         }
     }
 
-    /// A candidate keeps its ballot until it is outbid, so slow networks cause no duels.
+    /// A candidate keeps its ballot until it sees a higher one, which avoids dueling proposers on
+    /// slow networks.
     pub(super) fn campaign(&mut self, out: &mut Outbox) {
         let ballot = (self.acceptor.promised.0 + 1, self.me);
         self.write(Record::Promise(ballot), out);
         self.role = Role::Candidate(BTreeMap::new());
-        self.tell_others(&Paxos::Prepare(ballot), out);
+        self.broadcast(&Paxos::Prepare(ballot), out);
         self.try_to_lead(out);
     }
 
@@ -65,7 +66,8 @@ impl Replica {
         self.try_to_lead(out);
     }
 
-    /// A promise has no votes for applied slots, so it counts only when we have applied them, too.
+    /// A promise omits the votes for applied slots, so it only counts once we have applied them
+    /// too.
     pub(super) fn try_to_lead(&mut self, out: &mut Outbox) {
         let Role::Candidate(promises) = &self.role else { return };
         let applied = self.state().applied;
@@ -80,26 +82,22 @@ impl Replica {
             }
         }
         self.role = Role::Leader(Leader::default());
-        out.broadcast(self.state().group, self.claim());
+        out.broadcast(self.state().group, self.announcement());
         let last = highest.last_key_value().map_or(applied, |(slot, _)| *slot);
         for slot in applied + 1..=last {
             self.propose(highest.remove(&slot).map_or(Command::Noop, |vote| vote.command), out);
         }
     }
 
-    pub fn claim(&self) -> Message {
-        Message::Leads(self.state().config.epoch, self.acceptor.promised)
+    pub fn announcement(&self) -> Message {
+        Message::NewLeader(self.state().config.epoch, self.acceptor.promised)
     }
 
     pub fn on_call(&mut self, from: NodeId, command: Command, out: &mut Outbox) {
         let Role::Leader(leader) = &mut self.role else { return };
         let tag = command.tag();
-        if let Some((_, outcome)) = leader.answered.iter().find(|(old, _)| *old == tag) {
-            return out.send(
-                from,
-                self.acceptor.state.group,
-                Message::Answer(tag, outcome.clone()),
-            );
+        if let Some((_, outcome)) = leader.completed.iter().find(|(old, _)| *old == tag) {
+            return out.send(from, self.acceptor.state.group, Message::Reply(tag, outcome.clone()));
         }
         let new = !leader.callers.contains_key(&tag);
         leader.callers.entry(tag).or_default().insert(from);
@@ -108,10 +106,10 @@ impl Replica {
         }
     }
 
-    pub fn on_remind(&self, from: NodeId, tag: Tag, out: &mut Outbox) {
+    pub fn on_poll(&self, from: NodeId, tag: Tag, out: &mut Outbox) {
         let Role::Leader(leader) = &self.role else { return };
-        if let Some((_, outcome)) = leader.answered.iter().find(|(old, _)| *old == tag) {
-            out.send(from, self.state().group, Message::Answer(tag, outcome.clone()));
+        if let Some((_, outcome)) = leader.completed.iter().find(|(old, _)| *old == tag) {
+            out.send(from, self.state().group, Message::Reply(tag, outcome.clone()));
         } else if !leader.callers.get(&tag).is_some_and(|callers| callers.contains(&from)) {
             out.send(from, self.state().group, Message::Unknown(tag));
         }
@@ -119,10 +117,10 @@ impl Replica {
 
     fn propose(&mut self, command: Command, out: &mut Outbox) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let slot = self.acceptor.state.applied + leader.open.len() as u64 + 1;
-        leader.open.insert(slot, BTreeSet::new());
+        let slot = self.acceptor.state.applied + leader.pending.len() as u64 + 1;
+        leader.pending.insert(slot, BTreeSet::new());
         let vote = Vote { slot, ballot: self.acceptor.promised, command };
-        self.tell_others(&Paxos::Accept(vote.clone()), out);
+        self.broadcast(&Paxos::Accept(vote.clone()), out);
         self.write(Record::Vote(vote), out);
         self.on_accepted(self.me, slot, out);
     }
@@ -130,43 +128,43 @@ impl Replica {
     pub(super) fn on_accepted(&mut self, from: NodeId, slot: u64, out: &mut Outbox) {
         let majority = self.majority();
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(voters) = leader.open.get_mut(&slot) else { return };
+        let Some(voters) = leader.pending.get_mut(&slot) else { return };
         voters.insert(from);
         while let Role::Leader(leader) = &mut self.role
-            && leader.open.values().next().is_some_and(|voters| voters.len() >= majority)
+            && leader.pending.values().next().is_some_and(|voters| voters.len() >= majority)
         {
-            leader.open.pop_first();
+            leader.pending.pop_first();
             leader.stalled = 0;
             for (tag, outcome) in self.confirm(out) {
-                self.answer(tag, outcome, out);
+                self.reply(tag, outcome, out);
             }
         }
     }
 
-    fn answer(&mut self, tag: Tag, outcome: Outcome, out: &mut Outbox) {
+    fn reply(&mut self, tag: Tag, outcome: Outcome, out: &mut Outbox) {
         let Role::Leader(leader) = &mut self.role else { return };
         for caller in leader.callers.remove(&tag).unwrap_or_default() {
-            out.send(caller, self.acceptor.state.group, Message::Answer(tag, outcome.clone()));
+            out.send(caller, self.acceptor.state.group, Message::Reply(tag, outcome.clone()));
         }
-        leader.answered.push_front((tag, outcome));
-        leader.answered.truncate(CACHED_ANSWERS);
+        leader.completed.push_front((tag, outcome));
+        leader.completed.truncate(CACHED_REPLIES);
     }
 
-    /// Repeats only slots that lack a majority. A follower fetches the others by itself.
+    /// Only resends slots that have no majority yet. Followers fetch the others themselves.
     pub(super) fn heartbeat(&mut self, out: &mut Outbox) {
         let majority = self.majority();
         let Role::Leader(leader) = &mut self.role else { return };
         let mut overdue = Vec::new();
-        leader.stalled += u32::from(!leader.open.is_empty());
-        for (slot, voters) in &leader.open {
+        leader.stalled += u32::from(!leader.pending.is_empty());
+        for (slot, voters) in &leader.pending {
             if voters.len() < majority && leader.stalled.is_multiple_of(RESEND_TICKS) {
                 overdue.extend(self.acceptor.votes.get(slot).cloned());
             }
         }
         for vote in overdue {
-            self.tell_others(&Paxos::Accept(vote), out);
+            self.broadcast(&Paxos::Accept(vote), out);
         }
-        self.tell_others(&Paxos::Commit(self.acceptor.promised, self.state().applied), out);
+        self.broadcast(&Paxos::Commit(self.acceptor.promised, self.state().applied), out);
     }
 
     fn majority(&self) -> usize {

@@ -1,7 +1,7 @@
-//! What must survive a crash: term, vote, log and snapshot [raft fig. 2].
+//! Raft's persistent state: the term, the vote, the log and the snapshot [raft fig. 2].
 //!
-//! RULES       These change only by `redo` of a record, in normal work as in recovery. So no change
-//!             can be missing from the disk.
+//! Every change to this state is made by passing a record to `replay`, both in normal operation and
+//! during recovery. This ensures that no change is missing from the disk.
 
 use serde::{Deserialize, Serialize};
 use splitbrain::{NodeId, story};
@@ -17,7 +17,7 @@ pub enum Record<C, S> {
     Checkpoint(Box<Checkpoint<C, S>>),
 }
 
-/// It replaces all earlier records of its group.
+/// A replica's entire persistent state, which supersedes its earlier records.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Checkpoint<C, S> {
     term: Term,
@@ -29,7 +29,7 @@ pub struct Checkpoint<C, S> {
 //<4
 
 impl<C, S> Record<C, S> {
-    /// Whether the replica gives up its copy of the state.
+    /// Returns whether this record deletes the replica's copy of the state machine.
     pub fn is_release(&self) -> bool {
         matches!(self, Self::Checkpoint(checkpoint) if !checkpoint.has_state)
     }
@@ -37,19 +37,21 @@ impl<C, S> Record<C, S> {
 //>
 
 impl<C: Data, S: Data + Default> Raft<C, S> {
-    /// Makes the change that a record describes.
-    pub fn redo(&mut self, record: Record<C, S>) {
+    /// Applies a record to the state in memory.
+    pub fn replay(&mut self, record: Record<C, S>) {
         match record {
             Record::Term(term, voted_for) => (self.term, self.voted_for) = (term, voted_for),
             Record::Entry(index, entry) => self.log.put(index, entry),
             Record::Checkpoint(checkpoint) => {
                 self.has_state = checkpoint.has_state; //<4
                 let Snapshot { last, members, state } = checkpoint.snapshot;
-                //|checkpoint // TODO store-checkpoint: become what the checkpoint says: term, vote,
-                //|checkpoint // state, `commit`, `applied` and a new `Log` with its entries.
+                //|checkpoint // TODO store-checkpoint: restore the term, the vote, the state,
+                //|checkpoint // `commit_index` and `last_applied`, and build a new `Log` from the
+                //|checkpoint // checkpoint's entries.
                 //<checkpoint
                 (self.term, self.voted_for) = (checkpoint.term, checkpoint.voted_for);
-                (self.state, self.commit, self.applied) = (state, last.index, last.index);
+                self.state = state;
+                (self.commit_index, self.last_applied) = (last.index, last.index);
                 self.log = Log::after(last, members);
                 for (index, entry) in (last.index + 1..).zip(checkpoint.entries) {
                     self.log.put(index, entry);
@@ -59,65 +61,65 @@ impl<C: Data, S: Data + Default> Raft<C, S> {
         }
     }
 
-    /// Everything that must survive, as one record.
+    /// Returns all persistent state as a single record.
     pub fn checkpoint(&self) -> Record<C, S> {
-        //|checkpoint // TODO store-checkpoint: use `snapshot` and `checkpoint_of`.
+        //|checkpoint // TODO store-checkpoint: use `snapshot` and `build_checkpoint`.
         //|checkpoint Record::Term(self.term, self.voted_for)
         //<checkpoint
-        self.checkpoint_of(self.snapshot(), self.log.after_index(self.applied).to_vec())
+        self.build_checkpoint(self.snapshot(), self.log.entries_after(self.last_applied).to_vec())
         //>
     }
 
-    /// Frees the memory of applied entries, but keeps the last ones.
+    /// Removes applied entries from memory, except for the most recent ones.
     pub fn trim_log(&mut self, kept: usize) {
-        //|checkpoint // TODO store-checkpoint: when twice `kept` applied entries are in the log,
-        //|checkpoint // keep only `kept`.
+        //|checkpoint // TODO store-checkpoint: once the log has more than `2 * kept` applied
+        //|checkpoint // entries, discard all but the last `kept` of them.
         //<checkpoint
-        if self.applied - self.log.base.index > 2 * kept {
-            self.log.discard_up_to(self.applied - kept);
+        if self.last_applied - self.log.base.index > 2 * kept {
+            self.log.discard_up_to(self.last_applied - kept);
         }
         //>
     }
 
-    /// Makes a change now, and has it written to the disk before the next message leaves.
+    /// Applies a record immediately, and queues it to be saved before the next message is sent.
     #[track_caller]
-    pub(super) fn change(&mut self, record: Record<C, S>) {
+    pub(super) fn persist(&mut self, record: Record<C, S>) {
         story::decided(|| match &record {
             Record::Term(term, Some(vote)) => format!("votes for {vote} in term {term}"),
             Record::Term(term, None) => format!("enters term {term}"),
             Record::Entry(index, entry) if *index <= self.log.last().index => {
-                format!("cuts its log before entry {index}, for one of term {}", entry.term)
+                format!("overwrites its log from entry {index} with term {}", entry.term)
             }
             Record::Entry(index, entry) => format!("appends entry {index} of term {}", entry.term),
-            Record::Checkpoint(it) => {
-                format!("takes a snapshot of {} entries", it.snapshot.last.index)
+            Record::Checkpoint(checkpoint) => {
+                format!("takes a snapshot of {} entries", checkpoint.snapshot.last.index)
             }
         });
         self.unsaved.push_back(record.clone());
-        self.redo(record);
+        self.replay(record);
     }
 
-    /// Becomes a follower without a leader, with this term and this vote.
+    /// Persists the term and the vote, and becomes a follower with no known leader.
     #[track_caller]
     pub(super) fn enter_term(&mut self, term: Term, voted_for: Option<NodeId>) {
-        self.change(Record::Term(term, voted_for));
+        self.persist(Record::Term(term, voted_for));
         self.role = Role::Follower { leader: None };
     }
 
-    /// The state machine, with the last entry that it has applied.
+    /// Takes a snapshot of the state machine at the last applied entry.
     pub(super) fn snapshot(&self) -> Snapshot<S> {
-        let members = self.log.members_at(self.applied).clone();
-        Snapshot { last: self.log.id(self.applied), members, state: self.state.clone() }
+        let members = self.log.members_at(self.last_applied).clone();
+        Snapshot { last: self.log.id(self.last_applied), members, state: self.state.clone() }
     }
 
-    /// Replaces the state machine and the whole log.
+    /// Replaces the state machine and the entire log with a snapshot.
     #[track_caller]
     pub(super) fn restore(&mut self, snapshot: Snapshot<S>) {
-        self.change(self.checkpoint_of(snapshot, Vec::new()));
+        self.persist(self.build_checkpoint(snapshot, Vec::new()));
     }
 
-    /// `entries` are those after the snapshot.
-    fn checkpoint_of(&self, snapshot: Snapshot<S>, entries: Vec<Entry<C>>) -> Record<C, S> {
+    /// Builds a checkpoint from a snapshot and the entries that follow it.
+    fn build_checkpoint(&self, snapshot: Snapshot<S>, entries: Vec<Entry<C>>) -> Record<C, S> {
         Record::Checkpoint(Box::new(Checkpoint {
             term: self.term,
             voted_for: self.voted_for,

@@ -1,4 +1,4 @@
-//! A group's log in memory: the entries after a base, and the members that they name.
+//! The in-memory Raft log, which also tracks the group's membership.
 
 use serde::{Deserialize, Serialize};
 use splitbrain::NodeId;
@@ -7,7 +7,7 @@ pub type Term = u64;
 pub type Index = usize;
 pub type Members = Vec<NodeId>;
 
-/// Names an entry. Of two logs, the one whose last entry is greater is newer [raft §5.4.1].
+/// Identifies an entry. The log with the greater last `LogId` is more up to date [raft §5.4.1].
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
@@ -24,7 +24,7 @@ pub struct Entry<C> {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Payload<C> {
-    /// The first entry of a term. When it is committed, all earlier ones are, too [raft §8].
+    /// A new leader's first entry. Committing it also commits all earlier entries [raft §8].
     Noop,
     Command(C),
     Members(Members), //<4
@@ -32,43 +32,43 @@ pub enum Payload<C> {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Log<C> {
-    /// The last entry that is gone. It is committed.
+    /// The last entry that was discarded by compaction. It is always committed.
     pub base: LogId,
     entries: Vec<Entry<C>>,
-    /// The members from each index on. The first are those at the base.
+    /// Each member list and the index where it takes effect, starting with the one at `base`.
     members: Vec<(Index, Members)>,
 }
 
 impl<C> Log<C> {
-    /// An empty log behind this entry.
+    /// Creates an empty log that starts after `base`.
     pub fn after(base: LogId, members: Members) -> Self {
         Self { base, entries: Vec::new(), members: vec![(base.index, members)] }
     }
 
-    /// The last entry, or else the base.
+    /// Returns the ID of the last entry, or `base` if the log is empty.
     pub fn last(&self) -> LogId {
         self.id(self.base.index + self.entries.len())
     }
 
-    /// The name of the base, or of an entry in the log.
+    /// Returns the ID of the entry at `index`, which must be `base` or an entry in the log.
     pub fn id(&self, index: Index) -> LogId {
         if index == self.base.index {
             return self.base;
         }
-        LogId { term: self.after_index(index - 1)[0].term, index }
+        LogId { term: self.entries_after(index - 1)[0].term, index }
     }
 
-    /// Whether the base or an entry has this index and this term.
+    /// Returns whether `id` matches `base` or an entry in the log.
     pub fn contains(&self, id: LogId) -> bool {
         (self.base.index..=self.last().index).contains(&id.index) && self.id(id.index) == id
     }
 
-    /// The entries behind this index, which is at least that of the base.
-    pub fn after_index(&self, index: Index) -> &[Entry<C>] {
+    /// Returns the entries after `index`, which must be at least `base.index`.
+    pub fn entries_after(&self, index: Index) -> &[Entry<C>] {
         &self.entries[index - self.base.index..]
     }
 
-    /// [thesis §4.1] The latest members in the log count, committed or not.
+    /// [thesis §4.1] Returns the latest member list, which applies even before it is committed.
     pub fn members(&self) -> &Members {
         self.members_at(Index::MAX)
     }
@@ -77,14 +77,14 @@ impl<C> Log<C> {
         &self.members.iter().rfind(|(from, _)| *from <= index).expect("the base has members").1
     }
 
-    /// Makes this the last entry. Entries at this index and after it are removed.
+    /// Stores an entry at `index`, after removing any existing entries from that index onwards.
     pub fn put(&mut self, index: Index, entry: Entry<C>) {
         assert!(index <= self.last().index + 1, "entry {index} would leave a gap in the log");
         assert!(index > self.base.index, "entry {index} is part of a snapshot");
         self.entries.truncate(index - self.base.index - 1);
         //<4
-        //|join // TODO store-join: forget the members of removed entries, and note those of this
-        //|join // one.
+        //|join // TODO store-join: drop the member lists of the removed entries, and record this
+        //|join // entry's list if it has one.
         //<join
         self.members.retain(|(from, _)| *from < index);
         if let Payload::Members(members) = &entry.payload {
@@ -95,7 +95,7 @@ impl<C> Log<C> {
         self.entries.push(entry);
     }
 
-    /// Makes this entry the base.
+    /// Discards all entries up to and including `index`, which becomes the new base.
     pub fn discard_up_to(&mut self, index: Index) {
         //<4
         self.members.drain(..self.members.partition_point(|(from, _)| *from <= index) - 1);

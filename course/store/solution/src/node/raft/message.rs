@@ -1,11 +1,11 @@
-//! The messages within a group [raft fig. 2].
+//! The messages that the members of a Raft group exchange [raft fig. 2].
 
 use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Index, LogId, Members, Term};
 
-/// A leader numbers its rounds of messages, and a reply repeats the number. So the leader knows how
-/// old a reply is.
+/// A sequence number for the leader's broadcasts. Followers echo it in their replies, so the leader
+/// can tell how recent a reply is.
 pub type Round = u64;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -17,45 +17,45 @@ pub struct Message<C, S> {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Body<C, S> {
     RequestVote {
-        is_trial: bool,
+        is_pre_vote: bool,
         last: LogId,
     },
     Vote {
-        is_trial: bool,
+        is_pre_vote: bool,
     },
-    /// Without entries, it is a heartbeat.
-    Append(Append<C>),
-    Install {
+    /// Replicates log entries, or acts as a heartbeat if there are none.
+    AppendEntries(AppendEntries<C>),
+    InstallSnapshot {
         snapshot: Box<Snapshot<S>>,
         round: Round,
     },
-    /// The follower's log is the leader's up to this index.
+    /// The follower's log matches the leader's up to `match_index`.
     Accepted {
-        matched: Index,
+        match_index: Index,
         round: Round,
     },
-    /// The follower needs the entries from this index on.
+    /// The follower needs the entries starting at `next_index`.
     Rejected {
-        next: Index,
+        next_index: Index,
         round: Round,
     },
-    /// The receiver's term is over.
-    Stale,
+    /// Tells the recipient that its term is out of date.
+    StaleTerm,
     //<4
-    /// The leader asks a follower to begin an election now [thesis §3.10].
-    TakeOver,
+    /// Transfers leadership by telling a follower to start an election immediately [thesis §3.10].
+    TimeoutNow,
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Append<C> {
+pub struct AppendEntries<C> {
     pub entries: Vec<Entry<C>>,
     pub previous: LogId,
     pub commit: Index,
     pub round: Round,
 }
 
-/// The result of all entries up to `last` [raft §7].
+/// The state after applying all entries up to and including `last` [raft §7].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Snapshot<S> {
     pub last: LogId,

@@ -11,6 +11,8 @@ use splitbrain_core::place::Layout;
 use splitbrain_core::workload::store::{Request, Response, Store};
 use splitbrain_core::{Choices, Context, Disk, Effect, ErrorCode, Node, NodeId, RequestId, Time};
 
+use super::legacy;
+
 /// Creates a node that has not started yet, from its ID and the number of nodes.
 pub(crate) type Factory = fn(NodeId, u16, Layout, Choices) -> Box<dyn Driver>;
 
@@ -75,7 +77,10 @@ impl<N: Node<Api = Store, Message: Serialize + DeserializeOwned>> Driver for Iso
             Input::Start => *node = Some(N::start(cx)),
             Input::Request(id, request) => node.as_mut()?.on_request(cx, id, request),
             Input::Message(from, message) => {
-                node.as_mut()?.on_message(cx, from, serde_json::from_value(message).ok()?);
+                let decode = |message| serde_json::from_value(message).ok();
+                let message = decode(message.clone())
+                    .or_else(|| decode(legacy::to_first_edition(message)))?;
+                node.as_mut()?.on_message(cx, from, message);
             }
             Input::Pending => match pending.remove(0).1 {
                 Pending::Timer(timer) => node.as_mut()?.on_timer(cx, timer),
@@ -100,7 +105,8 @@ impl<N: Node<Api = Store, Message: Serialize>> Isolated<N> {
                     self.schedule(now, Pending::Message(message));
                 }
                 Effect::Send { to, message, .. } => {
-                    outputs.push(Output::Message(to, serde_json::to_value(message).ok()?));
+                    let message = legacy::to_current_edition(serde_json::to_value(message).ok()?);
+                    outputs.push(Output::Message(to, message));
                 }
                 Effect::Reply { answer, .. } => outputs.push(Output::Response(answer)),
                 Effect::SetTimer { timer, low, .. } => {

@@ -1,4 +1,4 @@
-//! The notation that scripts and reports use for messages: `Accepted to=n1 matched=3`.
+//! The notation that scripts and reports use for messages: `Accepted to=n1 match_index=3`.
 
 use std::fmt;
 

@@ -7,7 +7,7 @@
 //! | Command | Meaning |
 //! |---|---|
 //! | `sizes 1 2` | Runs the scenario once for each value of `$size`. It must come first. |
-//! | `start n2` | Starts a new node. Options: `members`, `spares`, `shards`, `entries`, `dice`. |
+//! | `start n2` | Starts a new node. Options: `members`, `spares`, `shards`, `entries`, `jitter`. |
 //! | `restart` | Crashes the node and restarts it. |
 //! | `from n1 MESSAGE` | Delivers a message. |
 //! | `client OPS`, `ask OPS` | Sends a client request. `ask` also waits until it succeeds. |
@@ -167,10 +167,10 @@ fn expect(session: &Session, pattern: &str, variables: &mut Variables) -> Result
 fn run_election(session: &mut Session, wins: bool) -> Result<(), Stop> {
     let (length, variables) = (session.transcript.len(), &mut Variables::new());
     wait_for(session, TICKS_MAX, "RequestVote")?;
-    if expect(session, "RequestVote is_trial=true", variables).is_ok() {
-        session.deliver("n3", "Vote is_trial=true")?;
+    if expect(session, "RequestVote is_pre_vote=true", variables).is_ok() {
+        session.deliver("n3", "Vote is_pre_vote=true")?;
     }
-    expect(session, "RequestVote is_trial=false term=?term", variables).map_err(Stop::Skip)?;
+    expect(session, "RequestVote is_pre_vote=false term=?term", variables).map_err(Stop::Skip)?;
     session.transcript.truncate(length);
     session
         .transcript

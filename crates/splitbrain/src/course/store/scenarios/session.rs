@@ -31,7 +31,7 @@ pub(super) struct Session {
     node: Box<dyn Driver>,
     pulse: Box<dyn Pulse>,
     now: Time,
-    /// The round of the node's latest `Append`.
+    /// The round of the node's latest `AppendEntries`.
     round: u64,
     inputs: u32,
 }
@@ -48,8 +48,8 @@ impl Session {
             spare: (members..nodes).map(NodeId).collect(),
             parameters: ["shards", "entries"].into_iter().filter_map(parameter).collect(),
         };
-        let choices = match count("dice") {
-            Some(dice) => Choices::Tape(vec![(dice.into(), 0); 100], 0),
+        let choices = match count("jitter") {
+            Some(jitter) => Choices::Tape(vec![(jitter.into(), 0); 100], 0),
             None => Choices::Random(Key::new(0), 0),
         };
         let id = options.kind.parse().expect("`start` names a node");
@@ -122,12 +122,12 @@ impl Session {
     }
 
     fn record_actions(&mut self, heard: &[Heard]) {
-        let own_answer = format!("sends {} Answer(", self.id);
+        // The first edition of the interface calls a reply an `Answer`.
+        let prefixes = ["Reply", "Answer"].map(|kind| format!("sends {} {kind}(", self.id));
         for (source, action) in heard.iter().filter_map(Heard::action) {
             // A call to the node's own replica is never sent, so this is the only sign of its ID.
-            if let Some((_, id)) =
-                action.strip_prefix(&own_answer).and_then(|it| it.rsplit_once(' '))
-            {
+            let reply = prefixes.iter().find_map(|prefix| action.strip_prefix(prefix));
+            if let Some((_, id)) = reply.and_then(|it| it.rsplit_once(' ')) {
                 let id = id.trim_end_matches(')');
                 self.sent.push(Message::parse(&format!("LocalCall id={id}")));
             }

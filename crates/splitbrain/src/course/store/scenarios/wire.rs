@@ -21,23 +21,23 @@ pub(super) fn encode(message: &Message) -> Value {
         json!({"Call": [0, {"command": {kind: command}, "id": id("id"), "oldest": number("oldest")}]})
     };
     match kind {
-        "RequestVote" => {
-            raft(json!({"is_trial": flag("is_trial"), "last": log_id("last_index", "last_term")}))
-        }
-        "Vote" => raft(json!({"is_trial": flag("is_trial")})),
-        "Append" => raft(json!({
+        "RequestVote" => raft(
+            json!({"is_pre_vote": flag("is_pre_vote"), "last": log_id("last_index", "last_term")}),
+        ),
+        "Vote" => raft(json!({"is_pre_vote": flag("is_pre_vote")})),
+        "AppendEntries" => raft(json!({
             "entries": Vec::from_iter(message.list("entries").into_iter().map(entry)),
             "previous": log_id("prev_index", "prev_term"),
             "commit": number("commit"),
             "round": round,
         })),
-        "Install" => {
+        "InstallSnapshot" => {
             let snapshot = message.get("snapshot").and_then(|it| it.parse::<Value>().ok());
             raft(json!({"snapshot": snapshot, "round": round}))
         }
-        "Accepted" => raft(json!({"matched": number("matched"), "round": round})),
-        "Rejected" => raft(json!({"next": number("next"), "round": round})),
-        "TakeOver" => raft(Value::Null),
+        "Accepted" => raft(json!({"match_index": number("match_index"), "round": round})),
+        "Rejected" => raft(json!({"next_index": number("next_index"), "round": round})),
+        "TimeoutNow" => raft(Value::Null),
         "Call" => call(json!(ops(message))),
         "Join" | "Leave" => call(json!(message.get("node"))),
         "Settle" => call(json!(number("version"))),
@@ -48,7 +48,7 @@ pub(super) fn encode(message: &Message) -> Value {
             json!({kind: {"version": number("version"), "machines": members, "groups": [members]}})
         }
         "Redirect" => json!({kind: [id("id"), message.get("leader").filter(|it| *it != "none")]}),
-        "Answer" => {
+        "Reply" => {
             let answer = match message.get("result") {
                 Some("committed") => json!({"Ended": {"committed": true}}),
                 Some("Moved") => {
@@ -105,7 +105,7 @@ pub(super) fn decode(value: &Value) -> Vec<String> {
             let (id, size) = (text(&second["id"]), items(&command["ops"]).len());
             format!("{kind} id={id}{commit} group={first} size={size}")
         }
-        "Answer" => format!("Answer id={} result={}", text(first), answer(second)),
+        "Reply" => format!("Reply id={} result={}", text(first), answer(second)),
         "Redirect" => format!("Redirect id={} leader={}", text(first), text(second)),
         _ => return Vec::new(),
     }]
@@ -114,20 +114,20 @@ pub(super) fn decode(value: &Value) -> Vec<String> {
 fn raft(message: &Value) -> String {
     let (kind, body) = variant(&message["body"]);
     let fields = match kind {
-        "Append" => {
+        "AppendEntries" => {
             let terms = Vec::from_iter(items(&body["entries"]).iter().map(|it| text(&it["term"])));
             let (index, term) = (&body["previous"]["index"], &body["previous"]["term"]);
             let end = index.as_u64().unwrap_or(0).saturating_add(terms.len() as u64);
             let (entries, round) = (list(&terms), &body["round"]);
             format!("prev_index={index} prev_term={term} entries={entries} round={round} end={end}")
         }
-        "Install" => {
+        "InstallSnapshot" => {
             let snapshot = body["snapshot"].to_string().replace(' ', "\\u0020");
             format!("last_index={} snapshot={snapshot}", body["snapshot"]["last"]["index"])
         }
-        "RequestVote" | "Vote" => format!("is_trial={}", body["is_trial"]),
-        "Accepted" => format!("matched={}", body["matched"]),
-        "Rejected" => format!("next={}", body["next"]),
+        "RequestVote" | "Vote" => format!("is_pre_vote={}", body["is_pre_vote"]),
+        "Accepted" => format!("match_index={}", body["match_index"]),
+        "Rejected" => format!("next_index={}", body["next_index"]),
         _ => String::new(),
     };
     format!("{kind} term={} {fields}", message["term"])

@@ -1,0 +1,66 @@
+//! Recognizes unmodified starter code from earlier releases, and replaces it with the current one.
+//!
+//! Otherwise, it would disagree with the updated instructions and look like the learner's own work.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::Result;
+use splitbrain_core::Fingerprint;
+
+use super::places;
+use crate::folder::{Folder, exercises};
+use crate::project::{STORE, project};
+
+/// Updates every untouched exercise, and the store if all of it is untouched. Code that has earned
+/// a medal is left alone, because medals belong to a specific version of the code.
+pub(super) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result<()> {
+    let read = |file: &Path| fs::read_to_string(root.join(file)).unwrap_or_default();
+    let unsolved = exercises().iter().filter(|exercise| !has_medal(exercise));
+    let mut programs =
+        Vec::from_iter(unsolved.map(|it| vec![(places::source(it), it.skeleton.to_owned())]));
+    if !project().steps().any(has_medal) {
+        let files = project().skeleton().into_iter();
+        programs.push(files.map(|(file, text)| (Path::new(STORE).join(file), text)).collect());
+    }
+    for mut files in programs {
+        files.retain(|(file, current)| read(file).replace("\r\n", "\n") != *current);
+        if files.iter().all(|(file, _)| is_released(file, &read(file))) {
+            files.iter().try_for_each(|(file, text)| places::write(&root.join(file), text))?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether an earlier release created this file in a lab with exactly these contents.
+pub(super) fn is_released(file: &Path, text: &str) -> bool {
+    let hash = Fingerprint::of(&text.replace("\r\n", "\n")).0;
+    let entry = format!("{hash:016x} {}", file.display());
+    let known = splitbrain_sources::text("course/legacy/starters.txt");
+    known.expect("the file is embedded").lines().any(|line| line == entry)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::edition::Edition;
+
+    #[test]
+    fn starter_code_is_only_replaced_if_it_has_no_edits_and_no_medals() {
+        let root = std::env::temp_dir().join(format!("splitbrain-starters-{}", std::process::id()));
+        for (edit, has_medal, expected) in [
+            ("", false, Edition::Current),
+            ("// mine", false, Edition::First),
+            ("", true, Edition::First),
+        ] {
+            for (file, text) in Edition::First.skeleton() {
+                let edit = if file == "src/log.rs" { edit } else { "" };
+                places::write(&root.join(STORE).join(file), text + edit).unwrap();
+            }
+            update(&root, &|_| has_medal).unwrap();
+            let node = fs::read_to_string(root.join("store/src/node.rs")).unwrap();
+            assert_eq!(node, expected.skeleton()["src/node.rs"], "{edit:?}, {has_medal}");
+        }
+        fs::remove_dir_all(root).unwrap();
+    }
+}
