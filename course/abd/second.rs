@@ -1,9 +1,8 @@
-//! ABD with one message for both phases: "this is the newest version that I know; which one do you
-//! know?"
+//! A variant of ABD that uses the same message for both phases.
 //!
-//! A replica that is asked keeps the version in the question if it is newer than its own. So every
-//! question also spreads the newest version. A read needs only one round trip if no replica of the
-//! majority knows a newer version than the asking node.
+//! Each request carries the coordinator's newest version. The replica stores it if it is newer than
+//! its own, and replies with the version that it now has. A read therefore takes only one round
+//! trip, unless a replica in the quorum is ahead of the coordinator.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,20 +12,19 @@ use splitbrain::workload::key_name;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// How long to wait for a majority before asking the silent replicas again.
-const RETRY: Duration = ms(200);
+/// How long to wait for a quorum before retrying the replicas that have not replied.
+const RETRY_INTERVAL: Duration = ms(200);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Comparing {
-    /// This node's version of every key. All of it is on disk.
-    copies: BTreeMap<u64, Version>,
-    open: BTreeMap<Round, Operation>,
-    /// The round that was started last.
+struct Abd {
+    /// This replica's version of each key, which is also stored on disk.
+    registers: BTreeMap<u64, Version>,
+    pending: BTreeMap<Round, Operation>,
+    /// The most recently started round.
     round: Round,
 }
 
-/// The larger version is newer. Versions are ordered by the counter, and by the writer where the
-/// counters are equal.
+/// A timestamped value. Versions are ordered by counter, and the writer's ID breaks ties.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Version {
     counter: u64,
@@ -34,15 +32,15 @@ struct Version {
     value: u64,
 }
 
-/// The name of a round: the boot number of its node, and the number of the round since that boot.
+/// Identifies a round by the node's boot count and a sequence number within that boot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Round(u64, u64);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// This is the newest version that I know. Which one do you know?
+    /// Sends the coordinator's newest version and asks for the replica's.
     Compare { round: Round, key: u64, newest: Option<Version> },
-    /// This is the newest version that I know. It is at least as new as yours.
+    /// Returns the replica's version, which is at least as new as the one in the request.
     Newest { round: Round, newest: Option<Version> },
 }
 
@@ -55,56 +53,55 @@ enum Timer {
 struct Operation {
     client: RequestId,
     key: u64,
-    goal: Goal,
-    /// The version that was sent to all replicas. Each replica that has answered has this version
-    /// or a newer one.
-    told: Option<Version>,
-    /// The newest version in the answers.
+    next: NextStep,
+    /// The version sent in this round. Every responder has this version or a newer one.
+    sent: Option<Version>,
+    /// The newest version among the replies.
     found: Option<Version>,
-    answered: BTreeSet<NodeId>,
+    responders: BTreeSet<NodeId>,
 }
 
-/// The next step after a majority has answered.
+/// What to do once a majority has replied.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-enum Goal {
+enum NextStep {
     Read,
     Write(u64),
     /// Send this response to the client.
-    Answer(Response),
+    Reply(Response),
 }
 
-impl Node for Comparing {
+impl Node for Abd {
     type Api = LinKv;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and every version that was ever kept, with its key.
+    /// The boot count, and a log of every version that this replica has stored.
     type Disk = Wal<u64, (u64, Version)>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let boot = cx.disk.get() + 1;
         cx.disk.set(boot);
         cx.sync();
-        let copies = cx.disk.log().iter().copied().collect(); // the last entry of each key wins
-        Self { copies, open: BTreeMap::new(), round: Round(boot, 0) }
+        let registers = cx.disk.log().iter().copied().collect(); // the last entry for a key wins
+        Self { registers, pending: BTreeMap::new(), round: Round(boot, 0) }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, client: RequestId, request: Request) {
-        let (key, goal) = match request {
-            Request::Read { key } => (key, Goal::Read),
-            Request::Write { key, value } => (key, Goal::Write(value)),
+        let (key, next) = match request {
+            Request::Read { key } => (key, NextStep::Read),
+            Request::Write { key, value } => (key, NextStep::Write(value)),
             Request::Cas { .. } => {
                 let why = "registers cannot compare and set";
                 return cx.reply_error(client, ErrorCode::NOT_SUPPORTED, why);
             }
         };
-        self.compare(cx, client, key, goal, self.copies.get(&key).copied());
+        self.compare(cx, client, key, next, self.registers.get(&key).copied());
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Compare { round, key, newest } => {
-                self.keep(cx, key, newest);
-                let newest = self.copies.get(&key).copied();
+                self.store_if_newer(cx, key, newest);
+                let newest = self.registers.get(&key).copied();
                 cx.send(from, Message::Newest { round, newest });
             }
             Message::Newest { round, newest } => self.on_newest(cx, from, round, newest),
@@ -112,49 +109,52 @@ impl Node for Comparing {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(round): Timer) {
-        if let Some(Operation { key, told, answered, .. }) = self.open.get(&round) {
-            for silent in cx.peers().filter(|peer| !answered.contains(peer)) {
-                cx.send(silent, Message::Compare { round, key: *key, newest: *told });
+        if let Some(Operation { key, sent, responders, .. }) = self.pending.get(&round) {
+            for replica in cx.peers().filter(|peer| !responders.contains(peer)) {
+                cx.send(replica, Message::Compare { round, key: *key, newest: *sent });
             }
-            cx.set_timer(Timer::Retry(round), RETRY);
+            cx.set_timer(Timer::Retry(round), RETRY_INTERVAL);
         }
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
-        let words = |it: &Version| format!("{} @{},{}", it.value, it.counter, it.writer);
-        shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
+        let describe = |v: &Version| format!("{} @{},{}", v.value, v.counter, v.writer);
+        shapes.table(
+            "registers",
+            self.registers.iter().map(|(key, v)| (key_name(*key), describe(v))),
+        );
     }
 }
 
-impl Comparing {
-    /// Keeps a version if it is newer. When this returns, the version is on disk.
-    fn keep(&mut self, cx: &mut Context<Self>, key: u64, version: Option<Version>) {
+impl Abd {
+    /// Stores `version` and syncs it to disk, if it is newer than the local one.
+    fn store_if_newer(&mut self, cx: &mut Context<Self>, key: u64, version: Option<Version>) {
         if let Some(version) = version
-            && self.copies.get(&key).is_none_or(|copy| *copy < version)
+            && self.registers.get(&key).is_none_or(|copy| *copy < version)
         {
-            self.copies.insert(key, version);
+            self.registers.insert(key, version);
             cx.disk.append((key, version));
             cx.sync();
         }
     }
 
-    /// Keeps the newest version, sends it to all other replicas, and asks for theirs.
+    /// Stores `newest`, sends it to the other replicas and asks for their versions.
     fn compare(
         &mut self,
         cx: &mut Context<Self>,
         client: RequestId,
         key: u64,
-        goal: Goal,
+        next: NextStep,
         newest: Option<Version>,
     ) {
-        self.keep(cx, key, newest);
+        self.store_if_newer(cx, key, newest);
         self.round.1 += 1;
         let round = self.round;
-        let answered = BTreeSet::new();
-        let operation = Operation { client, key, goal, told: newest, found: None, answered };
-        self.open.insert(round, operation);
+        let responders = BTreeSet::new();
+        let operation = Operation { client, key, next, sent: newest, found: None, responders };
+        self.pending.insert(round, operation);
         cx.broadcast(Message::Compare { round, key, newest });
-        cx.set_timer(Timer::Retry(round), RETRY);
+        cx.set_timer(Timer::Retry(round), RETRY_INTERVAL);
         self.on_newest(cx, cx.id(), round, newest);
     }
 
@@ -165,44 +165,44 @@ impl Comparing {
         round: Round,
         newest: Option<Version>,
     ) {
-        let Some(operation) = self.open.get_mut(&round) else { return }; // the round is over
-        operation.answered.insert(from);
+        let Some(operation) = self.pending.get_mut(&round) else { return }; // the round is over
+        operation.responders.insert(from);
         operation.found = operation.found.max(newest);
-        if operation.answered.len() >= cx.majority()
-            && let Some(operation) = self.open.remove(&round)
+        if operation.responders.len() >= cx.majority()
+            && let Some(operation) = self.pending.remove(&round)
         {
             cx.cancel_timer(Timer::Retry(round));
-            self.go_on(cx, operation);
+            self.on_quorum(cx, operation);
         }
     }
 
-    /// A majority has answered.
-    fn go_on(&mut self, cx: &mut Context<Self>, operation: Operation) {
-        let Operation { client, key, goal, told, found, .. } = operation;
-        match (goal, found) {
-            (Goal::Answer(response), _) => cx.reply(client, response),
-            (Goal::Read, None) => {
+    /// Advances an operation once a majority has replied.
+    fn on_quorum(&mut self, cx: &mut Context<Self>, operation: Operation) {
+        let Operation { client, key, next, sent, found, .. } = operation;
+        match (next, found) {
+            (NextStep::Reply(response), _) => cx.reply(client, response),
+            (NextStep::Read, None) => {
                 cx.reply_error(client, ErrorCode::KEY_DOES_NOT_EXIST, "no such key");
             }
-            (Goal::Read, Some(newest)) => {
+            (NextStep::Read, Some(newest)) => {
                 let response = Response::ReadOk { value: newest.value };
-                if found == told {
+                if found == sent {
                     cx.reply(client, response); // a majority has it, so every later read finds it
                 } else {
-                    self.compare(cx, client, key, Goal::Answer(response), found);
+                    self.compare(cx, client, key, NextStep::Reply(response), found);
                 }
             }
-            (Goal::Write(value), _) => {
+            (NextStep::Write(value), _) => {
                 // This node may have started another write in the meantime.
-                let newest = found.max(self.copies.get(&key).copied());
+                let newest = found.max(self.registers.get(&key).copied());
                 let counter = newest.map_or(0, |version| version.counter) + 1;
                 let version = Version { counter, writer: cx.id(), value };
-                self.compare(cx, client, key, Goal::Answer(Response::WriteOk), Some(version));
+                self.compare(cx, client, key, NextStep::Reply(Response::WriteOk), Some(version));
             }
         }
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Comparing>()
+    splitbrain::exercise::<Abd>()
 }

@@ -1,16 +1,16 @@
 //<
-//! ABD: a register that survives the loss of any minority (Attiya, Bar-Noy and Dolev 1995; Lynch
-//! and Shvartsman 1997).
+//! ABD: a replicated register that tolerates the failure of any minority of nodes (Attiya, Bar-Noy
+//! and Dolev 1995; Lynch and Shvartsman 1997).
 //>
-//| //! ABD: a register that survives the loss of any minority.
+//| //! ABD: a replicated register that tolerates the failure of any minority of nodes.
 //!
 //<
-//! A write asks a majority for the largest stamp, and stores its value on a majority with a larger
-//! stamp. A read asks a majority for the newest version, and stores it on a majority before it
-//! returns the value.
+//! A write queries a majority for the highest timestamp, then stores its value on a majority with a
+//! higher one. A read queries a majority for the newest version, and writes it back to a majority
+//! before returning it.
 //>
-//| //! Read README.md in this folder first. There are five TODOs. A write has one phase already, with
-//| //! its retries; the other phases are yours to design.
+//| //! Read README.md in this directory first. There are five TODOs. One phase of a write is already
+//| //! implemented, including retries. You design the other phases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,42 +21,42 @@ use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 //<
-/// How long to wait for a majority before asking the silent replicas again.
+/// How long to wait for a quorum before retrying the replicas that have not replied.
 //>
-//| /// How long to wait for answers before asking the silent replicas again.
-const RETRY: Duration = ms(200);
+//| /// How long to wait before retrying the replicas that have not replied.
+const RETRY_INTERVAL: Duration = ms(200);
 
-/// A replica of all keys, and the coordinator of its clients' requests.
+/// A node that replicates every key and coordinates its own clients' requests.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Abd {
     //<
-    /// This replica's copy of every key. All of it is on disk.
+    /// This replica's version of each key, which is also stored on disk.
     //>
-    //| /// This replica's copy of every key.
-    copies: BTreeMap<u64, Version>,
-    /// The requests in progress, by their current phase.
-    open: BTreeMap<Phase, Operation>,
-    /// The phase that was started last.
+    //| /// This replica's version of each key.
+    registers: BTreeMap<u64, Version>,
+    /// The operations in progress, keyed by their current phase.
+    pending: BTreeMap<Phase, Operation>,
+    /// The most recently started phase.
     phase: Phase,
 }
 
-/// A value, and the stamp of its write.
+/// A value, tagged with the timestamp of the write that produced it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Version {
     //<
     /// Decides which of two versions is newer.
-    stamp: Stamp,
+    timestamp: Timestamp,
     /// The value of the register.
     //>
-    //| /// The larger stamp is newer. TODO 4: two writers may choose the same one.
-    //| stamp: u64,
+    //| /// A higher timestamp is newer. TODO 4: two writers may choose the same timestamp.
+    //| timestamp: u64,
     value: u64,
 }
 //<
 
-/// Ordered by the counter, and by the writer where counters are equal.
+/// A logical timestamp. Timestamps are ordered by counter, and the writer's ID breaks ties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-struct Stamp {
+struct Timestamp {
     /// One more than the largest counter that the writer had seen.
     counter: u64,
     /// The node that coordinated the write.
@@ -64,87 +64,88 @@ struct Stamp {
 }
 //>
 
-/// Names one round trip of one coordinator.
+/// Identifies one of a coordinator's round trips.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Phase {
-    /// The coordinator's boot number: answers to questions from before a restart do not count.
+    /// The coordinator's boot count, which lets it ignore replies meant for an earlier boot.
     boot: u64,
-    /// The number of the phase since that boot.
+    /// A sequence number that starts over at each boot.
     number: u64,
 }
 
 //<
-/// The messages between nodes.
+/// The messages that nodes exchange.
 //>
-//| /// The messages between nodes. TODO 2: a coordinator can send a version, but not ask for one.
+//| /// The messages that nodes exchange. TODO 2: a coordinator can send a version, but cannot query for
+//| /// one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 enum Message {
     //<
-    /// Which version do you have?
+    /// Asks a replica for its version of a key.
     Query {
-        /// To be returned with the answer.
+        /// The phase to include in the reply.
         phase: Phase,
-        /// The key.
+        /// The register's key.
         key: u64,
     },
     //>
-    /// Keep this version if it is newer than yours.
+    /// Tells a replica to store this version if it is newer than the replica's own.
     //<
     Update {
-        /// To be returned with the answer.
+        /// The phase to include in the reply.
         phase: Phase,
-        /// The key.
+        /// The register's key.
         key: u64,
         /// The new version.
         version: Version,
     },
-    /// This is my version now.
-    Answer {
-        /// The phase that is answered.
+    /// Replies to a `Query` or an `Update`.
+    Reply {
+        /// The phase that this reply belongs to.
         phase: Phase,
-        /// The version, unless the key was never written.
-        held: Option<Version>,
+        /// The replica's current version, or `None` if it has never stored the key.
+        current: Option<Version>,
     },
     //>
     //| Update { phase: Phase, key: u64, version: Version },
-    //| /// I have a version that is at least as new.
-    //| Answer { phase: Phase },
+    //| /// Acknowledges an `Update`. The replica now has that version or a newer one.
+    //| Reply { phase: Phase },
 }
 
-/// The timers of a node.
+/// The timers that a node can set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Timer {
-    /// Repeat the question of this phase to the replicas that have not answered.
+    /// Resends this phase's request to the replicas that have not replied.
     Retry(Phase),
 }
 
 //<
-/// A client's request in progress.
+/// A client request in progress.
 //>
-//| /// A client's request in progress: a write that tells all replicas its version.
+//| /// A client request in progress. So far, this is always a write.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Operation {
     request: RequestId,
     key: u64,
     //<
-    goal: Goal,
+    kind: Kind,
     step: Step,
     //>
     //| version: Version,
-    /// The replicas that have answered in this phase.
-    answered: BTreeSet<NodeId>,
+    /// The replicas that have replied in this phase.
+    responders: BTreeSet<NodeId>,
 }
 //<
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Goal {
+enum Kind {
     Read,
     Write(u64),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Step {
-    /// Looking for the newest version; so far this is the newest.
+    /// Querying a majority. Holds the newest version seen so far.
     Query(Option<Version>),
     /// Sending this version to a majority.
     Update(Version),
@@ -155,34 +156,37 @@ impl Node for Abd {
     type Api = LinKv;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots, and every version that was ever kept.
+    /// The boot count, and a log of every version that this replica has stored.
     type Disk = Wal<u64, (u64, Version)>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let boot = cx.disk.get() + 1;
-        cx.disk.set(boot); // new phases must not have the names of earlier ones
+        cx.disk.set(boot); // phase IDs must stay unique across restarts
         cx.sync();
-        let copies = cx.disk.log().iter().copied().collect(); // the last entry of each key wins
-        Self { copies, open: BTreeMap::new(), phase: Phase { boot, number: 0 } }
+        let registers = cx.disk.log().iter().copied().collect(); // the last entry for a key wins
+        Self { registers, pending: BTreeMap::new(), phase: Phase { boot, number: 0 } }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
             //<
-            Request::Read { key } => self.query(cx, id, key, Goal::Read),
-            Request::Write { key, value } => self.query(cx, id, key, Goal::Write(value)),
+            Request::Read { key } => self.query(cx, id, key, Kind::Read),
+            Request::Write { key, value } => self.query(cx, id, key, Kind::Write(value)),
             //>
-            //| // TODO 3: this is one copy of five. Which phases does a read need before it answers?
-            //| Request::Read { key } => match self.copies.get(&key) {
+            //| // TODO 3: this reads only one of five replicas. Which phases does a read need?
+            //| Request::Read { key } => match self.registers.get(&key) {
             //|     Some(version) => cx.reply(id, Response::ReadOk { value: version.value }),
             //|     None => cx.reply_error(id, ErrorCode::KEY_DOES_NOT_EXIST, "no such key"),
             //| },
             //| Request::Write { key, value } => {
-            //|     // TODO 2: other nodes may know newer versions than this one.
-            //|     let stamp = self.copies.get(&key).map_or(0, |held| held.stamp) + 1;
-            //|     let version = Version { stamp, value };
-            //|     self.keep(cx, key, version);
-            //|     self.begin(cx, Operation { request: id, key, version, answered: BTreeSet::new() });
+            //|     // TODO 2: other replicas may have a newer version than this one.
+            //|     let timestamp = self.registers.get(&key).map_or(0, |current| current.timestamp) + 1;
+            //|     let version = Version { timestamp, value };
+            //|     self.store_if_newer(cx, key, version);
+            //|     self.start_phase(
+            //|         cx,
+            //|         Operation { request: id, key, version, responders: BTreeSet::new() },
+            //|     );
             //| }
             Request::Cas { .. } => {
                 cx.reply_error(id, ErrorCode::NOT_SUPPORTED, "registers cannot compare and set");
@@ -194,140 +198,143 @@ impl Node for Abd {
         match message {
             //<
             Message::Query { phase, key } => {
-                cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() });
+                cx.send(from, Message::Reply { phase, current: self.registers.get(&key).copied() });
             }
             //>
             Message::Update { phase, key, version } => {
-                self.keep(cx, key, version);
-                //| cx.send(from, Message::Answer { phase });
-                cx.send(from, Message::Answer { phase, held: self.copies.get(&key).copied() }); //<
+                self.store_if_newer(cx, key, version);
+                //| cx.send(from, Message::Reply { phase });
+                cx.send(from, Message::Reply { phase, current: self.registers.get(&key).copied() }); //<
             }
-            //| Message::Answer { phase } => self.on_answer(cx, from, phase),
-            Message::Answer { phase, held } => self.on_answer(cx, from, phase, held), //<
+            //| Message::Reply { phase } => self.on_reply(cx, from, phase),
+            Message::Reply { phase, current } => self.on_reply(cx, from, phase, current), //<
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(phase): Timer) {
-        if let Some(operation) = self.open.get(&phase) {
-            for silent in cx.peers().filter(|peer| !operation.answered.contains(peer)) {
-                cx.send(silent, operation.message(phase));
+        if let Some(operation) = self.pending.get(&phase) {
+            for replica in cx.peers().filter(|peer| !operation.responders.contains(peer)) {
+                cx.send(replica, operation.message(phase));
             }
-            cx.set_timer(Timer::Retry(phase), RETRY);
+            cx.set_timer(Timer::Retry(phase), RETRY_INTERVAL);
         }
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         //<
-        let words =
-            |it: &Version| format!("{} @{},{}", it.value, it.stamp.counter, it.stamp.writer);
+        let describe =
+            |v: &Version| format!("{} @{},{}", v.value, v.timestamp.counter, v.timestamp.writer);
         //>
-        //| let words = |it: &Version| format!("{} @{:?}", it.value, it.stamp);
-        shapes.table("copies", self.copies.iter().map(|(key, it)| (key_name(*key), words(it))));
+        //| let describe = |v: &Version| format!("{} @{:?}", v.value, v.timestamp);
+        shapes.table(
+            "registers",
+            self.registers.iter().map(|(key, v)| (key_name(*key), describe(v))),
+        );
     }
 }
 
-/// The replica.
+/// The replica role.
 impl Abd {
-    /// Replaces the copy by a newer one. When this returns, the node may confirm that its copy is
-    /// at least as new as `version`.
-    fn keep(&mut self, cx: &mut Context<Self>, key: u64, version: Version) {
-        if self.copies.get(&key).is_none_or(|held| held.stamp < version.stamp) {
-            self.copies.insert(key, version);
+    /// Stores `version` if it is newer than the local one. Once this returns, it must be safe to
+    /// acknowledge `version`.
+    fn store_if_newer(&mut self, cx: &mut Context<Self>, key: u64, version: Version) {
+        if self.registers.get(&key).is_none_or(|current| current.timestamp < version.timestamp) {
+            self.registers.insert(key, version);
             cx.disk.append((key, version));
             //| // TODO 5: if the power fails now, what does this replica know after the restart?
-            cx.sync(); // before the node confirms the version //<
+            cx.sync(); // persist before acknowledging //<
         }
     }
 }
 
-/// The coordinator.
+/// The coordinator role.
 impl Abd {
     //<
-    /// Both reads and writes begin by asking for the newest version.
-    fn query(&mut self, cx: &mut Context<Self>, request: RequestId, key: u64, goal: Goal) {
-        let step = Step::Query(self.copies.get(&key).copied());
-        self.begin(cx, Operation { request, key, goal, step, answered: BTreeSet::new() });
+    /// Starts the first phase of a read or write, which finds the newest version.
+    fn query(&mut self, cx: &mut Context<Self>, request: RequestId, key: u64, kind: Kind) {
+        let step = Step::Query(self.registers.get(&key).copied());
+        self.start_phase(cx, Operation { request, key, kind, step, responders: BTreeSet::new() });
     }
 
-    /// Both reads and writes end by sending a version to a majority.
+    /// Starts the second phase of a read or write, which stores `version` on a majority.
     fn update(&mut self, cx: &mut Context<Self>, mut operation: Operation, version: Version) {
-        // This replica keeps it first, so that its later writes cannot choose the same stamp.
-        self.keep(cx, operation.key, version);
+        // Store it locally first, so that this node's later writes cannot reuse the timestamp.
+        self.store_if_newer(cx, operation.key, version);
         operation.step = Step::Update(version);
-        operation.answered.clear();
-        self.begin(cx, operation);
+        operation.responders.clear();
+        self.start_phase(cx, operation);
     }
 
     //>
-    /// Starts a phase: asks all other nodes, and counts this node's own answer.
-    fn begin(&mut self, cx: &mut Context<Self>, operation: Operation) {
+    /// Sends the operation's request to every peer, and counts this node as having replied.
+    fn start_phase(&mut self, cx: &mut Context<Self>, operation: Operation) {
         self.phase.number += 1;
         let phase = self.phase;
         cx.broadcast(operation.message(phase));
-        cx.set_timer(Timer::Retry(phase), RETRY);
-        self.open.insert(phase, operation);
-        //| self.on_answer(cx, cx.id(), phase);
-        self.on_answer(cx, cx.id(), phase, None); //<
+        cx.set_timer(Timer::Retry(phase), RETRY_INTERVAL);
+        self.pending.insert(phase, operation);
+        //| self.on_reply(cx, cx.id(), phase);
+        self.on_reply(cx, cx.id(), phase, None); //<
     }
 
     //<
-    fn on_answer(
+    fn on_reply(
         &mut self,
         cx: &mut Context<Self>,
         from: NodeId,
         phase: Phase,
-        held: Option<Version>,
+        current: Option<Version>,
     ) {
-        let Some(operation) = self.open.get_mut(&phase) else {
+        let Some(operation) = self.pending.get_mut(&phase) else {
             return; // the phase is over
         };
-        operation.answered.insert(from);
+        operation.responders.insert(from);
         if let Step::Query(newest) = &mut operation.step {
-            *newest = held.max(*newest);
+            *newest = current.max(*newest);
         }
-        if operation.answered.len() >= cx.majority() {
+        if operation.responders.len() >= cx.majority() {
             cx.cancel_timer(Timer::Retry(phase));
-            if let Some(operation) = self.open.remove(&phase) {
-                self.next_step(cx, operation);
+            if let Some(operation) = self.pending.remove(&phase) {
+                self.on_quorum(cx, operation);
             }
         }
     }
 
-    /// A majority has answered.
-    fn next_step(&mut self, cx: &mut Context<Self>, operation: Operation) {
+    /// Advances an operation once a majority has replied.
+    fn on_quorum(&mut self, cx: &mut Context<Self>, operation: Operation) {
         let request = operation.request;
-        match (operation.step, operation.goal) {
-            (Step::Query(None), Goal::Read) => {
+        match (operation.step, operation.kind) {
+            (Step::Query(None), Kind::Read) => {
                 cx.reply_error(request, ErrorCode::KEY_DOES_NOT_EXIST, "no such key");
             }
-            (Step::Query(Some(newest)), Goal::Read) => {
-                // Otherwise the next read could ask a majority that does not have this version yet.
+            (Step::Query(Some(newest)), Kind::Read) => {
+                // Write the version back, or a later read could reach a majority that lacks it.
                 self.update(cx, operation, newest);
             }
-            (Step::Query(newest), Goal::Write(value)) => {
-                let seen = newest.max(self.copies.get(&operation.key).copied());
-                let counter = seen.map_or(0, |version| version.stamp.counter) + 1;
-                let stamp = Stamp { counter, writer: cx.id() };
-                self.update(cx, operation, Version { stamp, value });
+            (Step::Query(newest), Kind::Write(value)) => {
+                let seen = newest.max(self.registers.get(&operation.key).copied());
+                let counter = seen.map_or(0, |version| version.timestamp.counter) + 1;
+                let timestamp = Timestamp { counter, writer: cx.id() };
+                self.update(cx, operation, Version { timestamp, value });
             }
-            (Step::Update(version), Goal::Read) => {
+            (Step::Update(version), Kind::Read) => {
                 cx.reply(request, Response::ReadOk { value: version.value });
             }
-            (Step::Update(_), Goal::Write(_)) => cx.reply(request, Response::WriteOk),
+            (Step::Update(_), Kind::Write(_)) => cx.reply(request, Response::WriteOk),
         }
     }
     //>
-    //| fn on_answer(&mut self, cx: &mut Context<Self>, from: NodeId, phase: Phase) {
-    //|     let Some(operation) = self.open.get_mut(&phase) else {
+    //| fn on_reply(&mut self, cx: &mut Context<Self>, from: NodeId, phase: Phase) {
+    //|     let Some(operation) = self.pending.get_mut(&phase) else {
     //|         return; // the phase is over
     //|     };
-    //|     operation.answered.insert(from);
-    //|     // TODO 1: here one answer is enough, our own. How many nodes must have answered?
-    //|     if !operation.answered.is_empty() {
+    //|     operation.responders.insert(from);
+    //|     // TODO 1: this waits only for the local reply. How many replicas must reply?
+    //|     if !operation.responders.is_empty() {
     //|         cx.reply(operation.request, Response::WriteOk);
     //|         cx.cancel_timer(Timer::Retry(phase));
-    //|         self.open.remove(&phase);
+    //|         self.pending.remove(&phase);
     //|     }
     //| }
 }

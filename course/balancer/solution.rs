@@ -1,10 +1,11 @@
-//! Load balancing: gateways in front of backends, some of which are slow or broken.
+//! Load balancing: gateways that route requests around slow and failing backends.
 //!
 //<
-//! Each request goes to the backend with the fewest open requests. A read that is slower than
-//! about 97 of 100 is also sent to a second backend, and the first answer counts.
+//! Each request goes to the backend with the fewest outstanding requests. A read that takes longer
+//! than roughly the 97th percentile is hedged: it is also sent to a second backend, and the first
+//! response wins.
 //>
-//| //! Read README.md in this folder first. There are three TODOs.
+//| //! Read README.md in this directory first. There are three TODOs.
 
 use std::collections::BTreeMap;
 use std::time::Duration; //<
@@ -15,10 +16,10 @@ use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Time, ms};
 //| use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes};
 
 //<
-/// How long a backend that has refused a request is the last choice.
-const AVOID: Duration = ms(1_000);
-/// After this time, no answer is expected any more: a message is lost, or a backend has crashed.
-const PATIENCE: Duration = ms(4_000);
+/// How long to treat a backend as a last resort after it rejects a request.
+const COOLDOWN: Duration = ms(1_000);
+/// How long to wait before assuming that a message was lost or the backend crashed.
+const REQUEST_TIMEOUT: Duration = ms(4_000);
 
 //>
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -31,7 +32,7 @@ struct Gateway {
     //| backends: Vec<NodeId>,
     //| /// The number of requests so far.
     //| turn: usize,
-    /// The requests whose users wait.
+    /// The requests that clients are still waiting for.
     calls: BTreeMap<RequestId, Call>,
 }
 
@@ -39,8 +40,8 @@ struct Gateway {
 /// What this gateway knows about a backend.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Health {
-    /// The requests that it has not answered, even if another backend has, and since when. A count
-    /// would stay too high for ever after a lost message.
+    /// The send time of each request that this backend has yet to respond to, even if another
+    /// backend already has. A plain counter would never recover from a lost message.
     open: BTreeMap<RequestId, Time>,
     avoided_until: Time,
 }
@@ -50,7 +51,7 @@ struct Health {
 struct Call {
     request: Request,
     //<
-    /// The backends that were asked, and how many of them have refused.
+    /// The backends tried so far, and how many of them rejected the request.
     asked: Vec<NodeId>,
     refusals: usize,
     since: Time,
@@ -61,16 +62,16 @@ impl Node for Gateway {
     type Api = Service;
     type Message = Message;
     //<
-    /// Time to hedge this read.
+    /// Fires when it is time to hedge a read.
     //>
-    //| /// TODO 3: a backend may stall after it got a request. How long do you just wait?
+    //| /// TODO 3: a backend may stall after receiving a request. How long should you wait?
     type Timer = RequestId;
     type Disk = ();
 
     fn start(cx: &mut Context<Self>) -> Self {
         //<
         let fresh = Health { open: BTreeMap::new(), avoided_until: Time::ZERO };
-        let backends = cx.part("backend").into_iter().map(|it| (it, fresh.clone())).collect();
+        let backends = cx.part("backend").into_iter().map(|id| (id, fresh.clone())).collect();
         Self { backends, delay: ms(100), calls: BTreeMap::new() }
         //>
         //| Self { backends: cx.part("backend"), turn: 0, calls: BTreeMap::new() }
@@ -79,16 +80,16 @@ impl Node for Gateway {
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         //<
         let since = cx.now();
-        self.calls.retain(|_, call| since < call.since + PATIENCE);
+        self.calls.retain(|_, call| since < call.since + REQUEST_TIMEOUT);
         for health in self.backends.values_mut() {
-            health.open.retain(|_, asked| since < *asked + PATIENCE);
+            health.open.retain(|_, asked| since < *asked + REQUEST_TIMEOUT);
         }
         self.calls.insert(id, Call { request, asked: Vec::new(), refusals: 0, since });
         //>
         //| self.calls.insert(id, Call { request });
-        self.ask(cx, id);
+        self.dispatch(cx, id);
         //<
-        // A backend that is late may still execute its request, so a write is never hedged.
+        // Never hedge a write, because the slow backend may still execute it.
         if !request.is_write() {
             cx.set_timer(id, self.delay);
             self.delay -= self.delay / 512;
@@ -104,17 +105,17 @@ impl Node for Gateway {
             health.open.remove(id);
         }
         if matches!(message, Message::Refused { .. }) {
-            // A backend that refuses at once has no open requests, and would get them all.
-            health.avoided_until = cx.now() + AVOID;
+            // A backend that fails fast looks idle, so it would otherwise attract all the traffic.
+            health.avoided_until = cx.now() + COOLDOWN;
         }
         //>
         match message {
-            Message::Answer { id, response } if self.close(cx, id) => cx.reply(id, response),
+            Message::Answer { id, response } if self.finish(cx, id) => cx.reply(id, response),
             //<
             Message::Refused { id } => self.on_refused(cx, id),
             //>
-            //| // TODO 2: this backend has not executed the request. Could another?
-            //| Message::Refused { id } if self.close(cx, id) => {
+            //| // TODO 2: this backend did not execute the request. Could another one handle it?
+            //| Message::Refused { id } if self.finish(cx, id) => {
             //|     cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, format!("{from} fails"));
             //| }
             _ => {}
@@ -123,33 +124,36 @@ impl Node for Gateway {
 
     //<
     fn on_timer(&mut self, cx: &mut Context<Self>, id: RequestId) {
-        // One step up undoes 31 steps down, so the delay settles where one read in 31 is hedged.
-        self.delay = PATIENCE.min(self.delay + self.delay / 16);
-        self.ask(cx, id);
+        // One increase cancels out 31 decreases, so the delay settles where 1 read in 31 is hedged.
+        self.delay = REQUEST_TIMEOUT.min(self.delay + self.delay / 16);
+        self.dispatch(cx, id);
     }
 
     //>
-    /// The state that verdicts and pictures show. It has no effect on the run.
+    /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
         shapes.value("open", self.calls.len());
         //<
         shapes.value("hedges after", format!("{} ms", self.delay.as_millis()));
-        shapes.table("open at", self.backends.iter().map(|(node, it)| (node, it.open.len())));
+        shapes
+            .table("open at", self.backends.iter().map(|(node, health)| (node, health.open.len())));
         //>
     }
 }
 
 impl Gateway {
-    /// Sends a request to one more backend.
-    fn ask(&mut self, cx: &mut Context<Self>, id: RequestId) {
+    /// Picks a backend and sends it the request.
+    fn dispatch(&mut self, cx: &mut Context<Self>, id: RequestId) {
         //<
         let Some(call) = self.calls.get_mut(&id) else { return };
-        let mut others: Vec<_> =
-            self.backends.iter_mut().filter(|(it, _)| !call.asked.contains(it)).collect();
-        // Ties are broken at random, or all gateways would prefer the same backend.
-        cx.shuffle(&mut others);
+        let mut candidates: Vec<_> =
+            self.backends.iter_mut().filter(|(node, _)| !call.asked.contains(node)).collect();
+        // Break ties randomly, so that the gateways don't all pick the same backend.
+        cx.shuffle(&mut candidates);
         let now = cx.now();
-        let best = others.into_iter().min_by_key(|(_, it)| (now < it.avoided_until, it.open.len()));
+        let best = candidates
+            .into_iter()
+            .min_by_key(|(_, health)| (now < health.avoided_until, health.open.len()));
         let Some((&backend, health)) = best else { return };
         health.open.insert(id, now);
         call.asked.push(backend);
@@ -166,15 +170,15 @@ impl Gateway {
         let Some(call) = self.calls.get_mut(&id) else { return };
         call.refusals += 1;
         if call.refusals < self.backends.len() {
-            self.ask(cx, id);
-        } else if self.close(cx, id) {
+            self.dispatch(cx, id);
+        } else if self.finish(cx, id) {
             cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, "all backends refuse");
         }
     }
 
     //>
-    /// Ends a call. Returns whether its user still waited.
-    fn close(&mut self, cx: &mut Context<Self>, id: RequestId) -> bool {
+    /// Ends a call, and returns whether its client was still waiting.
+    fn finish(&mut self, cx: &mut Context<Self>, id: RequestId) -> bool {
         let was_open = self.calls.remove(&id).is_some();
         cx.cancel_timer(id); //<
         cx.gauge("open", self.calls.len());

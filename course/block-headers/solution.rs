@@ -1,4 +1,4 @@
-//! Block headers: the checks that let a Bitcoin wallet distrust its server.
+//! Block headers: the checks that let a Bitcoin wallet verify what its server reports.
 //| //!
 //| //! Read README.md in this directory first. There are six TODOs.
 
@@ -51,13 +51,13 @@ impl Verifier for Bitcoin {
         let (mut headers, mut tip, mut work) = (Vec::new(), None, U256::ZERO);
         for raw in chain {
             let (header, hash) = (Self::decode(raw)?, Hash256::of(raw));
-            let follows = match tip {
+            let is_valid_link = match tip {
                 None => hash == params.genesis,
                 Some(tip) if header.previous != tip => false,
                 Some(_) => header.bits == Self::next_bits(params, &headers),
             };
             let target = Self::target(header.bits)?;
-            if !follows || U256::from_le_bytes(hash.0) > target {
+            if !is_valid_link || U256::from_le_bytes(hash.0) > target {
                 return None;
             }
             work += target.work();
@@ -68,12 +68,12 @@ impl Verifier for Bitcoin {
     }
 
     fn best_chain(params: &Params, chains: &[Vec<RawHeader>]) -> Option<usize> {
-        let (mut best, mut most) = (None, None);
+        let (mut best, mut most_work) = (None, None);
         for (index, chain) in chains.iter().enumerate() {
             let work = Self::chain_work(params, chain);
             // `None` is less than any `Some`, so an invalid chain never wins.
-            if work > most {
-                (best, most) = (Some(index), work);
+            if work > most_work {
+                (best, most_work) = (Some(index), work);
             }
         }
         best

@@ -1,5 +1,5 @@
-//! Broadcast by comparison (anti-entropy): from time to time, each node compares its numbers with
-//! those of one peer. There are no confirmations: if a message is lost, a later round repairs it.
+//! Broadcast by anti-entropy: each node periodically compares its numbers with one peer. There are
+//! no acknowledgements, because a later round makes up for any lost message.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -9,30 +9,29 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two comparisons. It is random, so that nodes do not send at the same moment.
-const PERIOD: RangeInclusive<Duration> = ms(500)..=ms(700);
-/// The time until the next comparison if this node has learned a new number: other nodes may not
-/// know it either.
-const SOON: RangeInclusive<Duration> = ms(150)..=ms(250);
+/// The time between rounds, with jitter so that nodes don't all send at once.
+const SYNC_INTERVAL: RangeInclusive<Duration> = ms(500)..=ms(700);
+/// A shorter interval for after a peer delivers a new number, which others may be missing too.
+const FAST_SYNC_INTERVAL: RangeInclusive<Duration> = ms(150)..=ms(250);
 
-/// The state of a node.
+/// A node's in-memory state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Broadcast {
-    /// The known numbers. Those from clients of this node are on its disk.
+    /// Every number that this node has seen. Only those from its own clients are stored on disk.
     known: BTreeSet<u64>,
-    /// The peer of the last comparison.
-    last: NodeId,
+    /// The peer contacted in the previous round.
+    last_peer: NodeId,
 }
 
-/// The messages between nodes.
+/// The messages that nodes exchange.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// The count and a checksum of the numbers that I know. Do you know the same ones?
-    Compare { count: u64, sum: u64 },
-    /// No. These are all the numbers that I know.
-    Mine { messages: BTreeSet<u64> },
-    /// These are the numbers that you lack.
-    Yours { messages: BTreeSet<u64> },
+    /// The count and checksum of the sender's numbers.
+    Digest { count: u64, sum: u64 },
+    /// All of the sender's numbers, in reply to a `Digest` that did not match.
+    FullState { messages: BTreeSet<u64> },
+    /// The numbers that were missing from a `FullState`.
+    Delta { messages: BTreeSet<u64> },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -47,8 +46,8 @@ impl Node for Broadcast {
     type Disk = Wal<(), u64>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
-        Self { known: cx.disk.log().iter().copied().collect(), last: cx.id() }
+        cx.set_timer(Timer::Round, SYNC_INTERVAL);
+        Self { known: cx.disk.log().iter().copied().collect(), last_peer: cx.id() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
@@ -68,30 +67,30 @@ impl Node for Broadcast {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Compare { .. } => {
-                if message != self.compare() {
-                    cx.send(from, Message::Mine { messages: self.known.clone() });
+            Message::Digest { .. } => {
+                if message != self.digest() {
+                    cx.send(from, Message::FullState { messages: self.known.clone() });
                 }
             }
-            Message::Mine { messages } => {
-                let lacked: BTreeSet<u64> = self.known.difference(&messages).copied().collect();
-                if !lacked.is_empty() {
-                    cx.send(from, Message::Yours { messages: lacked });
+            Message::FullState { messages } => {
+                let missing: BTreeSet<u64> = self.known.difference(&messages).copied().collect();
+                if !missing.is_empty() {
+                    cx.send(from, Message::Delta { messages: missing });
                 }
                 self.learn(cx, messages);
             }
-            Message::Yours { messages } => self.learn(cx, messages),
+            Message::Delta { messages } => self.learn(cx, messages),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
-        // The peers take turns, so every pair of nodes compares its numbers regularly.
-        let next = cx.peers().find(|peer| *peer > self.last).or_else(|| cx.peers().next());
+        // Go through the peers round-robin, so that every pair of nodes syncs regularly.
+        let next = cx.peers().find(|peer| *peer > self.last_peer).or_else(|| cx.peers().next());
         if let Some(peer) = next {
-            self.last = peer;
-            cx.send(peer, self.compare());
+            self.last_peer = peer;
+            cx.send(peer, self.digest());
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, SYNC_INTERVAL);
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
@@ -103,17 +102,17 @@ impl Broadcast {
     fn learn(&mut self, cx: &mut Context<Self>, messages: BTreeSet<u64>) {
         if !messages.is_subset(&self.known) {
             self.known.extend(messages);
-            cx.set_timer(Timer::Round, SOON);
+            cx.set_timer(Timer::Round, FAST_SYNC_INTERVAL);
         }
     }
 
-    fn compare(&self) -> Message {
-        // Different sets can have the same sum, such as {5, 14} and {4, 15}, and other simple
-        // formulas have the same problem. So add up 64-bit hashes, not the numbers themselves.
-        let scatter = |number: u64| (number ^ number >> 32).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        let hashes = self.known.iter().map(|message| scatter(scatter(message + 1)));
+    fn digest(&self) -> Message {
+        // Add up 64-bit hashes rather than the numbers themselves. Simple formulas collide too
+        // easily: {5, 14} and {4, 15} have the same sum.
+        let mix = |number: u64| (number ^ number >> 32).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+        let hashes = self.known.iter().map(|message| mix(mix(message + 1)));
         let sum = hashes.fold(0, u64::wrapping_add);
-        Message::Compare { count: self.known.len() as u64, sum }
+        Message::Digest { count: self.known.len() as u64, sum }
     }
 }
 

@@ -1,10 +1,10 @@
 //<
-//! Broadcast with retries: a node that receives a number from a client sends it to each peer again
-//! and again, until the peer confirms that the number is on its disk.
+//! Reliable broadcast with retries. A node that receives a number from a client resends it to each
+//! peer until the peer acknowledges that it has written the number to disk.
 //>
 //| //! Broadcast: every number that one node receives must reach all nodes.
 //| //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 //<
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,45 +17,45 @@ use splitbrain::workload::broadcast::{self, Request, Response};
 //<
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// How long to wait for a peer's confirmation before sending again: some round trips.
-const RETRY: Duration = ms(400);
+/// How long to wait for an acknowledgement before resending. This allows for a few round trips.
+const RETRY_INTERVAL: Duration = ms(400);
 //>
 //| use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
-/// The state of a node.
+/// A node's in-memory state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Broadcast {
     //<
-    /// The known numbers. All of them are on disk.
+    /// Every number that this node has seen. They are also stored on disk.
     //>
     known: BTreeSet<u64>,
     //<
-    /// The numbers that each peer may not know yet.
-    owed: BTreeMap<NodeId, BTreeSet<u64>>,
+    /// The numbers that each peer has yet to acknowledge.
+    unacked: BTreeMap<NodeId, BTreeSet<u64>>,
     //>
 }
 
 //<
-/// The messages between nodes.
+/// The messages that nodes exchange.
 //>
-//| /// The messages between nodes. TODO 1: how does a node learn that its message arrived?
+//| /// The messages that nodes exchange. TODO 1: how does a sender know that one arrived?
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     //<
-    /// Store these numbers.
+    /// Delivers numbers for the receiver to store.
     //>
-    Tell { messages: BTreeSet<u64> },
+    Gossip { messages: BTreeSet<u64> },
     //<
-    /// These are on my disk: you need not send them again.
-    Heard { messages: BTreeSet<u64> },
+    /// Acknowledges that these numbers are on disk, so they need not be resent.
+    Ack { messages: BTreeSet<u64> },
     //>
 }
 
-//| /// The timers of a node. TODO 2: there are none yet.
+//| /// The timers that a node can set. TODO 2: there are none yet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 //<
 enum Timer {
-    /// Send each peer the numbers that it has not confirmed.
+    /// Resends the unacknowledged numbers to each peer.
     Retry,
 }
 //>
@@ -66,7 +66,7 @@ impl Node for Broadcast {
     type Message = Message;
     type Timer = Timer;
     //<
-    /// All known numbers, in the order in which this node learned them.
+    /// A log of the known numbers, in order of arrival.
     //>
     //| /// A log of the known numbers. TODO 3: nothing is written to it yet.
     type Disk = Wal<(), u64>;
@@ -74,10 +74,10 @@ impl Node for Broadcast {
     //<
     fn start(cx: &mut Context<Self>) -> Self {
         let known: BTreeSet<u64> = cx.disk.log().iter().copied().collect();
-        // The node does not know any more which numbers the peers have, so it sends all of them.
-        let owed = cx.peers().map(|peer| (peer, known.clone())).collect();
-        cx.set_timer(Timer::Retry, RETRY);
-        Self { known, owed }
+        // Acknowledgements are not persisted, so resend everything after a restart.
+        let unacked = cx.peers().map(|peer| (peer, known.clone())).collect();
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
+        Self { known, unacked }
     }
     //>
     //| fn start(_cx: &mut Context<Self>) -> Self {
@@ -93,14 +93,14 @@ impl Node for Broadcast {
             Request::Broadcast { message } => {
                 //<
                 self.learn(cx, &BTreeSet::from([message]));
-                for (peer, owed) in &mut self.owed {
-                    owed.insert(message);
-                    cx.send(*peer, Message::Tell { messages: BTreeSet::from([message]) });
+                for (peer, unacked) in &mut self.unacked {
+                    unacked.insert(message);
+                    cx.send(*peer, Message::Gossip { messages: BTreeSet::from([message]) });
                 }
                 //>
                 //| self.known.insert(message);
-                //| // TODO 4: this is sent once. Send it until each peer has confirmed it.
-                //| cx.broadcast(Message::Tell { messages: BTreeSet::from([message]) });
+                //| // TODO 4: this is sent only once. Resend it until every peer acknowledges it.
+                //| cx.broadcast(Message::Gossip { messages: BTreeSet::from([message]) });
                 cx.reply(id, Response::BroadcastOk);
             }
         }
@@ -109,28 +109,28 @@ impl Node for Broadcast {
     //<
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Tell { messages } => {
+            Message::Gossip { messages } => {
                 self.learn(cx, &messages);
-                self.on_heard(from, &messages); // the sender knows its own numbers
-                cx.send(from, Message::Heard { messages });
+                self.on_ack(from, &messages); // the sender already has these
+                cx.send(from, Message::Ack { messages });
             }
-            Message::Heard { messages } => self.on_heard(from, &messages),
+            Message::Ack { messages } => self.on_ack(from, &messages),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
-        for (peer, owed) in &self.owed {
-            if !owed.is_empty() {
-                cx.send(*peer, Message::Tell { messages: owed.clone() });
+        for (peer, unacked) in &self.unacked {
+            if !unacked.is_empty() {
+                cx.send(*peer, Message::Gossip { messages: unacked.clone() });
             }
         }
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
     }
 
     //>
     //| fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, message: Message) {
     //|     match message {
-    //|         Message::Tell { messages } => self.known.extend(messages),
+    //|         Message::Gossip { messages } => self.known.extend(messages),
     //|     }
     //| }
     //|
@@ -138,7 +138,7 @@ impl Node for Broadcast {
     //|     match timer {}
     //| }
     //|
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
@@ -146,7 +146,7 @@ impl Node for Broadcast {
 //<
 
 impl Broadcast {
-    /// Stores the new numbers. When this returns, they are on disk, so the node may confirm them.
+    /// Stores any new numbers and syncs them to disk, which makes it safe to acknowledge them.
     fn learn(&mut self, cx: &mut Context<Self>, messages: &BTreeSet<u64>) {
         for message in messages {
             if self.known.insert(*message) {
@@ -156,9 +156,9 @@ impl Broadcast {
         cx.sync();
     }
 
-    fn on_heard(&mut self, from: NodeId, messages: &BTreeSet<u64>) {
-        if let Some(owed) = self.owed.get_mut(&from) {
-            owed.retain(|message| !messages.contains(message));
+    fn on_ack(&mut self, from: NodeId, messages: &BTreeSet<u64>) {
+        if let Some(unacked) = self.unacked.get_mut(&from) {
+            unacked.retain(|message| !messages.contains(message));
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A read-through cache: only the cache server talks to the database, and it keeps the readers of a
-//! key waiting until their row arrives.
+//! A read-through cache with request coalescing. Only the cache server talks to the database, and
+//! concurrent readers of a key all wait for the same database read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,42 +9,42 @@ use splitbrain::load::Both;
 use splitbrain::workload::cache::{self, Database, Request, Response, Row};
 use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
 
-/// How long a web server waits for the cache before it asks again.
-const RETRY: Duration = ms(120);
-/// How long the cache waits for a row before it asks again.
-const PATIENCE: Duration = ms(350);
+/// How long a web server waits for the cache before retrying.
+const RETRY_INTERVAL: Duration = ms(120);
+/// How long the cache waits for a row before retrying.
+const DB_READ_TIMEOUT: Duration = ms(350);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Server {
-    /// Web server: the requests that are not answered.
-    open: BTreeMap<RequestId, Request>,
-    /// Cache: the rows, the reads of the database, and the web servers that wait for a write.
+    /// On a web server, the client requests in progress.
+    pending: BTreeMap<RequestId, Request>,
+    /// On the cache server, the cached rows and the database reads and writes in progress.
     rows: BTreeMap<u64, Row>,
     fills: BTreeMap<u64, Fill>,
     writers: BTreeMap<RequestId, NodeId>,
-    /// Cache: the tag of its last read.
+    /// On the cache server, the tag of the latest database read.
     tag: u64,
 }
 
-/// A read of the database, and the requests that wait for it.
+/// A database read and the requests that are waiting for it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Fill {
     tag: u64,
     readers: BTreeSet<(NodeId, RequestId)>,
 }
 
-type Message = cache::Message<Own>;
+type Message = cache::Message<CacheMessage>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-enum Own {
-    Ask { id: RequestId, request: Request },
-    Answer { id: RequestId, response: Response },
+enum CacheMessage {
+    Forward { id: RequestId, request: Request },
+    Reply { id: RequestId, response: Response },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
     Retry(RequestId),
-    ReadAgain { key: u64 },
+    RetryRead { key: u64 },
     Expire { key: u64 },
 }
 
@@ -52,7 +52,7 @@ impl Node for Server {
     type Api = cache::Cache;
     type Message = Message;
     type Timer = Timer;
-    /// The number of boots.
+    /// The boot count.
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -63,21 +63,21 @@ impl Node for Server {
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
-        self.open.insert(id, request);
+        self.pending.insert(id, request);
         self.on_timer(cx, Timer::Retry(id));
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Own(Own::Ask { id, request: Request::Read { key } }) => {
+            Message::Own(CacheMessage::Forward { id, request: Request::Read { key } }) => {
                 self.on_read(cx, from, id, key);
             }
-            Message::Own(Own::Ask { id, request: Request::Write { key, value } }) => {
+            Message::Own(CacheMessage::Forward { id, request: Request::Write { key, value } }) => {
                 self.writers.insert(id, from);
                 cx.send(cx.part("database")[0], Message::Write { id, key, value });
             }
-            Message::Own(Own::Answer { id, response }) => {
-                if self.open.remove(&id).is_some() {
+            Message::Own(CacheMessage::Reply { id, response }) => {
+                if self.pending.remove(&id).is_some() {
                     cx.cancel_timer(Timer::Retry(id));
                     cx.reply(id, response);
                 }
@@ -91,12 +91,15 @@ impl Node for Server {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Retry(id) => {
-                if let Some(&request) = self.open.get(&id) {
-                    cx.send(cx.part("cache")[0], Message::Own(Own::Ask { id, request }));
-                    cx.set_timer(timer, RETRY);
+                if let Some(&request) = self.pending.get(&id) {
+                    cx.send(
+                        cx.part("cache")[0],
+                        Message::Own(CacheMessage::Forward { id, request }),
+                    );
+                    cx.set_timer(timer, RETRY_INTERVAL);
                 }
             }
-            Timer::ReadAgain { key } => self.fill(cx, key),
+            Timer::RetryRead { key } => self.fill(cx, key),
             Timer::Expire { key } => drop(self.rows.remove(&key)),
         }
     }
@@ -106,7 +109,7 @@ impl Server {
     fn on_read(&mut self, cx: &mut Context<Self>, from: NodeId, id: RequestId, key: u64) {
         if let Some(&row) = self.rows.get(&key) {
             let response = Response::ReadOk { row };
-            return cx.send(from, Message::Own(Own::Answer { id, response }));
+            return cx.send(from, Message::Own(CacheMessage::Reply { id, response }));
         }
         if !self.fills.contains_key(&key) {
             self.fill(cx, key);
@@ -114,12 +117,12 @@ impl Server {
         self.fills.entry(key).or_default().readers.insert((from, id));
     }
 
-    /// Reads a key from the database. The answers to earlier reads no longer count.
+    /// Reads a key from the database. Responses to earlier reads of that key will be ignored.
     fn fill(&mut self, cx: &mut Context<Self>, key: u64) {
         self.tag += 1;
         self.fills.entry(key).or_default().tag = self.tag;
         cx.send(cx.part("database")[0], Message::Read { key, tag: self.tag });
-        cx.set_timer(Timer::ReadAgain { key }, PATIENCE);
+        cx.set_timer(Timer::RetryRead { key }, DB_READ_TIMEOUT);
         cx.set_timer(Timer::Expire { key }, cache::AGE_MAX);
     }
 
@@ -128,24 +131,27 @@ impl Server {
         if self.fills.get(&key).is_none_or(|fill| fill.tag != tag) {
             return;
         }
-        cx.cancel_timer(Timer::ReadAgain { key });
+        cx.cancel_timer(Timer::RetryRead { key });
         self.rows.insert(key, row);
         for (to, id) in self.fills.remove(&key).unwrap_or_default().readers {
-            cx.send(to, Message::Own(Own::Answer { id, response: Response::ReadOk { row } }));
+            cx.send(
+                to,
+                Message::Own(CacheMessage::Reply { id, response: Response::ReadOk { row } }),
+            );
         }
     }
 
     fn on_written(&mut self, cx: &mut Context<Self>, id: RequestId, row: Row) {
         let Some(to) = self.writers.remove(&id) else { return };
         self.rows.remove(&row.key());
-        // A read that is under way may have the old row.
+        // A read that is already in flight may return the old row.
         if self.fills.contains_key(&row.key()) {
             self.fill(cx, row.key());
         }
-        cx.send(to, Message::Own(Own::Answer { id, response: Response::WriteOk { row } }));
+        cx.send(to, Message::Own(CacheMessage::Reply { id, response: Response::WriteOk { row } }));
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Both<Database<Own>, Server>>()
+    splitbrain::exercise::<Both<Database<CacheMessage>, Server>>()
 }

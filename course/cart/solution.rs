@@ -9,15 +9,15 @@ use serde::{Deserialize, Serialize};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 use splitbrain_replicas::cart::{Addition, Cart, Request, Response};
 
-/// The time between two messages. It is random, so that nodes do not send at the same moment.
-const PERIOD: RangeInclusive<Duration> = ms(150)..=ms(250);
+/// The time between gossip rounds, with jitter so that nodes don't all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(150)..=ms(250);
 
 //<
-/// The name of an addition among the nodes: the node that took it, and its number there, from 1.
+/// Uniquely identifies an addition by the node that accepted it and a counter that starts at 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Dot(NodeId, u64);
 
-/// A set of dots without gaps: for each node, all up to this number.
+/// A compact set of dots. For each node, it contains every dot up to the stored counter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 struct VersionVector(BTreeMap<NodeId, u64>);
 
@@ -36,25 +36,25 @@ impl VersionVector {
         Dot(node, number)
     }
 
-    fn merge(&mut self, theirs: &Self) {
-        for (&node, &number) in &theirs.0 {
+    fn merge(&mut self, other: &Self) {
+        for (&node, &number) in &other.0 {
             self.0.insert(node, number.max(self.get(node)));
         }
     }
 }
 
 //>
-/// One node's copy of the cart.
+/// One node's replica of the cart.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
 struct Set {
     /// The additions in the cart.
     //<
     live: BTreeSet<(Addition, Dot)>,
-    /// The dots of these, and of all additions that are known to be removed.
+    /// The dots of every addition that this replica has seen, including the removed ones.
     seen: VersionVector,
     //>
     //| live: BTreeSet<Addition>,
-    //| // TODO: what tells an addition that was removed from one that has not arrived yet?
+    //| // TODO: how can you tell a removed addition from one that has not arrived yet?
 }
 
 impl Set {
@@ -80,14 +80,14 @@ impl Set {
         removed
     }
 
-    fn merge(&mut self, theirs: &Self) {
+    fn merge(&mut self, other: &Self) {
         //| // TODO: a union brings back everything that only one side has removed.
-        //| self.live.extend(&theirs.live);
+        //| self.live.extend(&other.live);
         //<
-        // Whoever has seen an addition and does not have it knows of its removal.
-        self.live.retain(|entry| theirs.live.contains(entry) || !theirs.seen.contains(entry.1));
-        self.live.extend(theirs.live.iter().filter(|(_, dot)| !self.seen.contains(*dot)));
-        self.seen.merge(&theirs.seen);
+        // If a replica has seen an addition but no longer has it, the addition was removed.
+        self.live.retain(|entry| other.live.contains(entry) || !other.seen.contains(entry.1));
+        self.live.extend(other.live.iter().filter(|(_, dot)| !self.seen.contains(*dot)));
+        self.seen.merge(&other.seen);
         //>
     }
 }
@@ -95,7 +95,7 @@ impl Set {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Replica {
     set: Set,
-    /// The peer that was last sent the set.
+    /// The peer contacted in the previous round.
     last: NodeId,
 }
 
@@ -111,7 +111,7 @@ impl Node for Replica {
     type Disk = Wal<Set, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
         Self { set: cx.disk.get().clone(), last: cx.id() }
     }
 
@@ -124,9 +124,9 @@ impl Node for Replica {
             Request::Remove { item } => Response::RemoveOk { removed: self.set.remove(item) },
             Request::Read => Response::ReadOk { cart: self.set.additions() },
         };
-        //| // TODO: nothing is written to the disk yet. What must be there, and when?
+        //| // TODO: nothing is written to disk yet. What must be persisted, and when?
         //<
-        // Also for a read: it may show what a merge has brought, and a crash must not undo that.
+        // Sync before reads too. A read may expose merged changes, which a crash must not undo.
         if *cx.disk.get() != self.set {
             cx.disk.set(self.set.clone());
             cx.sync();
@@ -135,8 +135,8 @@ impl Node for Replica {
         cx.reply(id, response);
     }
 
-    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, theirs: Set) {
-        self.set.merge(&theirs);
+    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, other: Set) {
+        self.set.merge(&other);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
@@ -145,14 +145,15 @@ impl Node for Replica {
             self.last = peer;
             cx.send(peer, self.set.clone());
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Round, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         //| shapes.value("cart", format!("{:?}", self.set.additions()));
         //<
-        let words = |Dot(node, number)| format!("{node}#{number}");
-        shapes.table("cart", self.set.live.iter().map(|(addition, dot)| (addition, words(*dot))));
+        let describe = |Dot(node, number)| format!("{node}#{number}");
+        shapes
+            .table("cart", self.set.live.iter().map(|(addition, dot)| (addition, describe(*dot))));
         shapes.table("seen", &self.set.seen.0);
         //>
     }

@@ -1,11 +1,11 @@
 //<
-//! Contracts: all nodes execute the same programs in the same order. Before each call, the state is
-//! copied, and a call that fails gets the copy back.
+//! Smart contracts: every node executes the same programs in the same order. The state is copied
+//! before each call, and restored if the call fails.
 //>
 //| //! Contracts: a ledger that executes programs.
 //| //!
-//| //! Read README.md in this folder first. There are five TODOs. The replication at the end of the
-//| //! file is complete, except for the last TODO, which is for the medal *efficient*.
+//| //! Read README.md in this directory first. There are five TODOs. The replication code at the end of
+//| //! the file is complete except for the last TODO, which is for the *Efficient* medal.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,58 +17,58 @@ use splitbrain::workload::contracts::{
 use splitbrain::workload::ledger::hash;
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The node that puts the transactions in order.
+/// The node that orders the transactions.
 const SEQUENCER: NodeId = NodeId(0);
-/// The time after which a node asks again.
-const ROUND: Duration = ms(100);
+/// How often a node resubmits pending transactions and polls for new ones.
+const RETRY_INTERVAL: Duration = ms(100);
 
 //<
-/// The gas for a transaction, for an instruction with the storage, and for a call.
-const TRANSACTION: u64 = 10;
+/// The gas costs of a transaction, a storage instruction and a call.
+const TRANSACTION_GAS: u64 = 10;
 //>
-//| /// The gas for every transaction, for an instruction with the storage, and for a call.
-//| const _TRANSACTION: u64 = 10;
-const STORAGE: u64 = 10;
-const CALL: u64 = 30;
+//| /// The gas costs of a transaction, a storage instruction and a call.
+//| const _TRANSACTION_GAS: u64 = 10;
+const STORAGE_GAS: u64 = 10;
+const CALL_GAS: u64 = 30;
 
 //<
 const ESCROW: &str = "
     value if deposit
-    caller 0 input hash load   not if refuse   ; is there a deposit?
+    caller 0 input hash load   not if reject   ; is there a deposit?
     caller 0 input hash load                   ; the coins to pay
-    caller 0 input hash   0 store              ; the deposit is gone
-    0 0 input call   not if refuse             ; pay the seller
+    caller 0 input hash   0 store              ; clear the deposit
+    0 0 input call   not if reject             ; pay the seller
     stop
 deposit:
     caller 0 input hash   caller 0 input hash load   value add store
     stop
-refuse:
+reject:
     revert
 ";
 //>
-//| /// TODO 4: the thief robs this escrow.
+//| /// TODO 4: the thief contract can drain this escrow.
 //| const ESCROW: &str = "
 //|     value if deposit
-//|     caller 0 input hash load   not if refuse   ; is there a deposit?
+//|     caller 0 input hash load   not if reject   ; is there a deposit?
 //|     caller 0 input hash load                   ; the coins to pay
-//|     0 0 input call   not if refuse             ; pay the seller
-//|     caller 0 input hash   0 store              ; the deposit is gone
+//|     0 0 input call   not if reject             ; pay the seller
+//|     caller 0 input hash   0 store              ; clear the deposit
 //|     stop
 //| deposit:
 //|     caller 0 input hash   caller 0 input hash load   value add store
 //|     stop
-//| refuse:
+//| reject:
 //|     revert
 //| ";
 
 const TOKEN: &str = "
-    caller load   0 input         less if refuse
-    caller load   0 input 2 mul   less if refuse
+    caller load   0 input         less if reject
+    caller load   0 input 2 mul   less if reject
     caller    caller load    0 input 2 mul   sub store
     1 input   1 input load   0 input         add store
     2 input   2 input load   0 input         add store
     stop
-refuse:
+reject:
     revert
 ";
 
@@ -106,14 +106,14 @@ fn program(account: u64) -> Vec<&'static str> {
     code.flat_map(str::split_whitespace).collect()
 }
 
-/// The coins of each account, and the storage of each contract.
+/// The account balances and each contract's storage.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct State {
     coins: BTreeMap<u64, u64>,
     storage: BTreeMap<(u64, u64), u64>,
 }
 
-/// Why a call has changed nothing.
+/// The reason that a call failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Halt {
     Reverted,
@@ -128,7 +128,7 @@ struct Call<'a> {
     input: &'a [u64],
 }
 
-/// The machine.
+/// The virtual machine.
 impl State {
     fn new() -> Self {
         let people = 1..=Contracts::PEOPLE;
@@ -145,27 +145,27 @@ impl State {
         self.storage.get(&(contract, key)).copied().unwrap_or(0)
     }
 
-    fn pay(&mut self, from: u64, to: u64, coins: u64) {
+    fn transfer(&mut self, from: u64, to: u64, coins: u64) {
         self.coins.insert(from, self.coins(from) - coins);
         self.coins.insert(to, self.coins(to) + coins);
     }
 
-    /// Executes a transaction. Returns how it ended, and the gas that it has used.
-    fn execute(&mut self, it: &Transaction) -> (Outcome, u64) {
-        let cost = it.gas.checked_add(it.value);
-        if !Contracts::can_sign(it.from) || cost.is_none_or(|cost| cost > self.coins(it.from)) {
+    /// Executes a transaction, and returns its outcome and the gas used.
+    fn execute(&mut self, tx: &Transaction) -> (Outcome, u64) {
+        let cost = tx.gas.checked_add(tx.value);
+        if !Contracts::can_sign(tx.from) || cost.is_none_or(|cost| cost > self.coins(tx.from)) {
             return (Outcome::Refused, 0);
         }
         //<
-        let mut gas = it.gas;
-        self.pay(it.from, Contracts::FEES, gas);
+        let mut gas = tx.gas;
+        self.transfer(tx.from, Contracts::FEES, gas);
         //>
-        //| // TODO 1: the gas is free, and everybody gets the same.
+        //| // TODO 1: gas is free here, and every transaction gets the same amount.
         //| let mut gas = 1_000;
-        let call = Call { from: it.from, to: it.to, value: it.value, input: &it.input };
+        let call = Call { from: tx.from, to: tx.to, value: tx.value, input: &tx.input };
         //<
-        let result = spend(&mut gas, TRANSACTION).and_then(|()| self.call(call, &mut gas));
-        self.pay(Contracts::FEES, it.from, gas);
+        let result = charge_gas(&mut gas, TRANSACTION_GAS).and_then(|()| self.call(call, &mut gas));
+        self.transfer(Contracts::FEES, tx.from, gas);
         //>
         //| let result = self.call(call, &mut gas);
         let outcome = match result {
@@ -174,23 +174,23 @@ impl State {
             Err(Halt::OutOfGas) => Outcome::OutOfGas,
         };
         //<
-        (outcome, it.gas - gas)
+        (outcome, tx.gas - gas)
         //>
         //| (outcome, 0)
     }
 
-    /// Pays an account, and runs its program.
+    /// Transfers coins to an account and runs its program.
     fn call(&mut self, call: Call<'_>, gas: &mut u64) -> Result<(), Halt> {
         if call.value > self.coins(call.from) {
             return Err(Halt::Reverted);
         }
         //| // TODO 3: what if the program fails?
-        let before = self.clone(); //<
-        self.pay(call.from, call.to, call.value);
+        let checkpoint = self.clone(); //<
+        self.transfer(call.from, call.to, call.value);
         //<
         let result = self.run(call, gas);
         if result.is_err() {
-            *self = before;
+            *self = checkpoint;
         }
         result
         //>
@@ -200,16 +200,16 @@ impl State {
     fn run(&mut self, call: Call<'_>, gas: &mut u64) -> Result<(), Halt> {
         let program = program(call.to);
         let mut stack = Stack(Vec::new());
-        let mut next = 0;
-        while let Some(instruction) = program.get(next) {
-            next += 1;
-            spend(gas, price(instruction))?;
+        let mut pc = 0;
+        while let Some(instruction) = program.get(pc) {
+            pc += 1;
+            charge_gas(gas, gas_cost(instruction))?;
             match *instruction {
                 "stop" => return Ok(()),
                 "revert" => return Err(Halt::Reverted),
-                "goto" => next = place(&program, next)?,
-                "if" if stack.pop()? == 0 => next += 1,
-                "if" => next = place(&program, next)?,
+                "goto" => pc = jump_target(&program, pc)?,
+                "if" if stack.pop()? == 0 => pc += 1,
+                "if" => pc = jump_target(&program, pc)?,
                 "caller" => stack.0.push(call.from),
                 "value" => stack.0.push(call.value),
                 "gas" => stack.0.push(*gas),
@@ -235,7 +235,7 @@ impl State {
                     }
                     //>
                     //| let (_to, _input, _value) = (stack.pop()?, stack.pop()?, stack.pop()?);
-                    //| // TODO 2: this contract calls another one.
+                    //| // TODO 2: call the other contract.
                     //| stack.0.push(0);
                 }
                 other => stack.compute(other)?,
@@ -246,31 +246,31 @@ impl State {
 }
 
 //<
-/// Takes gas for the next step. If there is too little, all of it is lost.
-fn spend(gas: &mut u64, price: u64) -> Result<(), Halt> {
-    let left = gas.checked_sub(price);
+/// Charges for the next step. If there is not enough gas, all that remains is consumed.
+fn charge_gas(gas: &mut u64, gas_cost: u64) -> Result<(), Halt> {
+    let left = gas.checked_sub(gas_cost);
     *gas = left.unwrap_or(0);
     left.map(|_| ()).ok_or(Halt::OutOfGas)
 }
 //>
-//| /// Takes gas for the next step. TODO 1: this takes the same for every step.
-//| fn spend(gas: &mut u64, _price: u64) -> Result<(), Halt> {
+//| /// Charges for the next step. TODO 1: this charges the same amount for every step.
+//| fn charge_gas(gas: &mut u64, _price: u64) -> Result<(), Halt> {
 //|     *gas = gas.checked_sub(1).ok_or(Halt::OutOfGas)?;
 //|     Ok(())
 //| }
 
-fn price(instruction: &str) -> u64 {
+fn gas_cost(instruction: &str) -> u64 {
     match instruction {
-        "load" | "store" => STORAGE,
-        "call" => CALL,
+        "load" | "store" => STORAGE_GAS,
+        "call" => CALL_GAS,
         _ => 1,
     }
 }
 
-/// The place in the program that the instruction at `at` names.
-fn place(program: &[&str], at: usize) -> Result<usize, Halt> {
+/// Returns the position of the label that the operand at index `at` refers to.
+fn jump_target(program: &[&str], at: usize) -> Result<usize, Halt> {
     let name = program.get(at).ok_or(Halt::Reverted)?;
-    program.iter().position(|it| it.strip_suffix(':') == Some(name)).ok_or(Halt::Reverted)
+    program.iter().position(|word| word.strip_suffix(':') == Some(name)).ok_or(Halt::Reverted)
 }
 
 struct Stack(Vec<u64>);
@@ -283,7 +283,7 @@ impl Stack {
     /// Executes an instruction that needs only the stack.
     fn compute(&mut self, instruction: &str) -> Result<(), Halt> {
         let number = match instruction {
-            place if place.ends_with(':') => return Ok(()),
+            label if label.ends_with(':') => return Ok(()),
             "drop" => return self.pop().map(|_| ()),
             "thief" => Contracts::THIEF,
             "not" => u64::from(self.pop()? == 0),
@@ -307,39 +307,39 @@ impl Stack {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Ledger {
     state: State,
-    /// The transactions that this node has executed, in their order.
+    /// The receipts of the executed transactions, in log order.
     receipts: Vec<Receipt>,
-    /// The clients that wait for their transactions.
+    /// The client requests whose transactions have not been executed yet.
     waiting: BTreeMap<RequestId, Transaction>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// To the sequencer: put this transaction into the log.
-    Order(Transaction),
-    /// To the sequencer: what comes after so many transactions?
-    Missing(usize),
-    /// These transactions come after so many others.
+    /// Asks the sequencer to append a transaction to the log.
+    Submit(Transaction),
+    /// Asks the sequencer for the log from this index onwards.
+    Fetch(usize),
+    /// A section of the log and the index at which it starts.
     Log(usize, Vec<Transaction>),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Round,
+    Retry,
 }
 
-/// The replication.
+/// Log replication.
 impl Node for Ledger {
     type Api = Contracts;
     type Message = Message;
     type Timer = Timer;
-    /// The log of the sequencer. The other nodes ask for it when they start.
+    /// The sequencer's log. The other nodes fetch it after they start.
     type Disk = Wal<(), Transaction>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let mut node = Self { state: State::new(), receipts: Vec::new(), waiting: BTreeMap::new() };
         node.on_log(cx, 0, cx.disk.log().to_vec());
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         node
     }
 
@@ -347,8 +347,8 @@ impl Node for Ledger {
         match request {
             Request::Transact(transaction) => {
                 self.waiting.insert(id, transaction.clone());
-                // A node may send to itself.
-                cx.send(SEQUENCER, Message::Order(transaction));
+                // A node can send messages to itself.
+                cx.send(SEQUENCER, Message::Submit(transaction));
             }
             Request::Read => {
                 let (receipts, holdings) = (self.receipts.clone(), self.holdings());
@@ -360,38 +360,38 @@ impl Node for Ledger {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Order(transaction) => {
-                let place = cx.disk.log().len();
-                // It comes again if an answer was late.
+            Message::Submit(transaction) => {
+                let index = cx.disk.log().len();
+                // Ignore duplicates, since nodes resubmit a transaction if the response is late.
                 if cx.disk.log().iter().all(|known| known.id != transaction.id) {
                     cx.disk.append(transaction.clone());
                     cx.sync();
-                    cx.broadcast(Message::Log(place, vec![transaction.clone()]));
-                    self.on_log(cx, place, vec![transaction]);
+                    cx.broadcast(Message::Log(index, vec![transaction.clone()]));
+                    self.on_log(cx, index, vec![transaction]);
                 }
             }
-            Message::Missing(place) => {
-                if let Some(rest) = cx.disk.log().get(place..).filter(|rest| !rest.is_empty()) {
-                    cx.send(from, Message::Log(place, rest.to_vec()));
+            Message::Fetch(index) => {
+                if let Some(rest) = cx.disk.log().get(index..).filter(|rest| !rest.is_empty()) {
+                    cx.send(from, Message::Log(index, rest.to_vec()));
                 }
             }
-            Message::Log(place, transactions) => self.on_log(cx, place, transactions),
+            Message::Log(index, transactions) => self.on_log(cx, index, transactions),
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
-        cx.set_timer(Timer::Round, ROUND);
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         for transaction in self.waiting.values() {
-            cx.send(SEQUENCER, Message::Order(transaction.clone()));
+            cx.send(SEQUENCER, Message::Submit(transaction.clone()));
         }
         if cx.id() != SEQUENCER {
-            //| // TODO 5: this is the whole log, every time.
-            //| cx.send(SEQUENCER, Message::Missing(0));
-            cx.send(SEQUENCER, Message::Missing(self.receipts.len())); //<
+            //| // TODO 5: this fetches the whole log every time.
+            //| cx.send(SEQUENCER, Message::Fetch(0));
+            cx.send(SEQUENCER, Message::Fetch(self.receipts.len())); //<
         }
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("executed", self.receipts.len());
         shapes.table("coins", &self.state.coins);
@@ -399,22 +399,22 @@ impl Node for Ledger {
 }
 
 impl Ledger {
-    /// Executes the transactions that are new to this node, and answers their clients.
-    fn on_log(&mut self, cx: &mut Context<Self>, place: usize, transactions: Vec<Transaction>) {
-        for (place, it) in (place..).zip(transactions) {
-            if place != self.receipts.len() {
+    /// Executes the transactions that are new to this node, and responds to their clients.
+    fn on_log(&mut self, cx: &mut Context<Self>, index: usize, transactions: Vec<Transaction>) {
+        for (index, tx) in (index..).zip(transactions) {
+            if index != self.receipts.len() {
                 continue;
             }
-            let (outcome, gas) = self.state.execute(&it);
-            self.receipts.push(Receipt { id: it.id, outcome, gas });
-            for (client, _) in self.waiting.extract_if(.., |_, waiting| waiting.id == it.id) {
+            let (outcome, gas) = self.state.execute(&tx);
+            self.receipts.push(Receipt { id: tx.id, outcome, gas });
+            for (client, _) in self.waiting.extract_if(.., |_, waiting| waiting.id == tx.id) {
                 cx.reply(client, Response::TransactOk { outcome, gas });
             }
         }
     }
 
     fn holdings(&self) -> Vec<Holding> {
-        let tokens = self.state.storage.keys().filter(|(of, _)| *of == Contracts::TOKEN);
+        let tokens = self.state.storage.keys().filter(|(id, _)| *id == Contracts::TOKEN);
         let mut all: Vec<u64> = tokens.map(|(_, owner)| *owner).collect();
         all.extend(self.state.coins.keys());
         all.sort_unstable();

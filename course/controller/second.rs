@@ -1,14 +1,14 @@
-//! Controller, a second design: many writes at a time, and a ledger of those that a view may lack.
+//! A controller that keeps several writes in flight and tracks those that its view may not reflect.
 //!
-//! It does not wait for a write before it takes the next step. It assumes the worst of each entry
-//! in the ledger: a create already takes room, and a deleted pod takes room but does not serve.
-//! So the writes are safe in any order. Names come from the token and a counter.
+//! Instead of waiting for each write, it assumes the worst about the pending ones. A pod that is
+//! being created or deleted counts towards the surge limit, but not as available, so the writes are
+//! safe in any order. Pod names are derived from the fencing token and a counter.
 
 use splitbrain::load::Both;
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 use splitbrain_systems::rollout::{ApiServer, Message, Request, Rollout, View, Write};
 
-const API: NodeId = NodeId(0);
+const API_SERVER: NodeId = NodeId(0);
 const NAMES_PER_TERM: u64 = 1_000_000;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -17,22 +17,22 @@ struct Controller {
     term: Option<Term>,
 }
 
-/// All that ends with a token.
+/// The leader's state, which is discarded when it loses its token.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Term {
     token: u64,
     writes: u64,
-    ledger: Vec<Entry>,
+    pending: Vec<PendingWrite>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Entry {
+struct PendingWrite {
     step: Step,
     write: Write,
-    /// The revision of the answer.
+    /// The revision in the acknowledgement, once it has arrived.
     done: Option<u64>,
-    /// A tick has passed since it was first sent.
-    aged: bool,
+    /// Whether a tick has passed since the write was first sent.
+    is_overdue: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -58,15 +58,15 @@ impl Node for Controller {
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, _: NodeId, message: Message) {
-        let held = self.term.as_ref().map(|term| term.token);
+        let current_token = self.term.as_ref().map(|term| term.token);
         match message {
             Message::View(view) if view.revision > self.view.revision => self.view = view,
-            Message::Granted { token } if Some(token) > held => {
-                self.term = Some(Term { token, writes: 0, ledger: Vec::new() });
+            Message::Granted { token } if Some(token) > current_token => {
+                self.term = Some(Term { token, writes: 0, pending: Vec::new() });
             }
-            Message::Deposed { token } if Some(token) == held => self.term = None,
+            Message::Deposed { token } if Some(token) == current_token => self.term = None,
             Message::Done { write, revision } => {
-                let entries = self.term.iter_mut().flat_map(|term| &mut term.ledger);
+                let entries = self.term.iter_mut().flat_map(|term| &mut term.pending);
                 for entry in entries.filter(|entry| entry.write == write) {
                     entry.done = Some(revision);
                 }
@@ -82,13 +82,13 @@ impl Node for Controller {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, (): ()) {
         cx.set_timer((), ms(100));
-        let Some(Term { token, ledger, .. }) = &mut self.term else {
-            return cx.send(API, Message::Acquire);
+        let Some(Term { token, pending, .. }) = &mut self.term else {
+            return cx.send(API_SERVER, Message::Acquire);
         };
-        cx.send(API, Message::Renew { token: *token });
-        for entry in ledger.iter_mut().filter(|entry| entry.done.is_none()) {
-            if std::mem::replace(&mut entry.aged, true) {
-                cx.send(API, Message::Write { write: entry.write, token: Some(*token) });
+        cx.send(API_SERVER, Message::Renew { token: *token });
+        for entry in pending.iter_mut().filter(|entry| entry.done.is_none()) {
+            if std::mem::replace(&mut entry.is_overdue, true) {
+                cx.send(API_SERVER, Message::Write { write: entry.write, token: Some(*token) });
             }
         }
     }
@@ -100,31 +100,32 @@ impl Node for Controller {
 
 impl Term {
     fn reconcile(&mut self, cx: &mut Context<Controller>, view: &View) {
-        self.ledger.retain(|entry| entry.done.is_none_or(|revision| revision > view.revision));
+        self.pending.retain(|entry| entry.done.is_none_or(|revision| revision > view.revision));
         while let Some(step) = self.next_step(view) {
             let write = match step {
                 Step::Create(name) => view.create(name),
                 Step::Delete(name) => view.delete(name),
             };
             self.writes += 1;
-            self.ledger.push(Entry { step, write, done: None, aged: false });
-            cx.send(API, Message::Write { write, token: Some(self.token) });
+            self.pending.push(PendingWrite { step, write, done: None, is_overdue: false });
+            cx.send(API_SERVER, Message::Write { write, token: Some(self.token) });
         }
     }
 
     fn next_step(&self, view: &View) -> Option<Step> {
-        let steps = || self.ledger.iter().map(|entry| entry.step);
+        let steps = || self.pending.iter().map(|entry| entry.step);
         let unseen = |name| view.pods.iter().all(|pod| pod.name != name);
-        let coming = steps().filter(|it| matches!(*it, Step::Create(name) if unseen(name))).count();
-        let mut staying: Vec<_> = view.pods.iter().collect();
-        staying.retain(|pod| steps().all(|step| step != Step::Delete(pod.name)));
-        let current = staying.iter().filter(|pod| pod.version == view.version).count();
-        if current + coming < view.replicas && view.pods.len() + coming <= view.replicas {
+        let creating =
+            steps().filter(|step| matches!(*step, Step::Create(name) if unseen(name))).count();
+        let mut remaining: Vec<_> = view.pods.iter().collect();
+        remaining.retain(|pod| steps().all(|step| step != Step::Delete(pod.name)));
+        let current = remaining.iter().filter(|pod| pod.version == view.version).count();
+        if current + creating < view.replicas && view.pods.len() + creating <= view.replicas {
             return Some(Step::Create(self.token * NAMES_PER_TERM + self.writes));
         }
-        let ready = staying.iter().filter(|pod| pod.ready).count();
-        staying.retain(|pod| pod.version != view.version || current > view.replicas);
-        let victim = staying.iter().min_by_key(|pod| (pod.ready, pod.version == view.version))?;
+        let ready = remaining.iter().filter(|pod| pod.ready).count();
+        remaining.retain(|pod| pod.version != view.version || current > view.replicas);
+        let victim = remaining.iter().min_by_key(|pod| (pod.ready, pod.version == view.version))?;
         (!victim.ready || ready >= view.replicas).then_some(Step::Delete(victim.name))
     }
 }

@@ -1,27 +1,27 @@
-//! Controller: compare the pods that run with those that should, and take one step.
+//! Controller: a reconciliation loop that moves the running pods towards the desired state.
 //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 //<
-//! The leader has at most one open write. It decides on the next one only when its view includes
-//! all earlier writes, its own and those of other leaders.
+//! The leader has at most one write in flight. It chooses the next one only when its view reflects
+//! all earlier writes, including those of previous leaders.
 //>
 
 use splitbrain::load::Both;
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, ms};
 use splitbrain_systems::rollout::{ApiServer, Message, Request, Rollout, View, Write};
 
-const API: NodeId = NodeId(0);
+const API_SERVER: NodeId = NodeId(0);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Controller {
-    /// The newest view that has arrived.
+    /// The newest view received from the API server.
     view: View,
-    /// It has a token while it believes that it leads.
+    /// The fencing token, which is set while this controller believes that it is the leader.
     token: Option<u64>,
     //<
-    /// The write that has no answer yet.
+    /// The write that is waiting for an acknowledgement.
     open: Option<Write>,
-    /// A view before this revision may lack a write.
+    /// The minimum revision to act on. An older view may be missing a write.
     awaited: u64,
     //>
 }
@@ -77,7 +77,7 @@ impl Node for Controller {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Tick => self.tick(cx),
-            Timer::Retry => self.send_open(cx), //<
+            Timer::Retry => self.send_pending_write(cx), //<
         }
     }
 
@@ -92,55 +92,55 @@ impl Node for Controller {
 impl Controller {
     fn tick(&self, cx: &mut Context<Self>) {
         match self.token {
-            Some(token) => cx.send(API, Message::Renew { token }),
-            None => cx.send(API, Message::Acquire),
+            Some(token) => cx.send(API_SERVER, Message::Renew { token }),
+            None => cx.send(API_SERVER, Message::Acquire),
         }
         cx.set_timer(Timer::Tick, ms(150));
     }
 
     fn reconcile(&mut self, cx: &mut Context<Self>) {
-        //| // TODO 2: the view may lack your last write.
-        //| // TODO 3: a write, or its answer, may be lost.
-        //| // TODO 4: another controller may have led before you, or may lead by now.
+        //| // TODO 2: the view may not reflect your last write yet.
+        //| // TODO 3: a write or its response may be lost.
+        //| // TODO 4: another controller may have been the leader before you, or may have taken over.
         //| if self.token.is_some()
         //|     && let Some(write) = next_step(&self.view)
         //| {
-        //|     cx.send(API, Message::Write { write, token: None });
+        //|     cx.send(API_SERVER, Message::Write { write, token: None });
         //| }
         //<
-        let is_informed = self.open.is_none() && self.view.revision >= self.awaited;
-        if self.token.is_some() && is_informed {
+        let is_up_to_date = self.open.is_none() && self.view.revision >= self.awaited;
+        if self.token.is_some() && is_up_to_date {
             self.open = next_step(&self.view);
-            self.send_open(cx);
+            self.send_pending_write(cx);
         }
         //>
     }
     //<
 
     #[track_caller]
-    fn send_open(&self, cx: &mut Context<Self>) {
+    fn send_pending_write(&self, cx: &mut Context<Self>) {
         if let (Some(write), Some(_)) = (self.open, self.token) {
-            cx.send(API, Message::Write { write, token: self.token });
+            cx.send(API_SERVER, Message::Write { write, token: self.token });
             cx.set_timer(Timer::Retry, ms(100));
         }
     }
     //>
 }
 
-/// A write that brings the pods closer to the spec, if one is allowed now.
+/// Returns a write that brings the pods closer to the spec, if one is currently allowed.
 fn next_step(view: &View) -> Option<Write> {
     //| // TODO 1: this only adds missing pods. Scale down, and replace other versions.
     //| (view.pods.len() < view.replicas).then(|| view.create(view.revision))
     //<
     let new = view.pods.iter().filter(|pod| pod.version == view.version).count();
     if new < view.replicas && view.pods.len() <= view.replicas {
-        // Each write has a later view than the one before, so this name is unused.
+        // Each write is based on a newer view than the last, so the revision is a unique pod name.
         return Some(view.create(view.revision));
     }
     let ready = view.pods.iter().filter(|pod| pod.ready).count();
-    let spare = view.pods.iter().filter(|pod| pod.version != view.version || new > view.replicas);
-    // A pod that is not ready serves nobody, and may never do so. It goes first.
-    let pod = spare.min_by_key(|pod| pod.ready)?;
+    let surplus = view.pods.iter().filter(|pod| pod.version != view.version || new > view.replicas);
+    // Delete unready pods first. They serve no traffic and may never become ready.
+    let pod = surplus.min_by_key(|pod| pod.ready)?;
     (!pod.ready || ready >= view.replicas).then(|| view.delete(pod.name))
     //>
 }

@@ -1,7 +1,7 @@
 //! A counter in which nodes compare versions first, and then send only the newer sums.
 //!
-//! The sum of a node goes up and down, so the larger one need not be the newer one. But only this
-//! node changes its sum, so it can count its changes. This count is the version of the sum.
+//! A node's sum can go up or down, so a larger sum is not necessarily newer. However, each sum has
+//! a single writer, which can version it by counting its updates.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -11,42 +11,42 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::pn_counter::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two comparisons. It is random, so that nodes do not send at the same moment.
-const PERIOD: RangeInclusive<Duration> = ms(400)..=ms(500);
+/// The time between gossip rounds, with jitter so that nodes don't all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(400)..=ms(500);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Comparing {
-    /// The sum of each node, as far as this node knows.
+struct Counter {
+    /// The latest known sum for each node.
     sums: BTreeMap<NodeId, Sum>,
-    /// The peer of the last comparison.
-    last: NodeId,
+    /// The peer contacted in the previous round.
+    last_peer: NodeId,
 }
 
-/// The sum of one node. Of two sums, the one with more adds is newer.
+/// One node's sum. The version is the number of updates that it includes.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
 struct Sum {
-    adds: u64,
+    version: u64,
     value: i64,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// The number of adds that I know, for each node. Do you know more, or fewer?
-    Compare(BTreeMap<NodeId, u64>),
-    /// Of some nodes I know fewer adds. These are my numbers.
-    Fewer(BTreeMap<NodeId, u64>),
-    /// Of these nodes I know more adds. These are their sums.
-    Newer(BTreeMap<NodeId, Sum>),
+    /// Starts an exchange by listing the sender's version of each sum.
+    Digest(BTreeMap<NodeId, u64>),
+    /// Requests newer sums. A node replies with its own versions if a `Digest` shows it is behind.
+    Pull(BTreeMap<NodeId, u64>),
+    /// The sums for which the sender has a newer version.
+    Push(BTreeMap<NodeId, Sum>),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Round,
+    Gossip,
 }
 
-impl Node for Comparing {
+impl Node for Counter {
     type Api = pn_counter::PnCounter;
     type Message = Message;
     type Timer = Timer;
@@ -54,15 +54,15 @@ impl Node for Comparing {
     type Disk = Wal<Sum, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
-        Self { sums: BTreeMap::from([(cx.id(), *cx.disk.get())]), last: cx.id() }
+        cx.set_timer(Timer::Gossip, GOSSIP_INTERVAL);
+        Self { sums: BTreeMap::from([(cx.id(), *cx.disk.get())]), last_peer: cx.id() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
             Request::Add { delta } => {
-                let Sum { adds, value } = *cx.disk.get();
-                let own = Sum { adds: adds + 1, value: value + delta };
+                let Sum { version, value } = *cx.disk.get();
+                let own = Sum { version: version + 1, value: value + delta };
                 cx.disk.set(own);
                 cx.sync(); // otherwise a crash could give two sums the same version
                 self.sums.insert(cx.id(), own);
@@ -77,14 +77,14 @@ impl Node for Comparing {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Compare(known) => {
-                self.tell_newer(cx, from, &known);
-                if known.iter().any(|(node, adds)| *adds > self.adds_of(*node)) {
-                    cx.send(from, Message::Fewer(self.known()));
+            Message::Digest(versions) => {
+                self.push_newer(cx, from, &versions);
+                if versions.iter().any(|(node, version)| *version > self.version_of(*node)) {
+                    cx.send(from, Message::Pull(self.versions()));
                 }
             }
-            Message::Fewer(known) => self.tell_newer(cx, from, &known),
-            Message::Newer(sums) => {
+            Message::Pull(versions) => self.push_newer(cx, from, &versions),
+            Message::Push(sums) => {
                 for (node, theirs) in sums {
                     let mine = self.sums.entry(node).or_default();
                     *mine = theirs.max(*mine);
@@ -93,13 +93,13 @@ impl Node for Comparing {
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
-        let next = cx.peers().find(|peer| *peer > self.last).or_else(|| cx.peers().next());
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Gossip: Timer) {
+        let next = cx.peers().find(|peer| *peer > self.last_peer).or_else(|| cx.peers().next());
         if let Some(peer) = next {
-            self.last = peer;
-            cx.send(peer, Message::Compare(self.known()));
+            self.last_peer = peer;
+            cx.send(peer, Message::Digest(self.versions()));
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Gossip, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
@@ -107,28 +107,28 @@ impl Node for Comparing {
     }
 }
 
-impl Comparing {
-    fn known(&self) -> BTreeMap<NodeId, u64> {
-        self.sums.iter().map(|(node, sum)| (*node, sum.adds)).collect()
+impl Counter {
+    fn versions(&self) -> BTreeMap<NodeId, u64> {
+        self.sums.iter().map(|(node, sum)| (*node, sum.version)).collect()
     }
 
-    fn adds_of(&self, node: NodeId) -> u64 {
-        self.sums.get(&node).map_or(0, |sum| sum.adds)
+    fn version_of(&self, node: NodeId) -> u64 {
+        self.sums.get(&node).map_or(0, |sum| sum.version)
     }
 
-    /// Sends the sums that are newer than those that the peer knows, if there are any.
-    fn tell_newer(&self, cx: &mut Context<Self>, to: NodeId, known: &BTreeMap<NodeId, u64>) {
+    /// Sends the peer any sums that are newer than its `versions`.
+    fn push_newer(&self, cx: &mut Context<Self>, to: NodeId, versions: &BTreeMap<NodeId, u64>) {
         let is_newer = |(node, sum): &(&NodeId, &Sum)| {
-            sum.adds > known.get(*node).copied().unwrap_or_default()
+            sum.version > versions.get(*node).copied().unwrap_or_default()
         };
         let newer = self.sums.iter().filter(is_newer);
         let newer: BTreeMap<NodeId, Sum> = newer.map(|(node, sum)| (*node, *sum)).collect();
         if !newer.is_empty() {
-            cx.send(to, Message::Newer(newer));
+            cx.send(to, Message::Push(newer));
         }
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Comparing>()
+    splitbrain::exercise::<Counter>()
 }

@@ -1,46 +1,46 @@
 //<
-//! A counter that goes up and down, built from two counters that only go up (Shapiro et al. 2011).
+//! A PN-counter: a counter that supports increments and decrements, built from two grow-only
+//! counters (Shapiro et al. 2011).
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 //>
-//| //! Counter: every node counts, and in the end all show the same sum.
+//| //! Counter: every node accepts updates, and all nodes converge on the same value.
 //| //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 use serde::{Deserialize, Serialize};
 use splitbrain::workload::pn_counter::{self, Request, Response};
 //<
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The time between two messages. It is random, so that nodes do not send at the same moment.
-const PERIOD: RangeInclusive<Duration> = ms(300)..=ms(400);
+/// The time between gossip rounds, with jitter so that nodes don't all send at once.
+const GOSSIP_INTERVAL: RangeInclusive<Duration> = ms(300)..=ms(400);
 //>
 //| use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Counter {
     //<
-    /// The counts of each node, as far as this node knows.
+    /// The latest known tally for each node.
     tallies: BTreeMap<NodeId, Tally>,
     //>
-    //| /// TODO 1: which node has counted how much?
+    //| /// TODO 1: how much has each node contributed?
     //| value: i64,
 }
 
 //<
-/// The counts of one node: the sum of all additions, and the sum of all subtractions. Both only
-/// grow.
+/// One node's total increments and total decrements. Neither ever decreases.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
 struct Tally {
-    ups: u64,
-    downs: u64,
+    increments: u64,
+    decrements: u64,
 }
 
-/// All tallies that the sender knows.
+/// The sender's latest known tally for each node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Message(BTreeMap<NodeId, Tally>);
 
@@ -53,7 +53,7 @@ struct Message(BTreeMap<NodeId, Tally>);
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 //<
 enum Timer {
-    Round,
+    Gossip,
 }
 
 impl Node for Counter {
@@ -64,7 +64,7 @@ impl Node for Counter {
     type Disk = Wal<Tally, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Gossip, GOSSIP_INTERVAL);
         Self { tallies: BTreeMap::from([(cx.id(), *cx.disk.get())]) }
     }
 
@@ -72,9 +72,9 @@ impl Node for Counter {
         match request {
             Request::Add { delta } => {
                 let own = self.tallies.entry(cx.id()).or_default();
-                own.count(delta);
+                own.add(delta);
                 cx.disk.set(*own);
-                // If a crash could bring back an older tally, a merge would ignore the next adds.
+                // Sync first. If a crash rolled the tally back, merges would swallow later updates.
                 cx.sync();
                 cx.reply(id, Response::AddOk);
             }
@@ -83,44 +83,44 @@ impl Node for Counter {
     }
 
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, Message(tallies): Message) {
-        for (node, theirs) in tallies {
-            self.tallies.entry(node).or_default().merge(theirs);
+        for (node, other) in tallies {
+            self.tallies.entry(node).or_default().merge(other);
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
-        // A random peer: sooner or later, each one gets a message.
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Gossip: Timer) {
+        // Gossip to a random peer, so that every peer is eventually reached.
         let mut peers: Vec<NodeId> = cx.peers().collect();
         cx.shuffle(&mut peers);
         if let Some(peer) = peers.first() {
             cx.send(*peer, Message(self.tallies.clone()));
         }
-        cx.set_timer(Timer::Round, PERIOD);
+        cx.set_timer(Timer::Gossip, GOSSIP_INTERVAL);
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
-        let words = |tally: &Tally| format!("+{} -{}", tally.ups, tally.downs);
-        shapes.table("tallies", self.tallies.iter().map(|(node, it)| (node, words(it))));
+        let describe = |tally: &Tally| format!("+{} -{}", tally.increments, tally.decrements);
+        shapes.table("tallies", self.tallies.iter().map(|(node, tally)| (node, describe(tally))));
     }
 }
 
 impl Counter {
     fn value(&self) -> i64 {
-        let ups: u64 = self.tallies.values().map(|tally| tally.ups).sum();
-        let downs: u64 = self.tallies.values().map(|tally| tally.downs).sum();
-        ups.cast_signed() - downs.cast_signed()
+        let increments: u64 = self.tallies.values().map(|tally| tally.increments).sum();
+        let decrements: u64 = self.tallies.values().map(|tally| tally.decrements).sum();
+        increments.cast_signed() - decrements.cast_signed()
     }
 }
 
 impl Tally {
-    fn count(&mut self, delta: i64) {
-        let side = if delta.is_negative() { &mut self.downs } else { &mut self.ups };
+    fn add(&mut self, delta: i64) {
+        let side = if delta.is_negative() { &mut self.decrements } else { &mut self.increments };
         *side += delta.unsigned_abs();
     }
 
-    fn merge(&mut self, theirs: Self) {
-        self.ups = self.ups.max(theirs.ups);
-        self.downs = self.downs.max(theirs.downs);
+    fn merge(&mut self, other: Self) {
+        self.increments = self.increments.max(other.increments);
+        self.decrements = self.decrements.max(other.decrements);
     }
 }
 //>
@@ -130,7 +130,7 @@ impl Tally {
 //|     type Api = pn_counter::PnCounter;
 //|     type Message = Message;
 //|     type Timer = Timer;
-//|     /// A register. TODO 4: what must survive a crash?
+//|     /// A single stored value. TODO 4: what must survive a crash?
 //|     type Disk = Wal<i64, ()>;
 //|
 //|     fn start(cx: &mut Context<Self>) -> Self {
@@ -157,7 +157,7 @@ impl Tally {
 //|         match timer {}
 //|     }
 //|
-//|     /// The state that verdicts and pictures show. It has no effect on the run.
+//|     /// Describes this node's state for reports and diagrams. It does not affect the run.
 //|     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
 //|         // Once you have a map, show it with `shapes.table("name", rows)`.
 //|         shapes.value("value", self.value);

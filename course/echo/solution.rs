@@ -1,28 +1,28 @@
 //<
-//! Echo: the answer depends only on the request, so the node has no state.
+//! Echo: the response depends only on the request, so the node is stateless.
 //>
 //| //! Echo: return the text that the client sent.
 //| //!
-//| //! Read README.md in this folder first. There is one TODO. Save, and look at the verdict.
+//| //! Read README.md in this directory first. There is one TODO. Save this file to see the verdict.
 
 use splitbrain::workload::echo::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId};
 
 //<
-/// Returns each text to its client. A node without state loses nothing in a crash.
+/// Sends each string back to the client. A stateless node has nothing to lose in a crash.
 //>
-//| /// The state of a node: empty, because an echo has no memory.
+//| /// The node's state. It is empty, because an echo server has nothing to remember.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Echo;
 
 impl Node for Echo {
-    //| /// The requests of clients, and the responses.
+    //| /// The client requests that this node handles, and their responses.
     type Api = echo::Echo;
-    //| /// The messages between nodes: none yet.
+    //| /// The messages that nodes exchange. This exercise needs none.
     type Message = ();
-    //| /// The timers of a node: none yet.
+    //| /// The timers that a node can set. This exercise needs none.
     type Timer = ();
-    //| /// The data that survives a crash: none yet.
+    //| /// The data that survives a crash. This exercise needs none.
     type Disk = ();
 
     //<
@@ -31,26 +31,26 @@ impl Node for Echo {
     }
 
     //>
-    //| /// Runs at the first start, and at every start after a crash.
+    //| /// Called when the node first starts, and again after every crash.
     //| fn start(_cx: &mut Context<Self>) -> Self {
     //|     Self
     //| }
     //|
-    //| /// A client has sent a request. `id` is the number of this request.
+    //| /// Called when a client request arrives. `id` identifies the request.
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         //<
         let Request::Echo { echo } = request;
         cx.reply(id, Response::EchoOk { echo });
         //>
         //| let Request::Echo { echo: _ } = request;
-        //| // TODO: answer with the text of the request.
+        //| // TODO: reply with the text from the request.
         //| cx.reply(id, Response::EchoOk { echo: "?".into() });
     }
 
     //<
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
     //>
-    //| /// Another node has sent a message.
+    //| /// Called when a message from another node arrives.
     //| fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, _message: ()) {}
 }
 

@@ -1,10 +1,8 @@
-//! Broadcast by exchanging logs: each node regularly asks a node with a smaller number, usually the
-//! first node.
+//! Broadcast by log exchange: each node polls a parent with a lower ID, usually the root.
 //!
-//! Nodes exchange values only in questions and answers: the question contains the new entries of
-//! the asking node's log, and the answer contains those of the other log. A log only grows, so a
-//! single number says which of its entries a peer has seen. The asking node keeps these numbers, so
-//! the other node need not remember anything about its peers.
+//! A poll carries the new entries in the child's log, and the reply carries those in the parent's.
+//! Logs are append-only, so a single offset records how much of one a peer has seen. The child
+//! tracks both offsets, which means that the parent needs no per-peer state.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -14,51 +12,47 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The first node. It asks no other node, and usually the others ask this one.
-const FIRST: NodeId = NodeId(0);
-/// The time between two questions. It is random, so that nodes do not send at the same moment.
-const ROUND: RangeInclusive<Duration> = ms(150)..=ms(200);
-/// The time between two questions if the last [`NO_NEWS`] answers contained nothing new.
-const QUIET: RangeInclusive<Duration> = ms(2_400)..=ms(2_800);
-const NO_NEWS: u32 = 4;
-/// The time before the first repetition of a question, and the number of unanswered questions after
-/// which this node asks a different node.
-const RETRY: Duration = ms(100);
-const PATIENCE: u32 = 3;
+/// The default parent of all other nodes. It has no parent itself.
+const ROOT: NodeId = NodeId(0);
+/// The time between polls, with jitter so that nodes don't all send at once.
+const POLL_INTERVAL: RangeInclusive<Duration> = ms(150)..=ms(200);
+/// The time between polls once [`IDLE_AFTER`] consecutive replies have contained nothing new.
+const IDLE_INTERVAL: RangeInclusive<Duration> = ms(2_400)..=ms(2_800);
+const IDLE_AFTER: u32 = 4;
+/// The delay before the first retry, and the number of attempts before switching parents.
+const RETRY_DELAY: Duration = ms(100);
+const MAX_ATTEMPTS: u32 = 3;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Comparing {
-    /// The known values. All of them are in the log on disk, in the order in which this node
-    /// learned them.
+struct Broadcast {
+    /// Every value that this node has seen. The log on disk holds them in order of arrival.
     known: BTreeSet<u64>,
-    /// The node that this node asks. It has a smaller number.
-    asked: NodeId,
-    /// How many entries of the asked node's log this node has seen, and how many entries of this
-    /// node's log the asked node has.
-    seen: usize,
-    shown: usize,
-    /// The number of questions since the last answer.
-    silent: u32,
-    /// The number of answers in a row that contained nothing new.
-    quiet: u32,
+    /// The node to poll, which has a lower ID than this one.
+    parent: NodeId,
+    /// How much of the parent's log this node has, and how much of this node's log the parent has.
+    pulled: usize,
+    pushed: usize,
+    /// The number of polls since the last reply.
+    attempts: u32,
+    /// The number of consecutive replies that contained nothing new.
+    idle_polls: u32,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// `news` follows the first `from` entries of my log. What follows the first `there` entries of
-    /// yours?
-    Ask { from: usize, news: Vec<u64>, there: usize },
-    /// `news` follows the first `from` entries of my log. The first `heard` entries of your log are
-    /// on my disk.
-    Answer { from: usize, news: Vec<u64>, heard: usize },
+    /// Carries the child's log starting at `from`, and requests the parent's starting at `offset`.
+    Poll { from: usize, entries: Vec<u64>, offset: usize },
+    /// Carries the parent's log starting at `from`, and acknowledges that the child's first `acked`
+    /// entries are on disk.
+    Reply { from: usize, entries: Vec<u64>, acked: usize },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Ask,
+    Poll,
 }
 
-impl Node for Comparing {
+impl Node for Broadcast {
     type Api = broadcast::Broadcast;
     type Message = Message;
     type Timer = Timer;
@@ -66,8 +60,8 @@ impl Node for Comparing {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let known = cx.disk.log().iter().copied().collect();
-        cx.set_timer(Timer::Ask, ROUND);
-        Self { known, asked: FIRST, seen: 0, shown: 0, silent: 0, quiet: 0 }
+        cx.set_timer(Timer::Poll, POLL_INTERVAL);
+        Self { known, parent: ROOT, pulled: 0, pushed: 0, attempts: 0, idle_polls: 0 }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
@@ -77,7 +71,7 @@ impl Node for Comparing {
                 cx.reply(id, Response::ReadOk { messages: self.known.iter().copied().collect() });
             }
             Request::Broadcast { message } => {
-                self.take(cx, &[message]);
+                self.accept(cx, &[message]);
                 cx.reply(id, Response::BroadcastOk);
             }
         }
@@ -85,44 +79,50 @@ impl Node for Comparing {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Ask { from: start, news, there } => {
-                self.take(cx, &news);
-                let heard = start + news.len();
-                let news = cx.disk.log()[there..].to_vec();
-                cx.send(from, Message::Answer { from: there, news, heard });
+            Message::Poll { from: start, entries, offset } => {
+                self.accept(cx, &entries);
+                let acked = start + entries.len();
+                let entries = cx.disk.log()[offset..].to_vec();
+                cx.send(from, Message::Reply { from: offset, entries, acked });
             }
-            Message::Answer { from: start, news, heard } if from == self.asked => {
-                self.seen = self.seen.max(start + news.len());
-                self.shown = self.shown.max(heard);
-                let all_shown = self.shown == cx.disk.log().len();
-                let is_news = self.learn(cx, &news);
-                if all_shown {
-                    self.shown = cx.disk.log().len(); // the other node has the values that it sent
+            Message::Reply { from: start, entries, acked } if from == self.parent => {
+                self.pulled = self.pulled.max(start + entries.len());
+                self.pushed = self.pushed.max(acked);
+                let all_pushed = self.pushed == cx.disk.log().len();
+                let has_new = self.learn(cx, &entries);
+                if all_pushed {
+                    self.pushed = cx.disk.log().len(); // don't send the parent its own values
                 }
-                self.silent = 0;
-                self.quiet = if is_news || !all_shown { 0 } else { self.quiet + 1 };
-                if self.quiet >= NO_NEWS && self.asked != FIRST {
-                    self.ask_from_now_on(FIRST); // the values arrive sooner that way
-                    self.quiet = 0; // the first node may know more values
+                self.attempts = 0;
+                self.idle_polls = if has_new || !all_pushed { 0 } else { self.idle_polls + 1 };
+                if self.idle_polls >= IDLE_AFTER && self.parent != ROOT {
+                    self.set_parent(ROOT); // values spread faster through the root
+                    self.idle_polls = 0; // the root may have more values
                 }
-                cx.set_timer(Timer::Ask, if self.quiet < NO_NEWS { ROUND } else { QUIET });
+                cx.set_timer(
+                    Timer::Poll,
+                    if self.idle_polls < IDLE_AFTER { POLL_INTERVAL } else { IDLE_INTERVAL },
+                );
             }
-            Message::Answer { .. } => {} // from a node that this node no longer asks
+            Message::Reply { .. } => {} // from a previous parent
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Ask: Timer) {
-        if cx.id() == FIRST {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Poll: Timer) {
+        if cx.id() == ROOT {
             return;
         }
-        if self.silent >= PATIENCE {
-            let next = self.asked.0 + 1;
-            self.ask_from_now_on(if next < cx.id().0 { NodeId(next) } else { FIRST });
+        if self.attempts >= MAX_ATTEMPTS {
+            let next = self.parent.0 + 1;
+            self.set_parent(if next < cx.id().0 { NodeId(next) } else { ROOT });
         }
-        self.silent += 1;
-        let news = cx.disk.log()[self.shown..].to_vec();
-        cx.send(self.asked, Message::Ask { from: self.shown, news, there: self.seen });
-        cx.set_timer(Timer::Ask, if self.silent == 1 { RETRY..=RETRY } else { ROUND });
+        self.attempts += 1;
+        let entries = cx.disk.log()[self.pushed..].to_vec();
+        cx.send(self.parent, Message::Poll { from: self.pushed, entries, offset: self.pulled });
+        cx.set_timer(
+            Timer::Poll,
+            if self.attempts == 1 { RETRY_DELAY..=RETRY_DELAY } else { POLL_INTERVAL },
+        );
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
@@ -130,25 +130,23 @@ impl Node for Comparing {
     }
 }
 
-impl Comparing {
-    fn ask_from_now_on(&mut self, node: NodeId) {
-        self.asked = node;
-        (self.seen, self.shown, self.silent) = (0, 0, 0);
+impl Broadcast {
+    fn set_parent(&mut self, node: NodeId) {
+        self.parent = node;
+        (self.pulled, self.pushed, self.attempts) = (0, 0, 0);
     }
 
-    /// Stores values from clients and from nodes that ask this one, and makes sure that the asked
-    /// node gets them soon.
-    fn take(&mut self, cx: &mut Context<Self>, messages: &[u64]) {
+    /// Stores values from a client or a child, and makes sure that they reach the parent soon.
+    fn accept(&mut self, cx: &mut Context<Self>, messages: &[u64]) {
         if self.learn(cx, messages) {
-            if self.quiet >= NO_NEWS {
-                cx.set_timer(Timer::Ask, ROUND);
+            if self.idle_polls >= IDLE_AFTER {
+                cx.set_timer(Timer::Poll, POLL_INTERVAL);
             }
-            self.quiet = 0;
+            self.idle_polls = 0;
         }
     }
 
-    /// Stores the new values, and returns whether there were any. When this returns, they are on
-    /// disk, so the node may confirm them.
+    /// Stores any new values and syncs them to disk. Returns whether there were any.
     fn learn(&mut self, cx: &mut Context<Self>, messages: &[u64]) -> bool {
         let before = self.known.len();
         for message in messages {
@@ -162,5 +160,5 @@ impl Comparing {
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Comparing>()
+    splitbrain::exercise::<Broadcast>()
 }

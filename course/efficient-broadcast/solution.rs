@@ -1,10 +1,11 @@
 //<
-//! Broadcast over a hub: several times a second, each node sends its new values to one node, the
-//! hub, and the hub sends them to all others. If the hub is silent, the next node replaces it.
+//! Batched broadcast through a hub. Several times a second, each node sends its new values to the
+//! hub, which relays them to all other nodes. If the hub stops responding, the next node takes
+//! over.
 //>
-//| //! Efficient broadcast: 25 nodes, and few messages.
+//| //! Efficient broadcast: reach 25 nodes with few messages.
 //| //!
-//| //! Read README.md in this folder first. There are three TODOs.
+//| //! Read README.md in this directory first. There are three TODOs.
 
 //<
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,19 +20,18 @@ use splitbrain::workload::broadcast::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
 //<
-/// How long a node collects values before it sends them. The time is random, so that nodes do not
-/// send at the same moment.
-const ROUND: RangeInclusive<Duration> = ms(150)..=ms(200);
-/// A node that has not answered for this number of rounds is not the hub.
-const PATIENCE: u32 = 3;
+/// How long a node batches values, with jitter so that nodes don't all send at once.
+const BATCH_INTERVAL: RangeInclusive<Duration> = ms(150)..=ms(200);
+/// A peer that fails to respond for this many rounds is skipped when choosing the hub.
+const MAX_MISSED_ROUNDS: u32 = 3;
 //>
-//| /// All nodes send to the hub, and the hub sends to all. TODO 3: what if the hub is silent?
+//| /// The node that relays every value to the others. TODO 3: what if it stops responding?
 //| const HUB: NodeId = NodeId(0);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 //<
 struct Broadcast {
-    /// The known values. All of them are on disk.
+    /// Every value that this node has seen. They are also stored on disk.
     known: BTreeSet<u64>,
     peers: BTreeMap<NodeId, Peer>,
 }
@@ -39,31 +39,31 @@ struct Broadcast {
 /// What this node knows about a peer.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 struct Peer {
-    /// The values that the peer has on disk.
-    has: BTreeSet<u64>,
-    /// How many rounds this node has sent values to the peer without an answer.
-    silent: u32,
+    /// The values that the peer is known to have on disk.
+    acked: BTreeSet<u64>,
+    /// The number of batches sent to the peer since this node last heard from it.
+    missed_rounds: u32,
 }
 //>
 //| struct Broadcast {
-//|     /// The known values. All of them are on disk.
+//|     /// Every value that this node has seen. They are also stored on disk.
 //|     known: BTreeSet<u64>,
 //| }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Store these values.
-    Tell { messages: BTreeSet<u64> },
+    /// Delivers values for the receiver to store.
+    Gossip { messages: BTreeSet<u64> },
     //<
-    /// These values are on my disk.
-    Heard { messages: BTreeSet<u64> },
+    /// Acknowledges that these values are on disk.
+    Ack { messages: BTreeSet<u64> },
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 //<
 enum Timer {
-    Round,
+    Flush,
 }
 //>
 //| enum Timer {}
@@ -76,7 +76,7 @@ impl Node for Broadcast {
 
     fn start(cx: &mut Context<Self>) -> Self {
         //<
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Flush, BATCH_INTERVAL);
         Self {
             known: cx.disk.log().iter().copied().collect(),
             peers: cx.peers().map(|peer| (peer, Peer::default())).collect(),
@@ -95,11 +95,11 @@ impl Node for Broadcast {
                 //| let messages = BTreeSet::from([message]);
                 //| self.learn(cx, &messages);
                 //| // TODO 1: this is sent only once, and the message may be lost.
-                //| // TODO 2: this is sent immediately. Which other values could go with it?
+                //| // TODO 2: this is sent immediately. Could it be batched with other values?
                 //| if cx.id() == HUB {
-                //|     cx.broadcast(Message::Tell { messages });
+                //|     cx.broadcast(Message::Gossip { messages });
                 //| } else {
-                //|     cx.send(HUB, Message::Tell { messages });
+                //|     cx.send(HUB, Message::Gossip { messages });
                 //| }
                 self.learn(cx, &BTreeSet::from([message])); //<
                 cx.reply(id, Response::BroadcastOk);
@@ -109,38 +109,38 @@ impl Node for Broadcast {
 
     //<
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (Message::Tell { messages } | Message::Heard { messages }) = &message;
+        let (Message::Gossip { messages } | Message::Ack { messages }) = &message;
         let peer = self.peers.entry(from).or_default();
-        peer.silent = 0;
-        peer.has.extend(messages);
-        if let Message::Tell { messages } = message {
+        peer.missed_rounds = 0;
+        peer.acked.extend(messages);
+        if let Message::Gossip { messages } = message {
             self.learn(cx, &messages);
-            cx.send(from, Message::Heard { messages });
+            cx.send(from, Message::Ack { messages });
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Round: Timer) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Flush: Timer) {
         let hub = self.hub(cx.id());
         for (id, peer) in &mut self.peers {
             if hub == cx.id() || hub == *id {
-                let messages: BTreeSet<u64> = self.known.difference(&peer.has).copied().collect();
+                let messages: BTreeSet<u64> = self.known.difference(&peer.acked).copied().collect();
                 if !messages.is_empty() {
-                    peer.silent += 1;
-                    cx.send(*id, Message::Tell { messages });
+                    peer.missed_rounds += 1;
+                    cx.send(*id, Message::Gossip { messages });
                 }
             }
         }
-        cx.set_timer(Timer::Round, ROUND);
+        cx.set_timer(Timer::Flush, BATCH_INTERVAL);
     }
 
     //>
     //| fn on_message(&mut self, cx: &mut Context<Self>, _from: NodeId, message: Message) {
     //|     match message {
-    //|         Message::Tell { messages } => {
+    //|         Message::Gossip { messages } => {
     //|             let is_new = !messages.is_subset(&self.known);
     //|             self.learn(cx, &messages);
     //|             if cx.id() == HUB && is_new {
-    //|                 cx.broadcast(Message::Tell { messages });
+    //|                 cx.broadcast(Message::Gossip { messages });
     //|             }
     //|         }
     //|     }
@@ -150,7 +150,7 @@ impl Node for Broadcast {
     //|     match timer {}
     //| }
     //|
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.table("known", self.known.iter().map(|value| (value, "yes")));
     }
@@ -158,16 +158,16 @@ impl Node for Broadcast {
 
 impl Broadcast {
     //<
-    /// The hub: the first node that is not silent. Nodes may disagree about it. Then there are two
-    /// hubs for a while, and some values are sent twice.
+    /// Returns the responsive node with the lowest ID. Nodes may disagree about this for a while,
+    /// in which case there are several hubs and some values are sent twice.
     fn hub(&self, me: NodeId) -> NodeId {
-        let first = self.peers.iter().find(|(_, peer)| peer.silent < PATIENCE);
+        let first = self.peers.iter().find(|(_, peer)| peer.missed_rounds < MAX_MISSED_ROUNDS);
         first.map_or(me, |(id, _)| me.min(*id))
     }
 
-    /// Stores the new values. When this returns, they are on disk, so the node may confirm them.
+    /// Stores any new values and syncs them to disk, which makes it safe to acknowledge them.
     //>
-    //| /// Keeps the new values. When this returns, they are on disk.
+    //| /// Stores any new values and syncs them to disk.
     fn learn(&mut self, cx: &mut Context<Self>, messages: &BTreeSet<u64>) {
         for message in messages {
             if self.known.insert(*message) {

@@ -1,9 +1,8 @@
-//! Election with promises in place of votes, as in Paxos (Lamport 1998): each node has terms of its
-//! own.
+//! Leader election with promises instead of votes, as in Paxos (Lamport 1998).
 //!
-//! Of five nodes, n2 leads only in the terms 6, 11, 16 and so on, and in each of them only once. So
-//! two nodes cannot lead in the same term, and no node has to remember a vote. A majority only
-//! promises to follow no older term.
+//! Each node owns a disjoint set of terms, and uses each of them at most once. In a five-node
+//! cluster, n2 owns terms 6, 11, 16 and so on. Two nodes can therefore never lead in the same term,
+//! and votes need not be stored. A majority only has to promise to ignore older terms.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -13,12 +12,12 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::unique_ids::{Request, Response, UniqueIds};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-const HEARTBEAT: Duration = ms(100);
-const PATIENCE: RangeInclusive<Duration> = ms(300)..=ms(600);
+const HEARTBEAT_INTERVAL: Duration = ms(100);
+const ELECTION_TIMEOUT: RangeInclusive<Duration> = ms(300)..=ms(600);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Ranked {
-    /// The newest term that this node has promised to follow. It follows no older one.
+struct Election {
+    /// The highest term that this node has promised to follow. It ignores older terms.
     promised: u64,
     role: Role,
 }
@@ -26,37 +25,37 @@ struct Ranked {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Role {
     Follower,
-    /// Wants to lead in the promised term. These nodes have promised to follow this term.
+    /// Holds the nodes that have promised to follow this proposer's term so far.
     Proposer(BTreeSet<NodeId>),
-    /// Gives out tickets, and has given out this many in its term.
+    /// Holds the number of tickets that this leader has issued in its term.
     Leader(u64),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// I want to lead in this term. Do you promise to follow no older term?
+    /// Sent by a proposer to ask for a promise for its term.
     Prepare(u64),
-    /// I promise to follow no older term.
+    /// Promises to ignore all terms older than this one.
     Promise(u64),
-    /// I lead in this term.
+    /// Sent periodically by the leader to prevent new elections.
     Heartbeat(u64),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Silence,
+    Election,
     Heartbeat,
 }
 
-impl Node for Ranked {
+impl Node for Election {
     type Api = UniqueIds;
     type Message = Message;
     type Timer = Timer;
-    /// The newest term in which this node wanted to lead. It must not use this term again.
+    /// The last term that this node proposed, which it must never reuse.
     type Disk = Wal<u64, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        cx.set_timer(Timer::Silence, PATIENCE);
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         Self { promised: *cx.disk.get(), role: Role::Follower }
     }
 
@@ -85,14 +84,14 @@ impl Node for Ranked {
             Message::Heartbeat(_) => {}
         }
         if self.role == Role::Follower {
-            cx.set_timer(Timer::Silence, PATIENCE);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match (timer, &self.role) {
-            (Timer::Silence, Role::Follower | Role::Proposer(_)) => self.propose(cx),
-            (Timer::Heartbeat, Role::Leader(_)) => self.beat(cx),
+            (Timer::Election, Role::Follower | Role::Proposer(_)) => self.propose(cx),
+            (Timer::Heartbeat, Role::Leader(_)) => self.send_heartbeats(cx),
             _ => {}
         }
     }
@@ -102,8 +101,8 @@ impl Node for Ranked {
     }
 }
 
-impl Ranked {
-    /// Asks for promises for the next term of this node.
+impl Election {
+    /// Moves to this node's term in the next round and requests promises.
     fn propose(&mut self, cx: &mut Context<Self>) {
         let (nodes, own) = (cx.node_count() as u64, u64::from(cx.id().0));
         let round = self.promised / nodes + 1;
@@ -112,7 +111,7 @@ impl Ranked {
         cx.sync();
         self.role = Role::Proposer(BTreeSet::new());
         cx.broadcast(Message::Prepare(self.promised));
-        cx.set_timer(Timer::Silence, PATIENCE);
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         self.on_promise(cx, cx.id());
     }
 
@@ -128,17 +127,17 @@ impl Ranked {
                     self.promised,
                     me,
                 );
-                self.beat(cx);
+                self.send_heartbeats(cx);
             }
         }
     }
 
-    fn beat(&self, cx: &mut Context<Self>) {
+    fn send_heartbeats(&self, cx: &mut Context<Self>) {
         cx.broadcast(Message::Heartbeat(self.promised));
-        cx.set_timer(Timer::Heartbeat, HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<Ranked>()
+    splitbrain::exercise::<Election>()
 }

@@ -1,14 +1,14 @@
 //<
-//! Election: at most one leader in each term, and a new leader soon after the old one has failed
+//! Raft leader election: each term has at most one leader, and a failed leader is soon replaced
 //! (Ongaro and Ousterhout 2014).
 //>
-//| //! Election: at most one leader in each term, and a new leader soon after the old one has failed.
+//| //! Leader election: each term has at most one leader, and a failed leader is soon replaced.
 //!
 //<
-//! A node that hears no leader for a while asks for votes in a new term. A node with the votes of a
-//! majority becomes the leader, and no node votes twice in a term.
+//! A node that stops receiving heartbeats starts a new term and requests votes. It becomes the
+//! leader if a majority votes for it, and each node votes for at most one candidate per term.
 //>
-//| //! Read README.md in this folder first. There are four TODOs. Heartbeats, the election timer and
+//| //! Read README.md in this directory first. There are four TODOs. Heartbeats, the election timer and
 //| //! tickets are already written.
 
 use std::collections::BTreeSet; //<
@@ -21,21 +21,21 @@ use splitbrain::workload::unique_ids::{Request, Response, UniqueIds};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
 /// How often a leader sends a heartbeat.
-const HEARTBEAT: Duration = ms(100);
+const HEARTBEAT_INTERVAL: Duration = ms(100);
 //<
-/// How long a node waits for a heartbeat before it starts an election. The time is random, so that
-/// two nodes rarely start an election at the same moment.
+/// How long a node waits for a heartbeat before it starts an election. The timeout is randomized to
+/// make split votes unlikely.
 //>
 //| /// How long a node waits for a heartbeat before it starts an election.
-const PATIENCE: RangeInclusive<Duration> = ms(300)..=ms(600);
+const ELECTION_TIMEOUT: RangeInclusive<Duration> = ms(300)..=ms(600);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Election {
-    /// The newest term that this node knows.
+    /// The latest term that this node has seen.
     term: u64,
     //<
-    /// The node that this node voted for in this term.
-    vote: Option<NodeId>,
+    /// The candidate that this node voted for in the current term.
+    voted_for: Option<NodeId>,
     //>
     role: Role,
 }
@@ -44,30 +44,30 @@ struct Election {
 enum Role {
     Follower,
     //<
-    /// Has asked for votes, and these nodes have voted for it.
+    /// Holds the nodes that have voted for this candidate so far.
     Candidate(BTreeSet<NodeId>),
     //>
-    /// Gives out tickets, and has given out this many in its term.
+    /// Holds the number of tickets that this leader has issued in its term.
     Leader(u64),
 }
 
-/// The messages between nodes. Each has the term in which it was sent.
+/// The messages that nodes exchange. Each carries the sender's current term.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     //<
-    /// Vote for me!
-    Elect { term: u64 },
-    /// You have my vote.
+    /// Sent by a candidate to ask for a vote.
+    RequestVote { term: u64 },
+    /// Grants the sender's vote to the candidate.
     Vote { term: u64 },
     //>
-    /// I lead.
+    /// Sent periodically by the leader to prevent new elections.
     Heartbeat { term: u64 },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    /// The node has heard from no leader for too long.
-    Silence,
+    /// The election timeout has elapsed without a heartbeat.
+    Election,
     /// The next heartbeat is due.
     Heartbeat,
 }
@@ -77,17 +77,17 @@ impl Node for Election {
     type Message = Message;
     type Timer = Timer;
     //<
-    /// The term, and the vote in this term.
+    /// The persistent state: the current term and the vote cast in it.
     type Disk = Wal<(u64, Option<NodeId>), ()>;
     //>
-    //| /// TODO 4: what must a node still know after a crash?
+    //| /// TODO 4: what must a node remember after a crash?
     //| type Disk = ();
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let (term, vote) = *cx.disk.get(); //<
-        cx.set_timer(Timer::Silence, PATIENCE);
+        let (term, voted_for) = *cx.disk.get(); //<
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         //<
-        Self { term, vote, role: Role::Follower }
+        Self { term, voted_for, role: Role::Follower }
         //>
         //| Self { term: 0, role: Role::Follower }
     }
@@ -104,83 +104,83 @@ impl Node for Election {
 
     //<
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (Message::Elect { term } | Message::Vote { term } | Message::Heartbeat { term }) =
+        let (Message::RequestVote { term } | Message::Vote { term } | Message::Heartbeat { term }) =
             message;
         if term < self.term {
-            return; // the sender will learn of the newer term, too
+            return; // ignore stale messages; the sender will learn the new term later
         }
         if term > self.term {
-            (self.term, self.vote) = (term, None);
-            self.follow(cx);
+            (self.term, self.voted_for) = (term, None);
+            self.become_follower(cx);
         }
         match message {
-            Message::Elect { .. } => self.on_elect(cx, from),
+            Message::RequestVote { .. } => self.on_request_vote(cx, from),
             Message::Vote { .. } => self.on_vote(cx, from),
             Message::Heartbeat { .. } => {
-                self.follow(cx);
-                cx.set_timer(Timer::Silence, PATIENCE);
+                self.become_follower(cx);
+                cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
             }
         }
     }
     //>
     //| fn on_message(&mut self, cx: &mut Context<Self>, _from: NodeId, message: Message) {
     //|     let Message::Heartbeat { term } = message;
-    //|     // TODO 3: what if the message is of an older term, and what if it is of a newer one?
+    //|     // TODO 3: what if the message is from an older term? What if it is from a newer one?
     //|     self.term = self.term.max(term);
     //|     match message {
     //|         Message::Heartbeat { .. } => {
-    //|             self.follow(cx);
-    //|             cx.set_timer(Timer::Silence, PATIENCE);
+    //|             self.become_follower(cx);
+    //|             cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
     //|         }
     //|     }
     //| }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Silence => self.campaign(cx),
-            Timer::Heartbeat => self.beat(cx),
+            Timer::Election => self.start_election(cx),
+            Timer::Heartbeat => self.send_heartbeats(cx),
         }
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
-        //| // Show the fields that you add in the same way.
+        //| // You can show any fields that you add in the same way.
         shapes.value("term", self.term);
-        shapes.value("vote", self.vote.map_or("none".into(), |node| node.to_string())); //<
+        shapes.value("vote", self.voted_for.map_or("none".into(), |node| node.to_string())); //<
     }
 }
 
 impl Election {
     //<
-    /// Asks for votes, in a new term.
+    /// Becomes a candidate in a new term and requests votes.
     //>
-    //| /// TODO 1: one node has to lead. But who has decided that it is this one?
-    fn campaign(&mut self, cx: &mut Context<Self>) {
+    //| /// TODO 1: this node simply declares itself the leader. Who should have to agree?
+    fn start_election(&mut self, cx: &mut Context<Self>) {
         self.term += 1;
         //<
         self.role = Role::Candidate(BTreeSet::new());
         cx.role("candidate");
         self.vote_for(cx, cx.id());
-        cx.broadcast(Message::Elect { term: self.term });
-        cx.set_timer(Timer::Silence, PATIENCE); // to try again if the votes are split
+        cx.broadcast(Message::RequestVote { term: self.term });
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT); // retry after a split vote
         self.on_vote(cx, cx.id());
         //>
-        //| self.lead(cx);
+        //| self.become_leader(cx);
     }
 
     //<
-    fn on_elect(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
-        if self.vote.is_none_or(|chosen| chosen == candidate) {
+    fn on_request_vote(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
+        if self.voted_for.is_none_or(|chosen| chosen == candidate) {
             self.vote_for(cx, candidate);
             cx.send(candidate, Message::Vote { term: self.term });
-            cx.set_timer(Timer::Silence, PATIENCE);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
 
-    /// Votes for a candidate. When this returns, the vote is on disk, so the node may send it.
+    /// Records a vote and syncs it to disk, which must happen before the vote is sent.
     fn vote_for(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
-        self.vote = Some(candidate);
-        cx.disk.set((self.term, self.vote));
+        self.voted_for = Some(candidate);
+        cx.disk.set((self.term, self.voted_for));
         cx.sync();
     }
 
@@ -188,36 +188,36 @@ impl Election {
         if let Role::Candidate(voters) = &mut self.role {
             voters.insert(voter);
             if voters.len() >= cx.majority() {
-                self.lead(cx);
+                self.become_leader(cx);
             }
         }
     }
     //>
-    //| // TODO 2: a node that is asked for its vote may give it. How often in one term?
+    //| // TODO 2: handle vote requests. How many votes may a node grant in one term?
 
-    fn lead(&mut self, cx: &mut Context<Self>) {
+    fn become_leader(&mut self, cx: &mut Context<Self>) {
         self.role = Role::Leader(0);
         cx.role("leader");
-        // All calls for one term must give the same number, on all nodes. n4 gives 4.
+        // Assert that all nodes report the same leader for this term. Node n4 reports itself as 4.
         let me = u64::from(cx.id().0) + 1;
         cx.agree("one leader per term: n{value} leads in term {subject}", self.term, me);
-        cx.cancel_timer(Timer::Silence);
-        self.beat(cx);
+        cx.cancel_timer(Timer::Election);
+        self.send_heartbeats(cx);
     }
 
-    /// A deposed leader sets the election timer again, like every other follower.
-    fn follow(&mut self, cx: &mut Context<Self>) {
+    /// Steps down and restarts the election timer, unless this node is already a follower.
+    fn become_follower(&mut self, cx: &mut Context<Self>) {
         if self.role != Role::Follower {
             self.role = Role::Follower;
             cx.role("follower");
             cx.cancel_timer(Timer::Heartbeat);
-            cx.set_timer(Timer::Silence, PATIENCE);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
 
-    fn beat(&self, cx: &mut Context<Self>) {
+    fn send_heartbeats(&self, cx: &mut Context<Self>) {
         cx.broadcast(Message::Heartbeat { term: self.term });
-        cx.set_timer(Timer::Heartbeat, HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
     }
 }
 

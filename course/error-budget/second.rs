@@ -1,15 +1,15 @@
-//! A monitor that forgets: sliding windows with running sums, and a countdown for the page.
+//! A monitor with bounded memory, which uses sliding windows and a countdown.
 //!
-//! There is no short window. Each bad minute of an incident winds a countdown up again, and the
-//! page is on until the countdown has run out.
+//! There is no short window. Instead, each bad minute of an incident resets the countdown, and the
+//! alert keeps firing until it reaches zero.
 
 use std::collections::VecDeque;
 
 use splitbrain::task::error_budget::{self, Minute, Monitor};
 
 const MILLION: i64 = 1_000_000;
-/// The good minutes after which a page ends.
-const COUNTDOWN: u32 = 10;
+/// The number of consecutive healthy minutes after which the alert resolves.
+const RECOVERY_MINUTES: u32 = 10;
 
 struct Countdown {
     allowed_per_million: i64,
@@ -17,11 +17,11 @@ struct Countdown {
     balance: i64,
     hour: Window,
     six_hours: Window,
-    /// The minutes for which the page stays on.
-    left: u32,
+    /// The minutes until the alert resolves.
+    minutes_left: u32,
 }
 
-/// The last minutes, each with the failures that it allowed and those that it had, in millionths.
+/// A sliding window of the allowed and actual failures per minute, in millionths.
 #[derive(Default)]
 struct Window {
     minutes: VecDeque<(i64, i64)>,
@@ -36,7 +36,7 @@ impl Monitor for Countdown {
             balance: 0,
             hour: Window::default(),
             six_hours: Window::default(),
-            left: 0,
+            minutes_left: 0,
         }
     }
 
@@ -47,10 +47,15 @@ impl Monitor for Countdown {
         self.balance += earned - spent;
         self.hour.slide(60, earned, spent);
         self.six_hours.slide(360, earned, spent);
-        let is_incident = self.left > 0 || self.hour.exceeds(144) || self.six_hours.exceeds(60);
+        let is_incident =
+            self.minutes_left > 0 || self.hour.exceeds(144) || self.six_hours.exceeds(60);
         let is_bad = spent > 3 * earned;
-        self.left = if is_incident && is_bad { COUNTDOWN } else { self.left.saturating_sub(1) };
-        self.left > 0
+        self.minutes_left = if is_incident && is_bad {
+            RECOVERY_MINUTES
+        } else {
+            self.minutes_left.saturating_sub(1)
+        };
+        self.minutes_left > 0
     }
 
     fn remaining(&self) -> i64 {
@@ -61,13 +66,13 @@ impl Monitor for Countdown {
 impl Window {
     fn slide(&mut self, length: usize, earned: i64, spent: i64) {
         self.minutes.push_back((earned, spent));
-        let gone = if self.minutes.len() > length { self.minutes.pop_front() } else { None };
-        let (old_earned, old_spent) = gone.unwrap_or_default();
+        let evicted = if self.minutes.len() > length { self.minutes.pop_front() } else { None };
+        let (old_earned, old_spent) = evicted.unwrap_or_default();
         self.earned += earned - old_earned;
         self.spent += spent - old_spent;
     }
 
-    /// Whether the burn rate is above this number of tenths.
+    /// Returns whether the burn rate exceeds a threshold given in tenths.
     fn exceeds(&self, tenths: i64) -> bool {
         10 * self.spent > tenths * self.earned
     }

@@ -1,8 +1,8 @@
-//! Exactly once with a memory that does not grow: each gateway makes one call at a time, so the
-//! server has to remember only the last call of each gateway.
+//! Exactly-once processing with bounded memory. Each gateway makes one call at a time, so the
+//! server only needs to remember each gateway's latest call.
 //!
-//! Requests that arrive during a call wait, and go into the next call together. The server ignores
-//! a call if it has already counted a later one of the same gateway.
+//! Requests that arrive during a call are batched into the next one. The server skips a call if it
+//! has already applied that call or a later one from the same gateway.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,40 +11,39 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::g_counter::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// The node that has the counter.
+/// The node that stores the counter.
 const SERVER: NodeId = NodeId(0);
-/// How long a gateway waits for an answer before it sends the call again.
-const RETRY: Duration = ms(60);
+/// How long a gateway waits for a reply before retrying.
+const RETRY_INTERVAL: Duration = ms(60);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct OneByOne {
-    /// The number of the last call.
-    number: Number,
-    /// The requests in this call. Empty if the call was answered.
-    asked: Vec<Asked>,
+struct ExactlyOnce {
+    /// The ID of the latest call.
+    call_id: CallId,
+    /// The requests in the current call, or none once its reply has arrived.
+    in_flight: Vec<ClientRequest>,
     /// The requests for the next call.
-    waiting: Vec<Asked>,
+    queued: Vec<ClientRequest>,
 }
 
-/// A client's request, and the amount to add; `None` for a read.
-type Asked = (RequestId, Option<u64>);
+/// A client request and the amount to add, which is `None` for a read.
+type ClientRequest = (RequestId, Option<u64>);
 
-/// The gateway's boot number, and the number of the call since that boot. Later calls have larger
-/// numbers.
+/// The gateway's boot count and a sequence number within that boot. Later calls have higher IDs.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
-struct Number {
+struct CallId {
     boot: u64,
     call: u64,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// To the server: add this amount, which may be 0.
-    Ask { number: Number, add: u64 },
-    /// Back to the gateway.
-    Answer { number: Number, total: u64 },
+    /// Asks the server to add this amount, which may be 0.
+    Forward { call_id: CallId, add: u64 },
+    /// Returns the result to the gateway.
+    Reply { call_id: CallId, total: u64 },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -52,54 +51,54 @@ enum Timer {
     Retry,
 }
 
-/// The data on disk.
+/// The state that survives a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
-struct Kept {
+struct PersistentState {
     /// How many times this node has started.
     boots: u64,
-    /// For the server: the sum, and the last call of each gateway in this sum.
+    /// On the server, the counter's value and the last call applied for each gateway.
     total: u64,
-    last: BTreeMap<NodeId, Number>,
+    last: BTreeMap<NodeId, CallId>,
 }
 
-impl Node for OneByOne {
+impl Node for ExactlyOnce {
     type Api = g_counter::GCounter;
     type Message = Message;
     type Timer = Timer;
-    type Disk = Wal<Kept, ()>;
+    type Disk = Wal<PersistentState, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let mut kept = cx.disk.get().clone();
-        kept.boots += 1;
-        let number = Number { boot: kept.boots, call: 0 };
-        cx.disk.set(kept);
+        let mut state = cx.disk.get().clone();
+        state.boots += 1;
+        let call_id = CallId { boot: state.boots, call: 0 };
+        cx.disk.set(state);
         cx.sync();
-        Self { number, asked: Vec::new(), waiting: Vec::new() }
+        Self { call_id, in_flight: Vec::new(), queued: Vec::new() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, client: RequestId, request: Request) {
-        self.waiting.push(match request {
+        self.queued.push(match request {
             Request::Add { delta } => (client, Some(delta)),
             Request::Read => (client, None),
         });
-        self.call(cx);
+        self.start_next_call(cx);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Ask { number, add } => {
-                let mut kept = cx.disk.get().clone();
-                let last = kept.last.entry(from).or_default();
-                if add > 0 && number > *last {
-                    *last = number;
-                    kept.total += add;
-                    cx.disk.set(kept);
+            Message::Forward { call_id, add } => {
+                let mut state = cx.disk.get().clone();
+                let last = state.last.entry(from).or_default();
+                if add > 0 && call_id > *last {
+                    *last = call_id;
+                    state.total += add;
+                    cx.disk.set(state);
                     cx.sync();
                 }
-                cx.send(from, Message::Answer { number, total: cx.disk.get().total });
+                cx.send(from, Message::Reply { call_id, total: cx.disk.get().total });
             }
-            Message::Answer { number, total } if number == self.number => {
-                for (client, add) in std::mem::take(&mut self.asked) {
+            Message::Reply { call_id, total } if call_id == self.call_id => {
+                for (client, add) in std::mem::take(&mut self.in_flight) {
                     cx.reply(
                         client,
                         match add {
@@ -109,40 +108,40 @@ impl Node for OneByOne {
                     );
                 }
                 cx.cancel_timer(Timer::Retry);
-                self.call(cx);
+                self.start_next_call(cx);
             }
-            Message::Answer { .. } => {} // a second answer to an earlier call
+            Message::Reply { .. } => {} // a duplicate reply to an earlier call
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
-        self.ask(cx);
+        self.send_call(cx);
     }
 
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("total", disk.get().total);
-        shapes.value("open calls", self.asked.len());
+        shapes.value("open calls", self.in_flight.len());
     }
 }
 
-impl OneByOne {
-    /// Makes the next call, if there are requests for it and no other call is open.
-    fn call(&mut self, cx: &mut Context<Self>) {
-        if self.asked.is_empty() && !self.waiting.is_empty() {
-            self.asked = std::mem::take(&mut self.waiting);
-            self.number.call += 1;
-            self.ask(cx);
+impl ExactlyOnce {
+    /// Sends the queued requests as one call, unless a call is already in flight.
+    fn start_next_call(&mut self, cx: &mut Context<Self>) {
+        if self.in_flight.is_empty() && !self.queued.is_empty() {
+            self.in_flight = std::mem::take(&mut self.queued);
+            self.call_id.call += 1;
+            self.send_call(cx);
         }
     }
 
-    /// Sends the open call, for the first time or again.
-    fn ask(&self, cx: &mut Context<Self>) {
-        let add = self.asked.iter().filter_map(|(_, add)| *add).sum();
-        cx.send(SERVER, Message::Ask { number: self.number, add });
-        cx.set_timer(Timer::Retry, RETRY);
+    /// Sends the current call to the server and schedules a retry.
+    fn send_call(&self, cx: &mut Context<Self>) {
+        let add = self.in_flight.iter().filter_map(|(_, add)| *add).sum();
+        cx.send(SERVER, Message::Forward { call_id: self.call_id, add });
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
     }
 }
 
 fn main() -> std::process::ExitCode {
-    splitbrain::exercise::<OneByOne>()
+    splitbrain::exercise::<ExactlyOnce>()
 }

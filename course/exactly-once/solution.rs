@@ -1,9 +1,9 @@
 //<
-//! Exactly once: at-least-once delivery to a server that remembers the names of calls.
+//! Exactly-once processing: at-least-once delivery to a server that deduplicates calls by ID.
 //>
-//| //! Exactly once: a counter on one node, and gateways that must not count twice.
+//| //! Exactly once: gateways forward requests to a counter, which must never apply one twice.
 //| //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 //<
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,45 +16,45 @@ use splitbrain::workload::g_counter::{self, Request, Response};
 //| use splitbrain::{Context, Node, NodeId, RequestId, Shapes};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
-/// The node that has the counter.
+/// The node that stores the counter.
 const SERVER: NodeId = NodeId(0);
 //<
-/// How long a gateway waits for an answer before it sends the call again.
-const RETRY: Duration = ms(150);
+/// How long a gateway waits for a reply before retrying.
+const RETRY_INTERVAL: Duration = ms(150);
 //>
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 //<
 struct ExactlyOnce {
-    /// Server: the sum.
+    /// On the server, the counter's value.
     total: u64,
-    /// Server: the names of the calls in the sum.
-    counted: BTreeSet<Name>,
-    /// Gateway: its boot number, and the number of its calls since that boot.
+    /// On the server, the IDs of the calls that have been applied.
+    applied: BTreeSet<CallId>,
+    /// On a gateway, the boot count and the number of calls made since the last boot.
     boot: u64,
     calls: u64,
-    /// Gateway: the calls that are not answered.
-    open: BTreeMap<Name, Call>,
+    /// On a gateway, the calls that are waiting for a reply.
+    pending: BTreeMap<CallId, Call>,
 }
 
-/// The name of a call. No two calls have the same name.
+/// A globally unique call ID, which serves as the idempotency key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-struct Name {
+struct CallId {
     gateway: NodeId,
     boot: u64,
     number: u64,
 }
 //>
 //| struct ExactlyOnce {
-//|     /// Server: the sum.
+//|     /// On the server, the counter's value.
 //|     total: u64,
-//|     /// Gateway: how many calls it has made.
+//|     /// On a gateway, the number of calls made so far.
 //|     calls: u64,
-//|     /// Gateway: the calls that are not answered, by their numbers.
-//|     open: BTreeMap<u64, Call>,
+//|     /// On a gateway, the calls that are waiting for a reply, keyed by call number.
+//|     pending: BTreeMap<u64, Call>,
 //| }
 
-/// A client's request on its way to the server.
+/// A client request that has been forwarded to the server.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Call {
     client: RequestId,
@@ -64,22 +64,22 @@ struct Call {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     //<
-    /// To the server.
-    Ask { name: Name, request: Request },
-    /// Back to the gateway.
-    Answer { name: Name, total: u64 },
+    /// Forwards a request to the server.
+    Forward { call_id: CallId, request: Request },
+    /// Returns the result to the gateway.
+    Reply { call_id: CallId, total: u64 },
     //>
-    //| /// To the server. TODO 2: how does the server recognise a call that it has seen before?
-    //| Ask { number: u64, request: Request },
-    //| /// Back to the gateway. TODO 4: is it the answer to a call that was made since the last crash?
-    //| Answer { number: u64, total: u64 },
+    //| /// Forwards a request to the server. TODO 2: how does the server recognise a duplicate?
+    //| Forward { number: u64, request: Request },
+    //| /// Returns the result to the gateway. TODO 4: could it be for a call from before a crash?
+    //| Reply { number: u64, total: u64 },
 }
 
-//| /// TODO 1: a call or its answer may be lost. Who notices it, and when?
+//| /// TODO 1: a call or its reply may be lost. Which node can detect that, and when?
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 //<
 enum Timer {
-    Retry(Name),
+    Retry(CallId),
 }
 //>
 //| enum Timer {}
@@ -89,8 +89,8 @@ impl Node for ExactlyOnce {
     type Message = Message;
     type Timer = Timer;
     //<
-    /// The number of boots, and a log with the name and the amount of each add in one entry.
-    type Disk = Wal<u64, (Name, u64)>;
+    /// The boot count and a log of adds. Each entry stores the ID and the amount atomically.
+    type Disk = Wal<u64, (CallId, u64)>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let boot = cx.disk.get() + 1;
@@ -99,54 +99,54 @@ impl Node for ExactlyOnce {
         let log = cx.disk.log();
         Self {
             total: log.iter().map(|(_, delta)| delta).sum(),
-            counted: log.iter().map(|(name, _)| *name).collect(),
+            applied: log.iter().map(|(call_id, _)| *call_id).collect(),
             boot,
             calls: 0,
-            open: BTreeMap::new(),
+            pending: BTreeMap::new(),
         }
     }
     //>
-    //| /// TODO 3: which data must survive a crash, and which parts of it must not survive alone?
+    //| /// TODO 3: which data must survive a crash, and which parts must be written atomically?
     //| type Disk = ();
     //|
     //| fn start(_cx: &mut Context<Self>) -> Self {
-    //|     Self { total: 0, calls: 0, open: BTreeMap::new() }
+    //|     Self { total: 0, calls: 0, pending: BTreeMap::new() }
     //| }
 
     fn on_request(&mut self, cx: &mut Context<Self>, client: RequestId, request: Request) {
         self.calls += 1;
         //<
-        let name = Name { gateway: cx.id(), boot: self.boot, number: self.calls };
-        self.open.insert(name, Call { client, request });
-        self.ask(cx, name);
+        let call_id = CallId { gateway: cx.id(), boot: self.boot, number: self.calls };
+        self.pending.insert(call_id, Call { client, request });
+        self.send_call(cx, call_id);
         //>
-        //| // The server is a gateway, too: a node may send to itself.
-        //| cx.send(SERVER, Message::Ask { number: self.calls, request: request.clone() });
-        //| self.open.insert(self.calls, Call { client, request });
+        //| // The server also acts as a gateway, since a node can send messages to itself.
+        //| cx.send(SERVER, Message::Forward { number: self.calls, request: request.clone() });
+        //| self.pending.insert(self.calls, Call { client, request });
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             //<
-            Message::Ask { name, request } => {
-                self.serve(cx, name, &request);
-                cx.send(from, Message::Answer { name, total: self.total });
+            Message::Forward { call_id, request } => {
+                self.apply_once(cx, call_id, &request);
+                cx.send(from, Message::Reply { call_id, total: self.total });
             }
-            Message::Answer { name, total } => self.on_answer(cx, name, total),
+            Message::Reply { call_id, total } => self.on_reply(cx, call_id, total),
             //>
-            //| Message::Ask { number, request } => {
+            //| Message::Forward { number, request } => {
             //|     if let Request::Add { delta } = request {
             //|         self.total += delta;
             //|     }
-            //|     cx.send(from, Message::Answer { number, total: self.total });
+            //|     cx.send(from, Message::Reply { number, total: self.total });
             //| }
-            //| Message::Answer { number, total } => self.on_answer(cx, number, total),
+            //| Message::Reply { number, total } => self.on_reply(cx, number, total),
         }
     }
 
     //<
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(name): Timer) {
-        self.ask(cx, name);
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(call_id): Timer) {
+        self.send_call(cx, call_id);
     }
 
     //>
@@ -154,38 +154,38 @@ impl Node for ExactlyOnce {
     //|     match timer {}
     //| }
     //|
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("total", self.total);
-        shapes.value("open calls", self.open.len());
+        shapes.value("open calls", self.pending.len());
     }
 }
 
 impl ExactlyOnce {
     //<
-    /// Server: counts an add, unless it was counted before. When this returns, the add is on disk.
-    fn serve(&mut self, cx: &mut Context<Self>, name: Name, request: &Request) {
+    /// Applies an add on the server and syncs it to disk, unless it is a duplicate.
+    fn apply_once(&mut self, cx: &mut Context<Self>, call_id: CallId, request: &Request) {
         if let Request::Add { delta } = request
-            && self.counted.insert(name)
+            && self.applied.insert(call_id)
         {
             self.total += delta;
-            cx.disk.append((name, *delta));
+            cx.disk.append((call_id, *delta));
             cx.sync();
         }
     }
 
-    /// Gateway: sends a call, for the first time or again, until it is answered.
-    fn ask(&mut self, cx: &mut Context<Self>, name: Name) {
-        if let Some(call) = self.open.get(&name) {
-            cx.send(SERVER, Message::Ask { name, request: call.request.clone() });
-            cx.set_timer(Timer::Retry(name), RETRY);
+    /// Sends a pending call to the server and schedules a retry.
+    fn send_call(&mut self, cx: &mut Context<Self>, call_id: CallId) {
+        if let Some(call) = self.pending.get(&call_id) {
+            cx.send(SERVER, Message::Forward { call_id, request: call.request.clone() });
+            cx.set_timer(Timer::Retry(call_id), RETRY_INTERVAL);
         }
     }
 
-    /// Gateway: passes the answer on to the client. A second answer to the same call has no effect.
-    fn on_answer(&mut self, cx: &mut Context<Self>, name: Name, total: u64) {
-        if let Some(call) = self.open.remove(&name) {
-            cx.cancel_timer(Timer::Retry(name));
+    /// Relays the server's reply to the client. Duplicate replies are ignored.
+    fn on_reply(&mut self, cx: &mut Context<Self>, call_id: CallId, total: u64) {
+        if let Some(call) = self.pending.remove(&call_id) {
+            cx.cancel_timer(Timer::Retry(call_id));
             match call.request {
                 Request::Add { .. } => cx.reply(call.client, Response::AddOk),
                 Request::Read => cx.reply(call.client, Response::ReadOk { value: total }),
@@ -193,9 +193,9 @@ impl ExactlyOnce {
         }
     }
     //>
-    //| /// Gateway: passes the answer on to the client.
-    //| fn on_answer(&mut self, cx: &mut Context<Self>, number: u64, total: u64) {
-    //|     if let Some(call) = self.open.remove(&number) {
+    //| /// Relays the server's reply to the client.
+    //| fn on_reply(&mut self, cx: &mut Context<Self>, number: u64, total: u64) {
+    //|     if let Some(call) = self.pending.remove(&number) {
     //|         match call.request {
     //|             Request::Add { .. } => cx.reply(call.client, Response::AddOk),
     //|             Request::Read => cx.reply(call.client, Response::ReadOk { value: total }),

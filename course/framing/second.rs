@@ -1,16 +1,15 @@
-//! Framing, in another design: a state machine that takes one byte at a time.
+//! Framing with a streaming decoder: a state machine that consumes one byte at a time.
 //!
-//! The solution collects a whole frame and then parses it. This decoder has no such buffer: it
-//! builds the message as the bytes pass, and never stores a field that it does not know. The
-//! encoder writes the id last, and fills in the length afterwards.
+//! Instead of buffering a whole frame, this decoder builds the message as the bytes arrive, and
+//! never stores unknown fields. The encoder writes the ID last and fills in the length afterwards.
 
 use std::mem;
 
 use splitbrain_network::framing::{self, Codec, Event, Message};
 
-const ID: u8 = 1;
-const KEY: u8 = 2;
-const VALUE: u8 = 3;
+const TAG_ID: u8 = 1;
+const TAG_KEY: u8 = 2;
+const TAG_VALUE: u8 = 3;
 
 #[derive(Hash)]
 struct Connection {
@@ -20,12 +19,12 @@ struct Connection {
 
 #[derive(Hash)]
 enum State {
-    /// `seen` bytes of the length have arrived.
+    /// Reading the length prefix, of which `seen` bytes have arrived.
     Length { seen: u8, length: usize },
-    /// `left` bytes of the body are still to come.
-    Body { left: usize, draft: Draft },
-    /// A length was above the limit.
-    Dead,
+    /// Reading the body, with `remaining` bytes to go.
+    Body { remaining: usize, partial: PartialMessage },
+    /// A frame exceeded the limit.
+    Failed,
 }
 
 const BETWEEN_FRAMES: State = State::Length { seen: 0, length: 0 };
@@ -40,24 +39,25 @@ enum Next {
     Content,
 }
 
-/// A message, as far as it has arrived.
+/// The part of a message that has been decoded so far.
 #[derive(Hash, Default)]
-struct Draft {
+struct PartialMessage {
     next: Next,
-    /// The current field: its tag, the number of its missing bytes, and the others.
+    /// The current field's tag, the number of bytes it still needs, and the bytes read so far.
     tag: u8,
     missing: u16,
     content: Vec<u8>,
     id: Option<u32>,
     key: String,
     value: Vec<u8>,
-    spoiled: bool,
+    is_malformed: bool,
 }
 
 impl Codec for Connection {
     fn encode(message: &Message) -> Vec<u8> {
         let id = message.id.to_be_bytes();
-        let fields = [(VALUE, &message.value[..]), (KEY, message.key.as_bytes()), (ID, &id)];
+        let fields =
+            [(TAG_VALUE, &message.value[..]), (TAG_KEY, message.key.as_bytes()), (TAG_ID, &id)];
         let mut frame = vec![0; 4];
         for (tag, content) in fields.into_iter().filter(|(_, content)| !content.is_empty()) {
             let size = u16::try_from(content.len()).expect("a field has at most 65,535 bytes");
@@ -74,13 +74,13 @@ impl Codec for Connection {
         Self { limit, state: BETWEEN_FRAMES }
     }
 
-    fn feed(&mut self, piece: &[u8]) -> Vec<Event> {
-        piece.iter().filter_map(|&byte| self.step(byte)).collect()
+    fn feed(&mut self, chunk: &[u8]) -> Vec<Event> {
+        chunk.iter().filter_map(|&byte| self.step(byte)).collect()
     }
 
     fn close(&mut self) -> Option<Event> {
         match self.state {
-            State::Length { seen: 0, .. } | State::Dead => None,
+            State::Length { seen: 0, .. } | State::Failed => None,
             State::Length { .. } | State::Body { .. } => Some(Event::Truncated),
         }
     }
@@ -96,28 +96,30 @@ impl Connection {
                     (..4, _) => {}
                     (_, 0) => self.state = BETWEEN_FRAMES,
                     (_, length) if length > self.limit => {
-                        self.state = State::Dead;
+                        self.state = State::Failed;
                         return Some(Event::TooLong);
                     }
-                    (_, left) => self.state = State::Body { left, draft: Draft::default() },
+                    (_, remaining) => {
+                        self.state = State::Body { remaining, partial: PartialMessage::default() }
+                    }
                 }
             }
-            State::Body { left, draft } => {
-                draft.step(byte);
-                *left -= 1;
-                if *left == 0 {
-                    let event = mem::take(draft).finish();
+            State::Body { remaining, partial } => {
+                partial.step(byte);
+                *remaining -= 1;
+                if *remaining == 0 {
+                    let event = mem::take(partial).finish();
                     self.state = BETWEEN_FRAMES;
                     return Some(event);
                 }
             }
-            State::Dead => {}
+            State::Failed => {}
         }
         None
     }
 }
 
-impl Draft {
+impl PartialMessage {
     fn step(&mut self, byte: u8) {
         match self.next {
             Next::Tag => (self.tag, self.next) = (byte, Next::SizeHigh),
@@ -128,25 +130,25 @@ impl Draft {
             }
             Next::Content => {
                 self.missing -= 1;
-                if matches!(self.tag, ID | KEY | VALUE) {
+                if matches!(self.tag, TAG_ID | TAG_KEY | TAG_VALUE) {
                     self.content.push(byte);
                 }
             }
         }
-        // An empty field ends with its size.
+        // An empty field is complete as soon as its size has been read.
         if self.next == Next::Content && self.missing == 0 {
-            self.spoiled |= self.store_field().is_none();
+            self.is_malformed |= self.store_field().is_none();
             self.next = Next::Tag;
         }
     }
 
-    /// Puts the complete field in its place; `None` if its content does not suit its tag.
+    /// Stores the completed field. Returns `None` if its content is invalid for its tag.
     fn store_field(&mut self) -> Option<()> {
         let content = mem::take(&mut self.content);
         match self.tag {
-            ID => self.id = Some(u32::from_be_bytes(content.try_into().ok()?)),
-            KEY => self.key = String::from_utf8(content).ok()?,
-            VALUE => self.value = content,
+            TAG_ID => self.id = Some(u32::from_be_bytes(content.try_into().ok()?)),
+            TAG_KEY => self.key = String::from_utf8(content).ok()?,
+            TAG_VALUE => self.value = content,
             _ => {}
         }
         Some(())
@@ -154,7 +156,7 @@ impl Draft {
 
     fn finish(self) -> Event {
         match self {
-            Self { next: Next::Tag, spoiled: false, id: Some(id), key, value, .. } => {
+            Self { next: Next::Tag, is_malformed: false, id: Some(id), key, value, .. } => {
                 Event::Message(Message { id, key, value })
             }
             _ => Event::Malformed,

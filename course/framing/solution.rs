@@ -1,26 +1,26 @@
-//! Framing: messages in a stream of bytes that arrives in arbitrary pieces.
+//! Framing: decode messages from a byte stream that arrives in arbitrary chunks.
 //!
 //<
-//! The decoder appends each piece to a buffer, and takes whole frames from its front. Only then
-//! does it look at their fields, so a bad field cannot make it lose its place in the stream.
+//! The decoder appends each chunk to a buffer and removes complete frames from the front. It parses
+//! fields only once it has a whole frame, so a malformed field cannot desynchronize the stream.
 //>
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 use splitbrain_network::framing::{self, Codec, Event, Message};
 
 //<
-const ID: u8 = 1;
-const KEY: u8 = 2;
-const VALUE: u8 = 3;
+const TAG_ID: u8 = 1;
+const TAG_KEY: u8 = 2;
+const TAG_VALUE: u8 = 3;
 
 //>
 #[derive(Hash)]
 struct Connection {
     limit: usize,
     //<
-    /// The beginning of the next frame.
+    /// The bytes of the next frame that have arrived so far.
     buffer: Vec<u8>,
-    /// Whether a length was too long.
+    /// Whether a frame exceeded the limit, after which all input is ignored.
     is_broken: bool,
     //>
 }
@@ -29,7 +29,8 @@ impl Codec for Connection {
     fn encode(message: &Message) -> Vec<u8> {
         //<
         let (id, mut body) = (message.id.to_be_bytes(), Vec::new());
-        let fields = [(ID, &id[..]), (KEY, message.key.as_bytes()), (VALUE, &message.value)];
+        let fields =
+            [(TAG_ID, &id[..]), (TAG_KEY, message.key.as_bytes()), (TAG_VALUE, &message.value)];
         for (tag, content) in fields {
             if !content.is_empty() {
                 let size = u16::try_from(content.len()).expect("a field is short enough");
@@ -41,7 +42,7 @@ impl Codec for Connection {
         let length = u32::try_from(body.len()).expect("there are only three fields");
         [&length.to_be_bytes()[..], &body].concat()
         //>
-        //| // TODO 3: the length of the body, and then its fields.
+        //| // TODO 3: write the body's length, followed by its fields.
         //| message.value.clone()
     }
 
@@ -52,13 +53,13 @@ impl Codec for Connection {
         //| Self { limit }
     }
 
-    fn feed(&mut self, piece: &[u8]) -> Vec<Event> {
+    fn feed(&mut self, chunk: &[u8]) -> Vec<Event> {
         //<
         let mut events = Vec::new();
         if self.is_broken {
             return events;
         }
-        self.buffer.extend(piece);
+        self.buffer.extend(chunk);
         let mut unread = &self.buffer[..];
         while let Some((prefix, rest)) = unread.split_first_chunk() {
             let length = u32::from_be_bytes(*prefix) as usize;
@@ -76,8 +77,8 @@ impl Codec for Connection {
         self.buffer.drain(..self.buffer.len() - unread.len());
         events
         //>
-        //| // TODO 2: this takes each piece for exactly one frame.
-        //| let body = piece.get(4..).unwrap_or_default();
+        //| // TODO 2: this assumes that each chunk is exactly one frame.
+        //| let body = chunk.get(4..).unwrap_or_default();
         //| vec![parse(body).map_or(Event::Malformed, Event::Message)]
     }
 
@@ -90,7 +91,7 @@ impl Codec for Connection {
     }
 }
 
-/// The message in the body of a frame; `None` if it is malformed.
+/// Parses a frame's body. Returns `None` if it is malformed.
 //<
 fn parse(mut body: &[u8]) -> Option<Message> {
     let (mut id, mut key, mut value) = (None, String::new(), Vec::new());
@@ -98,10 +99,10 @@ fn parse(mut body: &[u8]) -> Option<Message> {
         let (size, rest) = rest.split_first_chunk()?;
         let (content, rest) = rest.split_at_checked(u16::from_be_bytes(*size).into())?;
         match tag {
-            ID => id = Some(u32::from_be_bytes(content.try_into().ok()?)),
-            KEY => key = String::from_utf8(content.to_vec()).ok()?,
-            VALUE => value = content.to_vec(),
-            _ => {} // a field of a newer version
+            TAG_ID => id = Some(u32::from_be_bytes(content.try_into().ok()?)),
+            TAG_KEY => key = String::from_utf8(content.to_vec()).ok()?,
+            TAG_VALUE => value = content.to_vec(),
+            _ => {} // skip unknown fields for forward compatibility
         }
         body = rest;
     }

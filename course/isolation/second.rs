@@ -1,8 +1,8 @@
-//! Isolation, a second design: one list for each key, and no numbers of commits.
+//! Isolation with undo records: the store keeps one list per key and needs no commit numbers.
 //!
-//! A commit overwrites its lists, and hands the old ones to all open transactions, as an undo log
-//! does. So old versions end with their readers. A writer that holds an old version of a key on
-//! which it relies cannot commit any more, and is aborted at its next statement.
+//! A commit updates its lists in place and gives the old ones to every active transaction, so old
+//! versions are freed along with their readers. A writer that holds an old version of a key that it
+//! depends on can no longer commit, and is aborted at its next statement.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,12 +21,13 @@ struct Database {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Workspace {
-    guards_reads: bool,
+    validates_reads: bool,
     /// The keys that must not change before the commit.
-    guarded: BTreeSet<u64>,
-    /// The lists that others have overwritten, as they were at the beginning.
-    before: Lists,
-    own: Lists,
+    conflict_keys: BTreeSet<u64>,
+    /// The original values of the lists that other transactions have overwritten since this one
+    /// began.
+    undo: Lists,
+    writes: Lists,
 }
 
 impl Node for Database {
@@ -46,28 +47,31 @@ impl Node for Database {
         let mut work = match (&statement, self.open.remove(&txn)) {
             (Message::Rollback { .. }, _) => return,
             (Message::Begin { level, .. }, _) => {
-                Workspace { guards_reads: *level == Level::Serializable, ..Workspace::default() }
+                Workspace { validates_reads: *level == Level::Serializable, ..Workspace::default() }
             }
             (_, Some(work)) => work,
             (_, None) => return cx.send(from, Message::Unknown { txn }),
         };
-        let mut answer = Message::Done { txn };
+        let mut response = Message::Done { txn };
         if let Message::Read { key, .. } = statement {
-            work.guarded.extend(work.guards_reads.then_some(key));
-            let list = [&work.own, &work.before, &self.lists].iter().find_map(|it| it.get(&key));
-            answer = Message::Value { txn, list: list.cloned().unwrap_or_default() };
+            work.conflict_keys.extend(work.validates_reads.then_some(key));
+            let list =
+                [&work.writes, &work.undo, &self.lists].iter().find_map(|lists| lists.get(&key));
+            response = Message::Value { txn, list: list.cloned().unwrap_or_default() };
         } else if let Message::Write { key, list, .. } = &statement {
-            work.guarded.insert(*key);
-            work.own.insert(*key, list.clone());
+            work.conflict_keys.insert(*key);
+            work.writes.insert(*key, list.clone());
         }
-        if !work.own.is_empty() && work.guarded.iter().any(|key| work.before.contains_key(key)) {
-            answer = Message::Aborted { txn };
+        if !work.writes.is_empty()
+            && work.conflict_keys.iter().any(|key| work.undo.contains_key(key))
+        {
+            response = Message::Aborted { txn };
         } else if !matches!(statement, Message::Commit { .. }) {
             self.open.insert(txn, work);
-        } else if !work.own.is_empty() {
-            self.commit(cx, work.own);
+        } else if !work.writes.is_empty() {
+            self.commit(cx, work.writes);
         }
-        cx.send(from, answer);
+        cx.send(from, response);
     }
 }
 
@@ -78,7 +82,7 @@ impl Database {
         for (key, list) in lists {
             let old = self.lists.insert(key, list).unwrap_or_default();
             for other in self.open.values_mut() {
-                other.before.entry(key).or_insert_with(|| old.clone());
+                other.undo.entry(key).or_insert_with(|| old.clone());
             }
         }
     }

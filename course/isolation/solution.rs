@@ -1,8 +1,9 @@
-//! Isolation: a store in which concurrent transactions do not disturb one another.
+//! Isolation: a store in which concurrent transactions do not interfere with each other.
 //<
 //!
-//! Commits are numbered, and each one adds versions. A transaction reads the versions that existed
-//! at its beginning. It commits unless a key on which it relies has got a newer one.
+//! The store uses multi-version concurrency control (MVCC). Each commit gets a sequence number and
+//! adds new versions. A transaction reads from the snapshot taken when it began, and a writer
+//! aborts if a key that it depends on has changed since then.
 //>
 
 //| use std::collections::BTreeMap;
@@ -15,20 +16,20 @@ use splitbrain::workload::txn_list_append::{Request, TxnListAppend};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal};
 
 type List = Vec<u64>;
-/// The new list of each key that a transaction has written.
+/// A write set: the new list for each key that a transaction has written.
 type Writes = BTreeMap<u64, List>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Store {
-    //| /// The committed list of each key.
+    //| /// The committed list for each key.
     //| lists: BTreeMap<u64, List>,
     //<
-    /// The number of the last commit.
+    /// The sequence number of the latest commit.
     commits: u64,
-    /// The versions of each key, the oldest first, with the numbers of their commits.
+    /// Each key's versions with their commit numbers, oldest first.
     versions: BTreeMap<u64, Vec<(u64, List)>>,
     //>
-    /// The transactions that have begun and not ended, by their numbers.
+    /// The active transactions, keyed by transaction ID.
     open: BTreeMap<u64, Transaction>,
 }
 
@@ -36,11 +37,11 @@ struct Store {
 struct Transaction {
     level: Level,
     //<
-    /// The number of the last commit that it sees.
+    /// The number of the latest commit that is visible to this transaction.
     snapshot: u64,
     reads: BTreeSet<u64>,
     //>
-    /// Nobody else sees them before the commit.
+    /// The buffered writes, which other transactions cannot see until the commit.
     writes: Writes,
 }
 
@@ -48,7 +49,7 @@ impl Node for Store {
     type Api = TxnListAppend;
     type Message = Message;
     type Timer = ();
-    /// One record for each commit, so that a crash keeps all of its writes or none.
+    /// One record per commit, so that a transaction's writes survive a crash atomically.
     type Disk = Wal<(), Writes>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -65,7 +66,7 @@ impl Node for Store {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, statement: Message) {
         let txn = statement.txn();
-        let answer = match statement {
+        let response = match statement {
             Message::Begin { level, .. } => Some(self.begin(txn, level)),
             Message::Read { key, .. } => self.read(txn, key),
             Message::Write { key, list, .. } => self.write(txn, key, list),
@@ -73,24 +74,26 @@ impl Node for Store {
             Message::Rollback { .. } => return self.roll_back(txn),
             _ => return,
         };
-        cx.send(from, answer.unwrap_or(Message::Unknown { txn }));
+        cx.send(from, response.unwrap_or(Message::Unknown { txn }));
     }
 
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         //| let lists = self.lists.iter().map(|(key, list)| (key_name(*key), format!("{list:?}")));
         //| shapes.table("lists", lists);
         //<
-        let versions = self.versions.iter().flat_map(|(key, all)| {
-            all.iter().map(|(at, list)| (format!("{}@{at}", key_name(*key)), format!("{list:?}")))
+        let versions = self.versions.iter().flat_map(|(key, history)| {
+            history
+                .iter()
+                .map(|(commit, list)| (format!("{}@{commit}", key_name(*key)), format!("{list:?}")))
         });
         shapes.table("versions", versions);
-        let snapshots = self.open.iter().map(|(txn, it)| (format!("txn {txn}"), it.snapshot));
+        let snapshots = self.open.iter().map(|(txn, open)| (format!("txn {txn}"), open.snapshot));
         shapes.table("snapshots", snapshots);
         //>
     }
 }
 
-/// The statements. Each returns its answer, or `None` if a crash has ended the transaction.
+/// The statement handlers. They return `None` if the transaction was lost in a crash.
 impl Store {
     fn begin(&mut self, txn: u64, level: Level) -> Message {
         //| // TODO 1: remember which commits this transaction sees.
@@ -104,12 +107,13 @@ impl Store {
 
     fn read(&mut self, txn: u64, key: u64) -> Option<Message> {
         let reader = self.open.get_mut(&txn)?;
-        //| // TODO 1: this list may be newer than the transaction.
+        //| // TODO 1: this list may have been committed after the transaction began.
         //| let committed = self.lists.get(&key);
         //<
         reader.reads.insert(key);
         let mut versions = self.versions.get(&key).into_iter().flatten();
-        let committed = versions.rfind(|(at, _)| *at <= reader.snapshot).map(|(_, list)| list);
+        let committed =
+            versions.rfind(|(commit, _)| *commit <= reader.snapshot).map(|(_, list)| list);
         //>
         let list = reader.writes.get(&key).or(committed).cloned().unwrap_or_default();
         Some(Message::Value { txn, list })
@@ -121,19 +125,19 @@ impl Store {
     }
 
     fn commit(&mut self, cx: &mut Context<Self>, txn: u64) -> Option<Message> {
-        let ending = self.open.remove(&txn)?;
-        if ending.writes.is_empty() {
+        let transaction = self.open.remove(&txn)?;
+        if transaction.writes.is_empty() {
             return Some(Message::Done { txn });
         }
-        //| // TODO 2 and 3: answer `Aborted` if there is a conflict. That depends on the level.
+        //| // TODO 2 and 3: return `Aborted` on a conflict. The isolation level defines what conflicts.
         //<
-        if self.has_conflict(&ending) {
+        if self.has_conflict(&transaction) {
             return Some(Message::Aborted { txn });
         }
         //>
-        cx.disk.append(ending.writes.clone());
+        cx.disk.append(transaction.writes.clone());
         cx.sync();
-        self.install(ending.writes);
+        self.install(transaction.writes);
         Some(Message::Done { txn })
     }
 
@@ -142,21 +146,23 @@ impl Store {
     }
 
     //<
-    /// Whether a key on which the transaction relies has changed since its snapshot.
-    fn has_conflict(&self, ending: &Transaction) -> bool {
+    /// Returns whether a key that the transaction depends on has changed since its snapshot.
+    fn has_conflict(&self, transaction: &Transaction) -> bool {
         let newest = |key: &u64| Some(self.versions.get(key)?.last()?.0);
-        let has_changed = |key: &u64| newest(key) > Some(ending.snapshot);
-        match ending.level {
-            Level::Snapshot => ending.writes.keys().any(has_changed),
-            Level::Serializable => ending.writes.keys().chain(&ending.reads).any(has_changed),
+        let has_changed = |key: &u64| newest(key) > Some(transaction.snapshot);
+        match transaction.level {
+            Level::Snapshot => transaction.writes.keys().any(has_changed),
+            Level::Serializable => {
+                transaction.writes.keys().chain(&transaction.reads).any(has_changed)
+            }
         }
     }
 
     //>
-    /// Makes the writes of a commit visible.
+    /// Makes a committed transaction's writes visible.
     fn install(&mut self, writes: Writes) {
-        //| // TODO 1: open transactions still need the old lists.
-        //| // TODO 4: remove those that nobody needs.
+        //| // TODO 1: active transactions still need the old versions.
+        //| // TODO 4: remove the versions that no transaction can see any more.
         //| self.lists.extend(writes);
         //<
         self.commits += 1;
@@ -168,12 +174,13 @@ impl Store {
     }
     //<
 
-    /// Removes the versions before those that the oldest snapshot sees.
+    /// Removes the versions that were already overwritten when the oldest active snapshot was
+    /// taken.
     fn vacuum(&mut self) {
         let oldest = self.open.values().map(|it| it.snapshot).min().unwrap_or(self.commits);
-        for versions in self.versions.values_mut().filter(|all| all.len() > 1) {
-            let seen = versions.iter().rposition(|(at, _)| *at <= oldest);
-            versions.drain(..seen.unwrap_or(0));
+        for versions in self.versions.values_mut().filter(|history| history.len() > 1) {
+            let visible = versions.iter().rposition(|(commit, _)| *commit <= oldest);
+            versions.drain(..visible.unwrap_or(0));
         }
     }
     //>

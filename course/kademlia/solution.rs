@@ -1,6 +1,6 @@
-//! Kademlia: a hash table on nodes that come and go, and of which some lie.
+//! Kademlia: a distributed hash table whose nodes can join, leave and lie.
 //| //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 //| use std::collections::BTreeMap;
 use std::collections::{BTreeMap, BTreeSet}; //<
@@ -10,85 +10,85 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::dht::{self, Dht, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Shapes, ms};
 
-/// The number of nodes that keep a value, and of contacts in a bucket.
-const COPIES: usize = 3;
-/// The time that a node has for an answer, and how often it is asked.
-const PATIENCE: Duration = ms(100);
-const ATTEMPTS: u8 = 3;
-/// The time between two rounds of maintenance.
-const ROUND: Duration = ms(3_000);
-/// The number of nodes whose addresses are public.
-const PUBLIC: usize = 5;
+/// The replication factor and the bucket size, called k in the paper.
+const K: usize = 3;
+/// How long to wait for a response, and how many times to query a node before skipping it.
+const RPC_TIMEOUT: Duration = ms(100);
+const MAX_ATTEMPTS: u8 = 3;
+/// The time between maintenance rounds.
+const REFRESH_INTERVAL: Duration = ms(3_000);
+/// The number of nodes with well-known addresses.
+const BOOTSTRAP_NODES: usize = 5;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Kademlia {
     me: NodeId,
-    /// The contacts, by the number of first bits that their ids have in common with ours.
+    /// The routing table. Each k-bucket is keyed by the length of the ID prefix that its contacts
+    /// share with this node.
     buckets: BTreeMap<u32, Vec<NodeId>>,
     //<
-    /// The values by their keys. With each value: whether somebody has stored it since the last
-    /// round.
+    /// The stored values by key, each with a flag for whether it was stored since the last refresh.
     values: BTreeMap<u32, (u32, bool)>,
     //>
-    //| /// The values by their keys.
+    //| /// The stored values by key.
     //| values: BTreeMap<u32, u32>,
-    /// The searches under way, by the keys that they look for.
+    /// The searches in progress, by target key.
     searches: BTreeMap<u32, Search>,
     rounds: u32,
 }
 
-/// A search for the nodes that are closest to a key.
+/// An iterative search for the nodes closest to a key, which the paper calls a node lookup.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 struct Search {
-    /// The nodes that it has heard of, by their distance from the key.
+    /// The candidates discovered so far, ordered by distance from the key.
     nodes: BTreeMap<u32, (NodeId, State)>,
-    /// The clients that want the value.
-    finding: Vec<RequestId>,
+    /// The clients that are waiting to read the value.
+    readers: Vec<RequestId>,
     //<
-    /// The value to store, the clients that wait for it, and the nodes that have confirmed it.
+    /// The value to store, the clients waiting on the write, and the nodes that acknowledged it.
     //>
-    //| /// The value to store, and the clients that wait for it.
+    //| /// The value to store, and the clients waiting on the write.
     value: Option<u32>,
-    storing: Vec<RequestId>,
-    confirmed: BTreeSet<NodeId>, //<
+    writers: Vec<RequestId>,
+    acked: BTreeSet<NodeId>, //<
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum State {
     New,
-    /// It was asked this many times.
-    Asked(u8),
-    Answered,
-    Silent,
+    /// Waiting for a response. Holds the number of attempts so far.
+    Queried(u8),
+    Responded,
+    Unresponsive,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Do you have the value with this key? Which nodes do you know that are closest to it?
+    /// Requests a key's value and the receiver's closest contacts to that key.
     Find { key: u32 },
-    /// The answer.
+    /// The response to `Find`.
     Found { key: u32, value: Option<u32>, closest: Vec<NodeId> },
-    /// Keep this value.
+    /// Asks the receiver to store a value.
     Store { value: u32 },
-    /// I keep the value with this key.
+    /// Acknowledges a `Store`.
     Stored { key: u32 },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Round,
-    /// The nodes that the search for this key has asked have had enough time.
+    Refresh,
+    /// The outstanding requests for this key have timed out.
     Search(u32),
 }
 
-/// The id of a node: the hash of its address, so nobody can choose an id.
+/// Returns a node's ID. It is the hash of the node's address, so a node cannot choose its own.
 fn id(node: NodeId) -> u32 {
     dht::hash(u32::MAX - u32::from(node.0))
 }
 
-/// The distance of two numbers: it is small if their first bits are equal.
-fn distance(one: u32, other: u32) -> u32 {
-    one ^ other
+/// The XOR metric: the longer the prefix that two IDs share, the closer they are.
+fn distance(a: u32, b: u32) -> u32 {
+    a ^ b
 }
 
 impl Node for Kademlia {
@@ -100,8 +100,8 @@ impl Node for Kademlia {
     fn start(cx: &mut Context<Self>) -> Self {
         let (buckets, values, searches) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
         let mut node = Self { me: cx.id(), buckets, values, searches, rounds: 0 };
-        node.meet(cx.id());
-        cx.set_timer(Timer::Round, ROUND / 2..=ROUND);
+        node.add_contact(cx.id());
+        cx.set_timer(Timer::Refresh, REFRESH_INTERVAL / 2..=REFRESH_INTERVAL);
         node.search(cx, id(cx.id()), |_| {});
         node
     }
@@ -110,14 +110,14 @@ impl Node for Kademlia {
         match request {
             Request::Store { value } => self.search(cx, dht::hash(value), |search| {
                 search.value = Some(value);
-                search.storing.push(client);
+                search.writers.push(client);
             }),
-            Request::Find { key } => self.search(cx, key, |search| search.finding.push(client)),
+            Request::Find { key } => self.search(cx, key, |search| search.readers.push(client)),
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        self.meet(from);
+        self.add_contact(from);
         match message {
             Message::Find { key } => {
                 //| let value = self.values.get(&key).copied();
@@ -140,19 +140,20 @@ impl Node for Kademlia {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Round => self.on_round(cx),
-            Timer::Search(key) => self.on_patience_over(cx, key),
+            Timer::Refresh => self.refresh(cx),
+            Timer::Search(key) => self.on_timeout(cx, key),
         }
     }
 
-    /// What this node says when it lies: an invented value, or that it knows nobody but itself.
+    /// The responses that a lying node can send: a forged value or none, with itself as the only
+    /// contact.
     fn lies(&self, message: &Message) -> Vec<Message> {
         let Message::Found { key, .. } = *message else { return Vec::new() };
         let found = |value, closest| Message::Found { key, value, closest };
         vec![found(Some(1_000_000), vec![self.me]), found(None, vec![self.me])]
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         let contacts = self.buckets.values().flatten().map(|node| u64::from(id(*node)));
         shapes.ring("contacts", 32, u64::from(id(self.me)), contacts, None);
@@ -163,67 +164,68 @@ impl Node for Kademlia {
 
 impl Kademlia {
     /// Adds a contact to its bucket, if there is room.
-    fn meet(&mut self, node: NodeId) {
+    fn add_contact(&mut self, node: NodeId) {
         let bits = distance(id(node), id(self.me)).leading_zeros();
         let bucket = self.buckets.entry(bits).or_default();
-        if bucket.len() < COPIES && !bucket.contains(&node) {
+        if bucket.len() < K && !bucket.contains(&node) {
             bucket.push(node);
         }
     }
 
-    /// The contacts that are closest to a key. This node is one of its own contacts.
+    /// Returns the `K` contacts closest to a key, which may include this node.
     fn closest(&self, key: u32) -> Vec<NodeId> {
         let mut all: Vec<NodeId> = self.buckets.values().flatten().copied().collect();
         all.sort_by_cached_key(|node| distance(id(*node), key));
-        all.truncate(COPIES);
+        all.truncate(K);
         all
     }
 
-    /// Begins a search, or joins the one for the same key. `purpose` notes why.
-    fn search(&mut self, cx: &mut Context<Self>, key: u32, purpose: impl FnOnce(&mut Search)) {
-        purpose(self.searches.entry(key).or_default());
-        self.go_on(cx, key);
+    /// Starts a search, or joins one in progress for the same key. `configure` records what the
+    /// caller needs from it.
+    fn search(&mut self, cx: &mut Context<Self>, key: u32, configure: impl FnOnce(&mut Search)) {
+        configure(self.searches.entry(key).or_default());
+        self.advance(cx, key);
     }
 
-    /// Asks the closest nodes that the search has heard of. When all of them have answered, the
-    /// search is over.
-    fn go_on(&mut self, cx: &mut Context<Self>, key: u32) {
+    /// Queries the `K` closest candidates, and finishes the search once all of them have responded.
+    fn advance(&mut self, cx: &mut Context<Self>, key: u32) {
         let is_new = self.searches.get(&key).is_some_and(|search| search.nodes.is_empty());
         let mut first = if is_new { self.closest(key) } else { Vec::new() };
-        if is_new && first.len() < COPIES {
-            first.extend(cx.peers().take(PUBLIC)); // this node has just joined
+        if is_new && first.len() < K {
+            first.extend(cx.peers().take(BOOTSTRAP_NODES)); // this node has just joined
         }
         let Some(search) = self.searches.get_mut(&key) else { return };
-        search.hear_of(key, &first);
-        cx.set_timer(Timer::Search(key), PATIENCE);
-        let near = search.nodes.values_mut().filter(|(_, state)| *state != State::Silent);
-        let mut is_over = true;
-        for (node, state) in near.take(COPIES) {
+        search.add_candidates(key, &first);
+        cx.set_timer(Timer::Search(key), RPC_TIMEOUT);
+        let candidates =
+            search.nodes.values_mut().filter(|(_, state)| *state != State::Unresponsive);
+        let mut is_done = true;
+        for (node, state) in candidates.take(K) {
             if *state == State::New {
-                *state = State::Asked(1);
+                *state = State::Queried(1);
                 cx.send(*node, Message::Find { key });
             }
-            is_over &= *state == State::Answered;
+            is_done &= *state == State::Responded;
         }
-        if is_over {
-            self.end(cx, key);
+        if is_done {
+            self.finish(cx, key);
         }
     }
 
-    /// Ends a search: the closest nodes are known.
-    fn end(&mut self, cx: &mut Context<Self>, key: u32) {
+    /// Completes a search once the closest nodes are known.
+    fn finish(&mut self, cx: &mut Context<Self>, key: u32) {
         let Some(search) = self.searches.get_mut(&key) else { return };
         let nodes = std::mem::take(&mut search.nodes);
-        let answered = nodes.into_values().filter(|(_, state)| *state == State::Answered);
-        let closest: Vec<NodeId> = answered.take(COPIES).map(|(node, _)| node).collect();
-        if closest.len() < COPIES.min(cx.node_count()) {
-            return; // hardly anybody answers: the timer begins the search again
+        let responded = nodes.into_values().filter(|(_, state)| *state == State::Responded);
+        let closest: Vec<NodeId> = responded.take(K).map(|(node, _)| node).collect();
+        if closest.len() < K.min(cx.node_count()) {
+            return; // too few nodes responded, so let the timer restart the search
         }
-        for client in search.finding.drain(..) {
+        for client in search.readers.drain(..) {
             cx.reply(client, Response::FindOk { value: search.value });
         }
         //<
-        let Some(value) = search.value else { return self.forget(cx, key) };
+        let Some(value) = search.value else { return self.remove_search(cx, key) };
         for node in closest {
             cx.send(node, Message::Store { value });
         }
@@ -233,13 +235,13 @@ impl Kademlia {
         //|         cx.send(node, Message::Store { value });
         //|     }
         //| }
-        //| for client in search.storing.drain(..) {
-        //|     cx.reply(client, Response::StoreOk); // TODO 3: perhaps nobody has it yet
+        //| for client in search.writers.drain(..) {
+        //|     cx.reply(client, Response::StoreOk); // TODO 3: the value may not be stored yet
         //| }
-        //| self.forget(cx, key);
+        //| self.remove_search(cx, key);
     }
 
-    fn forget(&mut self, cx: &mut Context<Self>, key: u32) {
+    fn remove_search(&mut self, cx: &mut Context<Self>, key: u32) {
         self.searches.remove(&key);
         cx.cancel_timer(Timer::Search(key));
     }
@@ -254,90 +256,90 @@ impl Kademlia {
         closest: &[NodeId],
     ) {
         let Some(search) = self.searches.get_mut(&key) else { return };
-        // Anybody can invent a value, but not one with this key.
+        // The key is the value's hash, so a forged value fails this check.
         if let Some(value) = value.filter(|value| dht::hash(*value) == key) {
-            for client in search.finding.drain(..) {
+            for client in search.readers.drain(..) {
                 cx.reply(client, Response::FindOk { value: Some(value) });
             }
             if search.value.is_none() {
-                return self.forget(cx, key);
+                return self.remove_search(cx, key);
             }
         }
         let Some((_, state)) = search.nodes.get_mut(&distance(id(from), key)) else { return };
-        *state = State::Answered;
-        search.hear_of(key, closest);
-        self.go_on(cx, key);
+        *state = State::Responded;
+        search.add_candidates(key, closest);
+        self.advance(cx, key);
     }
 
     fn on_stored(&mut self, cx: &mut Context<Self>, from: NodeId, key: u32) {
         let Some(search) = self.searches.get_mut(&key) else { return };
-        search.confirmed.insert(from);
-        if search.confirmed.len() >= COPIES.min(cx.node_count()) {
-            for client in search.storing.drain(..) {
+        search.acked.insert(from);
+        if search.acked.len() >= K.min(cx.node_count()) {
+            for client in search.writers.drain(..) {
                 cx.reply(client, Response::StoreOk);
             }
-            if !search.confirmed.contains(&self.me) {
-                self.values.remove(&key); // others are closer, and have it now
+            if !search.acked.contains(&self.me) {
+                self.values.remove(&key); // closer nodes have taken it over
             }
-            self.forget(cx, key);
+            self.remove_search(cx, key);
         }
     }
     //>
     //| fn on_found(&mut self, cx: &mut Context<Self>, from: NodeId, key: u32, value: Option<u32>) {
     //|     let Some(search) = self.searches.get_mut(&key) else { return };
-    //|     // TODO 2: who says that this is the right value?
+    //|     // TODO 2: the sender may be lying. How can you verify the value?
     //|     if let Some(value) = value {
-    //|         for client in search.finding.drain(..) {
+    //|         for client in search.readers.drain(..) {
     //|             cx.reply(client, Response::FindOk { value: Some(value) });
     //|         }
     //|         if search.value.is_none() {
-    //|             return self.forget(cx, key);
+    //|             return self.remove_search(cx, key);
     //|         }
     //|     }
     //|     let Some((_, state)) = search.nodes.get_mut(&distance(id(from), key)) else { return };
-    //|     *state = State::Answered;
-    //|     // TODO 1: the answer names nodes that are closer.
-    //|     self.go_on(cx, key);
+    //|     *state = State::Responded;
+    //|     // TODO 1: the response also lists nodes that may be closer to the key.
+    //|     self.advance(cx, key);
     //| }
 
-    /// Asks silent nodes again, and at last goes on without them.
-    fn on_patience_over(&mut self, cx: &mut Context<Self>, key: u32) {
+    /// Retries the nodes that have not responded, and skips them after `MAX_ATTEMPTS`.
+    fn on_timeout(&mut self, cx: &mut Context<Self>, key: u32) {
         let Some(search) = self.searches.get_mut(&key) else { return };
         for (node, state) in search.nodes.values_mut() {
             match state {
-                State::Asked(ATTEMPTS) => *state = State::Silent,
-                State::Asked(times) => {
-                    *times += 1;
+                State::Queried(MAX_ATTEMPTS) => *state = State::Unresponsive,
+                State::Queried(attempts) => {
+                    *attempts += 1;
                     cx.send(*node, Message::Find { key });
                 }
                 _ => {}
             }
         }
-        self.go_on(cx, key);
+        self.advance(cx, key);
     }
 
     //<
-    /// Looks for new nodes, and stores the values again that nobody else has just stored.
+    /// Discovers new nodes, and republishes the values that were not stored since the last refresh.
     //>
-    //| /// Looks for new nodes.
-    fn on_round(&mut self, cx: &mut Context<Self>) {
-        cx.set_timer(Timer::Round, ROUND * 9 / 10..=ROUND * 11 / 10);
+    //| /// Discovers new nodes.
+    fn refresh(&mut self, cx: &mut Context<Self>) {
+        cx.set_timer(Timer::Refresh, REFRESH_INTERVAL * 9 / 10..=REFRESH_INTERVAL * 11 / 10);
         self.search(cx, id(self.me), |_| {});
-        // In each round, another quarter of the tree. The search begins at the public nodes: a few
-        // nodes that know only each other would never find the rest.
+        // Explore a different quarter of the ID space in each round. Start from the bootstrap
+        // nodes, because a group of nodes that know only each other would never find the rest.
         self.rounds += 1;
         let quarter = id(self.me) ^ (self.rounds << 30);
-        let public: Vec<NodeId> = cx.peers().take(PUBLIC).collect();
-        self.search(cx, quarter, |search| search.hear_of(quarter, &public));
+        let bootstrap: Vec<NodeId> = cx.peers().take(BOOTSTRAP_NODES).collect();
+        self.search(cx, quarter, |search| search.add_candidates(quarter, &bootstrap));
         //<
-        let mut old = Vec::new();
+        let mut to_republish = Vec::new();
         for (key, (value, is_fresh)) in &mut self.values {
             if !*is_fresh {
-                old.push((*key, *value));
+                to_republish.push((*key, *value));
             }
             *is_fresh = false;
         }
-        for (key, value) in old {
+        for (key, value) in to_republish {
             self.search(cx, key, |search| search.value = Some(value));
         }
         //>
@@ -346,8 +348,8 @@ impl Kademlia {
 }
 
 impl Search {
-    /// Notes nodes that somebody has named.
-    fn hear_of(&mut self, key: u32, nodes: &[NodeId]) {
+    /// Adds newly discovered nodes to the search.
+    fn add_candidates(&mut self, key: u32, nodes: &[NodeId]) {
         for node in nodes {
             self.nodes.entry(distance(id(*node), key)).or_insert((*node, State::New));
         }

@@ -1,9 +1,9 @@
 //<
-//! A chat that is sorted by Lamport clocks: no answer appears before its question (Lamport 1978).
+//! A chat ordered by Lamport timestamps, so a reply never precedes its question (Lamport 1978).
 //>
-//| //! Lamport: a chat in which no answer appears before its question.
+//| //! Lamport clocks: a chat in which a reply never appears before its question.
 //| //!
-//| //! Read README.md in this folder first. There are four TODOs.
+//| //! Read README.md in this directory first. There are four TODOs.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,23 +13,23 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::chat::{self, Relation, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
-/// How long to wait for a peer's confirmation before sending again.
-const RETRY: Duration = ms(400);
+/// How long to wait for an acknowledgement before resending.
+const RETRY_INTERVAL: Duration = ms(400);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Chat {
     //<
-    /// The largest time of all messages that this node has posted or received.
+    /// The Lamport clock: the highest timestamp that this node has issued or received.
     clock: u64,
     //>
-    /// The conversation. All of it is on disk.
+    /// The conversation, which is also stored on disk.
     posts: BTreeSet<Post>,
-    /// The posts that each peer may not know yet.
-    owed: BTreeMap<NodeId, BTreeSet<Post>>,
+    /// The posts that each peer has yet to acknowledge.
+    unacked: BTreeMap<NodeId, BTreeSet<Post>>,
 }
 
-/// A message and its time. The conversation is sorted by time, and by the message where times are
-/// equal. Any rule would do, if all nodes use the same one.
+/// A timestamped message. Posts are ordered by timestamp, and the message breaks ties. Any
+/// tie-breaker works, as long as every node uses the same one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Post {
     time: u64,
@@ -37,14 +37,14 @@ struct Post {
 }
 
 //<
-/// How two messages are related, as far as their times can show it.
+/// Returns what the timestamps reveal about the causal order of two posts.
 //>
-//| /// How two messages are related, judging by their times. TODO 4: is this correct?
+//| /// Infers the causal order of two posts from their timestamps. TODO 4: is this correct?
 fn relation(first: Post, second: Post) -> Relation {
     match first.time.cmp(&second.time) {
         //<
-        // If a message happened before another, it has the smaller time. So a message with the
-        // smaller time did not happen after the other. But the two may be concurrent.
+        // If a happened before b, then a has the lower timestamp. The converse does not hold: a
+        // lower timestamp rules out "after", but the two posts may be concurrent.
         Ordering::Less => Relation::NotAfter,
         //>
         //| Ordering::Less => Relation::Before,
@@ -58,35 +58,35 @@ impl Node for Chat {
     type Api = chat::Chat;
     type Message = Message;
     type Timer = Timer;
-    /// All known posts, in the order in which this node learned them.
+    /// A log of the known posts, in order of arrival.
     type Disk = Wal<(), Post>;
 
     fn start(cx: &mut Context<Self>) -> Self {
         let posts: BTreeSet<Post> = cx.disk.log().iter().copied().collect();
-        let owed = cx.peers().map(|peer| (peer, posts.clone())).collect();
-        cx.set_timer(Timer::Retry, RETRY);
+        let unacked = cx.peers().map(|peer| (peer, posts.clone())).collect();
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         //<
-        // With a clock that starts at zero, the next message would come before the known ones.
+        // Restore the clock. If it restarted at zero, new posts would sort before existing ones.
         let clock = posts.last().map_or(0, |post| post.time);
-        Self { clock, posts, owed }
+        Self { clock, posts, unacked }
         //>
-        //| // TODO 3: add a clock of your own. With which value does it start after a crash?
-        //| Self { posts, owed }
+        //| // TODO 3: add a logical clock. What value should it start with after a crash?
+        //| Self { posts, unacked }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         match request {
             Request::Post { message } => {
                 //<
-                // The time is later than the times of all messages that could be a cause.
+                // Tick, so that this post sorts after every post that could have caused it.
                 self.clock += 1;
                 let post = Post { time: self.clock, message };
                 //>
-                //| // TODO 1: this is the wall clock. Which time is later than the times of all
-                //| // messages that this one may be an answer to?
+                //| // TODO 1: this uses the wall clock. Which timestamp is guaranteed to be higher than
+                //| // that of every post that this one might reply to?
                 //| let post = Post { time: cx.wall().as_millis(), message };
                 self.learn(cx, &BTreeSet::from([post]));
-                self.tell(cx, post);
+                self.gossip(cx, post);
                 cx.reply(id, Response::PostOk);
             }
             Request::Read => {
@@ -104,25 +104,25 @@ impl Node for Chat {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Tell { posts } => {
+            Message::Gossip { posts } => {
                 self.learn(cx, &posts);
-                self.on_heard(from, &posts); // the sender knows its own posts
-                cx.send(from, Message::Heard { posts });
+                self.on_ack(from, &posts); // the sender already has these
+                cx.send(from, Message::Ack { posts });
             }
-            Message::Heard { posts } => self.on_heard(from, &posts),
+            Message::Ack { posts } => self.on_ack(from, &posts),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry: Timer) {
-        for (peer, owed) in &self.owed {
-            if !owed.is_empty() {
-                cx.send(*peer, Message::Tell { posts: owed.clone() });
+        for (peer, unacked) in &self.unacked {
+            if !unacked.is_empty() {
+                cx.send(*peer, Message::Gossip { posts: unacked.clone() });
             }
         }
-        cx.set_timer(Timer::Retry, RETRY);
+        cx.set_timer(Timer::Retry, RETRY_INTERVAL);
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, _disk: &Self::Disk, shapes: &mut Shapes) {
         //| // Once you have a clock, show it with `shapes.clock("clock", [its value])`.
         shapes.clock("clock", [self.clock]); //<
@@ -131,8 +131,8 @@ impl Node for Chat {
 }
 
 impl Chat {
-    /// Keeps posts from a client or a peer. When this returns, they are on disk, so the node may
-    /// show and confirm them.
+    /// Stores posts from a client or a peer and syncs them to disk, which makes it safe to show and
+    /// acknowledge them.
     fn learn(&mut self, cx: &mut Context<Self>, posts: &BTreeSet<Post>) {
         for post in posts {
             //| // TODO 2: what does this node learn from `post.time`?
@@ -145,14 +145,14 @@ impl Chat {
     }
 }
 
-// From here on: the broadcast, as in an earlier exercise. It brings each message to all nodes.
+// The rest of this file delivers each post to every node, as in the `broadcast` exercise.
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Store these posts.
-    Tell { posts: BTreeSet<Post> },
-    /// These are on my disk: you need not send them again.
-    Heard { posts: BTreeSet<Post> },
+    /// Delivers posts for the receiver to store.
+    Gossip { posts: BTreeSet<Post> },
+    /// Acknowledges that these posts are on disk, so they need not be resent.
+    Ack { posts: BTreeSet<Post> },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -161,16 +161,16 @@ enum Timer {
 }
 
 impl Chat {
-    fn tell(&mut self, cx: &mut Context<Self>, post: Post) {
-        for (peer, owed) in &mut self.owed {
-            owed.insert(post);
-            cx.send(*peer, Message::Tell { posts: BTreeSet::from([post]) });
+    fn gossip(&mut self, cx: &mut Context<Self>, post: Post) {
+        for (peer, unacked) in &mut self.unacked {
+            unacked.insert(post);
+            cx.send(*peer, Message::Gossip { posts: BTreeSet::from([post]) });
         }
     }
 
-    fn on_heard(&mut self, from: NodeId, posts: &BTreeSet<Post>) {
-        if let Some(owed) = self.owed.get_mut(&from) {
-            owed.retain(|post| !posts.contains(post));
+    fn on_ack(&mut self, from: NodeId, posts: &BTreeSet<Post>) {
+        if let Some(unacked) = self.unacked.get_mut(&from) {
+            unacked.retain(|post| !posts.contains(post));
         }
     }
 

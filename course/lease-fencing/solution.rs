@@ -1,10 +1,9 @@
 //<
-//! A counter that is protected by a lock that expires: the store refuses requests with an old
-//! lease.
+//! A counter protected by leases and fencing tokens: the store rejects requests with a stale token.
 //>
-//| //! Lease: a counter that is protected by a lock that expires.
+//| //! Leases: a counter protected by a lock that expires.
 //| //!
-//| //! Read README.md in this folder first. There are three TODOs.
+//| //! Read README.md in this directory first. There are three TODOs.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -15,30 +14,30 @@ use splitbrain::workload::g_counter::{self, Request, Response};
 //| use splitbrain::{Context, Node, NodeId, RequestId, Shapes, Wal, ms};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms}; //<
 
-/// The node that lends the lock, and the node that stores the counter. Both are workers, too.
-const LENDER: NodeId = NodeId(0);
+/// The nodes that grant the lock and store the counter. Both also act as workers.
+const LOCK_SERVER: NodeId = NodeId(0);
 const STORE: NodeId = NodeId(1);
-/// How long the lock is lent for.
-const LEASE: Duration = ms(300);
-/// How long a worker waits before it repeats a request.
-const RETRY: RangeInclusive<Duration> = ms(100)..=ms(150);
+/// How long a lease lasts.
+const LEASE_DURATION: Duration = ms(300);
+/// How long a worker waits for a response before retrying.
+const RETRY_INTERVAL: RangeInclusive<Duration> = ms(100)..=ms(150);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Worker {
     /// The adds that are waiting for the lock.
     waiting: Vec<(RequestId, u64)>,
-    /// The adds that are being stored, with the lock.
+    /// The adds that are being written under the current lease.
     adding: Vec<(RequestId, u64)>,
-    /// The clients that want to know the sum.
+    /// The clients that are waiting to read the sum.
     reading: BTreeSet<RequestId>,
-    /// The request to the lender or the store that is not answered yet.
+    /// The outstanding request to the lock server or the store.
     step: Option<Message>,
-    /// The name of this worker's latest attempt to get the lock.
+    /// This worker's latest attempt to acquire the lock.
     attempt: Attempt,
-    lender: Lender,
+    lock_server: LockServer,
 }
 
-/// The worker's boot number, and the attempt's number since then. No two attempts are the same.
+/// Identifies one of a worker's attempts by its boot count and a sequence number within that boot.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
@@ -46,65 +45,65 @@ struct Attempt(u64, u64);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// To the lender: may I have the lock?
+    /// Asks the lock server for a lease.
     Acquire { attempt: Attempt },
-    /// The answer: yes. No two leases have the same token, and later leases have larger tokens.
+    /// Grants a lease. Its fencing token is higher than that of every earlier lease.
     Granted { attempt: Attempt, token: u64 },
-    /// To the lender: I no longer need the lock.
+    /// Tells the lock server that a lease is no longer needed.
     Release { token: u64 },
-    /// To the store, without a lock: what is the sum, for this client?
-    Look { client: RequestId },
-    /// The answer: this is the sum.
-    Seen { client: RequestId, sum: u64 },
-    /// To the store: what is the sum?
+    /// Reads the sum from the store on behalf of a client, without taking the lock.
+    Get { client: RequestId },
+    /// The store's response, with the current sum.
+    Value { client: RequestId, sum: u64 },
+    /// Reads the sum from the store while holding the lock.
     Fetch { token: u64 },
-    /// The answer: this is the sum.
+    /// The store's response, with the current sum.
     Fetched { token: u64, sum: u64 },
-    /// To the store: this is the sum now.
+    /// Writes a new sum to the store.
     Store { token: u64, sum: u64 },
-    /// The answer: the sum is stored.
+    /// Acknowledges a `Store`.
     Stored { token: u64 },
     //<
-    /// The answer to `Fetch` or `Store` if a worker with a later lease has already come.
-    Refused { token: u64 },
+    /// Rejects a `Fetch` or `Store`, because the store has already seen a higher token.
+    Rejected { token: u64 },
     //>
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    /// For a worker: repeat the request.
+    /// On a worker, resends the outstanding request.
     Retry,
-    /// For a worker: ask again for the sum that a client wants to read.
-    Look(RequestId),
-    /// For the lender: the lease expires.
-    Over,
+    /// On a worker, retries a client's read.
+    Get(RequestId),
+    /// On the lock server, ends the current lease.
+    LeaseExpiry,
 }
 
-/// The data on disk.
+/// The state that survives a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
-struct Kept {
+struct PersistentState {
     /// How many times this node has started.
     boots: u64,
-    /// For the lender: the last token.
-    lent: Option<u64>,
+    /// On the lock server, the last token issued.
+    last_token: Option<u64>,
     //<
-    /// For the store: the sum, and the largest token that it has seen.
+    /// On the store, the sum and the highest token seen.
     //>
-    //| /// For the store: the sum. TODO 2: what else must survive a crash?
+    //| /// On the store, the sum. TODO 2: what else must survive a crash?
     sum: u64,
-    newest: u64, //<
+    max_token: u64, //<
 }
 
 impl Node for Worker {
     type Api = g_counter::GCounter;
     type Message = Message;
     type Timer = Timer;
-    type Disk = Wal<Kept, ()>;
+    type Disk = Wal<PersistentState, ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let kept = cx.disk.get().clone();
-        let (boots, lent) = (kept.boots + 1, kept.lent);
-        cx.disk.set(Kept { boots, ..kept });
+        let state = cx.disk.get().clone();
+        let (boots, last_token) = (state.boots + 1, state.last_token);
+        cx.disk.set(PersistentState { boots, ..state });
         cx.sync();
         Self {
             waiting: Vec::new(),
@@ -112,7 +111,7 @@ impl Node for Worker {
             reading: BTreeSet::new(),
             step: None,
             attempt: Attempt(boots, 0),
-            lender: Lender::new(cx, lent),
+            lock_server: LockServer::new(cx, last_token),
         }
     }
 
@@ -120,49 +119,49 @@ impl Node for Worker {
         match request {
             Request::Add { delta } => {
                 self.waiting.push((client, delta));
-                self.begin(cx);
+                self.acquire_lock(cx);
             }
             Request::Read => {
                 self.reading.insert(client);
-                Self::look(cx, client);
+                Self::send_get(cx, client);
             }
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Acquire { attempt } => self.lender.on_acquire(cx, from, attempt),
-            Message::Release { token } => self.lender.on_release(cx, token),
-            Message::Look { client } => {
-                cx.send(from, Message::Seen { client, sum: cx.disk.get().sum });
+            Message::Acquire { attempt } => self.lock_server.on_acquire(cx, from, attempt),
+            Message::Release { token } => self.lock_server.on_release(cx, token),
+            Message::Get { client } => {
+                cx.send(from, Message::Value { client, sum: cx.disk.get().sum });
             }
             Message::Fetch { token } => Self::fetch(cx, from, token),
             Message::Store { token, sum } => Self::store(cx, from, token, sum),
-            Message::Seen { client, sum } => self.on_seen(cx, client, sum),
+            Message::Value { client, sum } => self.on_value(cx, client, sum),
             Message::Granted { attempt, token } => self.on_granted(cx, attempt, token),
             Message::Fetched { token, sum } => self.on_fetched(cx, token, sum),
             Message::Stored { token } => self.on_stored(cx, token),
-            Message::Refused { token } => self.on_refused(cx, token), //<
+            Message::Rejected { token } => self.on_rejected(cx, token), //<
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Retry => self.ask(cx),
-            Timer::Look(client) => Self::look(cx, client),
-            Timer::Over => self.lender.lend(cx),
+            Timer::Retry => self.send_step(cx),
+            Timer::Get(client) => Self::send_get(cx, client),
+            Timer::LeaseExpiry => self.lock_server.grant_next(cx),
         }
     }
 
-    /// What must end when all faults have healed: each add gets an answer.
+    /// Lists the unfinished adds, all of which must complete once the faults have healed.
     fn open_work(&self) -> Vec<String> {
         let adds = self.waiting.iter().chain(&self.adding);
         adds.map(|(_, delta)| format!("an add of {delta}")).collect()
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
-        if let Some(token) = self.lender.lent {
+        if let Some(token) = self.lock_server.active_token {
             shapes.value("token", token);
         }
         if disk.get().sum > 0 {
@@ -177,83 +176,84 @@ impl Node for Worker {
 //| /// The store. TODO 1: it accepts every request from every worker.
 impl Worker {
     //<
-    /// Whether no larger token has come before. If so, the store remembers this token.
-    fn admits(cx: &mut Context<Self>, token: u64) -> bool {
-        let kept = cx.disk.get().clone();
-        let newest = kept.newest.max(token);
-        if newest != kept.newest {
-            cx.disk.set(Kept { newest, ..kept });
+    /// Returns whether `token` is at least as high as every token seen so far, and records it if
+    /// so.
+    fn check_token(cx: &mut Context<Self>, token: u64) -> bool {
+        let state = cx.disk.get().clone();
+        let max_token = state.max_token.max(token);
+        if max_token != state.max_token {
+            cx.disk.set(PersistentState { max_token, ..state });
         }
-        token == newest
+        token == max_token
     }
 
     //>
     fn fetch(cx: &mut Context<Self>, from: NodeId, token: u64) {
         //<
-        // A worker that reads will also write, and no other worker may write in between. So the
-        // token of a read counts, too.
-        let answer = if Self::admits(cx, token) {
+        // Fence reads too. This worker is about to write a sum based on what it reads, so an
+        // earlier lease holder must not be able to write in between.
+        let response = if Self::check_token(cx, token) {
             Message::Fetched { token, sum: cx.disk.get().sum }
         } else {
-            Message::Refused { token }
+            Message::Rejected { token }
         };
         cx.sync();
-        cx.send(from, answer);
+        cx.send(from, response);
         //>
         //| cx.send(from, Message::Fetched { token, sum: cx.disk.get().sum });
     }
 
     fn store(cx: &mut Context<Self>, from: NodeId, token: u64, sum: u64) {
         //<
-        let answer = if Self::admits(cx, token) {
-            let kept = cx.disk.get().clone();
-            cx.disk.set(Kept { sum, ..kept });
+        let response = if Self::check_token(cx, token) {
+            let state = cx.disk.get().clone();
+            cx.disk.set(PersistentState { sum, ..state });
             Message::Stored { token }
         } else {
-            Message::Refused { token }
+            Message::Rejected { token }
         };
         //>
-        //| let kept = cx.disk.get().clone();
-        //| cx.disk.set(Kept { sum, ..kept });
+        //| let state = cx.disk.get().clone();
+        //| cx.disk.set(PersistentState { sum, ..state });
         cx.sync();
         //| cx.send(from, Message::Stored { token });
-        cx.send(from, answer); //<
+        cx.send(from, response); //<
     }
 }
 
 /// A worker.
 impl Worker {
-    fn look(cx: &mut Context<Self>, client: RequestId) {
-        cx.send(STORE, Message::Look { client });
-        cx.set_timer(Timer::Look(client), RETRY);
+    fn send_get(cx: &mut Context<Self>, client: RequestId) {
+        cx.send(STORE, Message::Get { client });
+        cx.set_timer(Timer::Get(client), RETRY_INTERVAL);
     }
 
-    fn on_seen(&mut self, cx: &mut Context<Self>, client: RequestId, sum: u64) {
-        cx.cancel_timer(Timer::Look(client));
+    fn on_value(&mut self, cx: &mut Context<Self>, client: RequestId, sum: u64) {
+        cx.cancel_timer(Timer::Get(client));
         if self.reading.remove(&client) {
             cx.reply(client, Response::ReadOk { value: sum });
         }
     }
 
-    /// Asks for the lock, unless another step is in progress.
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    /// Requests the lock if there are adds waiting and no other step is in progress.
+    fn acquire_lock(&mut self, cx: &mut Context<Self>) {
         if self.step.is_none() && !self.waiting.is_empty() {
             self.attempt.1 += 1;
-            self.go_on(cx, Message::Acquire { attempt: self.attempt });
+            self.start_step(cx, Message::Acquire { attempt: self.attempt });
         }
     }
 
     fn on_granted(&mut self, cx: &mut Context<Self>, attempt: Attempt, token: u64) {
         if self.step == Some(Message::Acquire { attempt }) {
-            self.go_on(cx, Message::Fetch { token });
-        } // else the answer is late, or a duplicate: its lease expires by itself
+            self.start_step(cx, Message::Fetch { token });
+        } // otherwise the grant is late or a duplicate, and its lease will simply expire
     }
 
     fn on_fetched(&mut self, cx: &mut Context<Self>, token: u64, sum: u64) {
         if self.step == Some(Message::Fetch { token }) {
             self.adding = std::mem::take(&mut self.waiting);
             let added: u64 = self.adding.iter().map(|(_, delta)| delta).sum();
-            self.go_on(cx, Message::Store { token, sum: sum + added });
+            self.start_step(cx, Message::Store { token, sum: sum + added });
         }
     }
 
@@ -267,11 +267,11 @@ impl Worker {
     }
 
     //<
-    fn on_refused(&mut self, cx: &mut Context<Self>, token: u64) {
+    fn on_rejected(&mut self, cx: &mut Context<Self>, token: u64) {
         if self.step == Some(Message::Fetch { token }) {
             self.finish(cx, token); // nothing was written, so start again
         } else if self.is_storing(token) {
-            // The store may have accepted an earlier copy of this request, so the outcome is
+            // The store may have accepted this write before rejecting a retry, so the outcome is
             // unknown.
             for (client, _) in std::mem::take(&mut self.adding) {
                 cx.reply_error(client, ErrorCode::TIMEOUT, "the lease ran out");
@@ -280,7 +280,7 @@ impl Worker {
         }
     }
     //>
-    //| // TODO 3: what does a worker know when it is refused, and what does it answer its clients?
+    //| // TODO 3: what does a rejection tell a worker, and how should it respond to its clients?
 
     fn is_storing(&self, token: u64) -> bool {
         matches!(self.step, Some(Message::Store { token: mine, .. }) if mine == token)
@@ -288,42 +288,42 @@ impl Worker {
 
     fn finish(&mut self, cx: &mut Context<Self>, token: u64) {
         self.step = None;
-        cx.send(LENDER, Message::Release { token });
-        self.begin(cx);
+        cx.send(LOCK_SERVER, Message::Release { token });
+        self.acquire_lock(cx);
     }
 
-    fn go_on(&mut self, cx: &mut Context<Self>, step: Message) {
+    fn start_step(&mut self, cx: &mut Context<Self>, step: Message) {
         self.step = Some(step);
-        self.ask(cx);
+        self.send_step(cx);
     }
 
-    /// Sends the request of the current step, for the first time or again.
-    fn ask(&self, cx: &mut Context<Self>) {
+    /// Sends or resends the request for the current step.
+    fn send_step(&self, cx: &mut Context<Self>) {
         if let Some(step) = &self.step {
             let is_acquire = matches!(step, Message::Acquire { .. });
-            cx.send(if is_acquire { LENDER } else { STORE }, step.clone());
-            cx.set_timer(Timer::Retry, RETRY);
+            cx.send(if is_acquire { LOCK_SERVER } else { STORE }, step.clone());
+            cx.set_timer(Timer::Retry, RETRY_INTERVAL);
         }
     }
 }
 
-// From here on: the lender of the lock. It is correct as it is.
+// The rest of this file implements the lock server. You don't need to change it.
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Lender {
-    /// The token of the lease that has not expired, as far as the lender knows.
-    lent: Option<u64>,
-    /// The workers that wait for the lock.
+struct LockServer {
+    /// The token of the lease that may still be active.
+    active_token: Option<u64>,
+    /// The workers that are waiting for the lock.
     queue: Vec<(NodeId, Attempt)>,
 }
 
-impl Lender {
-    fn new(cx: &mut Context<Worker>, lent: Option<u64>) -> Self {
-        // The start of the last lease is not on disk, so wait for its full length.
-        if lent.is_some() {
-            cx.set_timer(Timer::Over, LEASE);
+impl LockServer {
+    fn new(cx: &mut Context<Worker>, active_token: Option<u64>) -> Self {
+        // The last lease's start time is not persisted, so wait for a full lease duration.
+        if active_token.is_some() {
+            cx.set_timer(Timer::LeaseExpiry, LEASE_DURATION);
         }
-        Self { lent, queue: Vec::new() }
+        Self { active_token, queue: Vec::new() }
     }
 
     fn on_acquire(&mut self, cx: &mut Context<Worker>, from: NodeId, attempt: Attempt) {
@@ -331,28 +331,28 @@ impl Lender {
             Some((_, latest)) => *latest = attempt,
             None => self.queue.push((from, attempt)),
         }
-        if self.lent.is_none() {
-            self.lend(cx);
+        if self.active_token.is_none() {
+            self.grant_next(cx);
         }
     }
 
     fn on_release(&mut self, cx: &mut Context<Worker>, token: u64) {
-        if self.lent == Some(token) {
-            self.lend(cx);
+        if self.active_token == Some(token) {
+            self.grant_next(cx);
         }
     }
 
-    /// The lock is free: lends it to the worker that has waited longest.
-    fn lend(&mut self, cx: &mut Context<Worker>) {
-        self.lent = None;
+    /// Ends the current lease, and grants the lock to the worker that has waited longest.
+    fn grant_next(&mut self, cx: &mut Context<Worker>) {
+        self.active_token = None;
         if !self.queue.is_empty() {
             let (to, attempt) = self.queue.remove(0);
-            let kept = cx.disk.get().clone();
-            let token = kept.lent.map_or(1, |last| last + 1);
-            cx.disk.set(Kept { lent: Some(token), ..kept });
+            let state = cx.disk.get().clone();
+            let token = state.last_token.map_or(1, |last| last + 1);
+            cx.disk.set(PersistentState { last_token: Some(token), ..state });
             cx.sync();
-            self.lent = Some(token);
-            cx.set_timer(Timer::Over, LEASE);
+            self.active_token = Some(token);
+            cx.set_timer(Timer::LeaseExpiry, LEASE_DURATION);
             cx.send(to, Message::Granted { attempt, token });
         }
     }

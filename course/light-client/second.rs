@@ -1,4 +1,4 @@
-//! A light client in another design: it syncs in the background and remembers every fork.
+//! A light client that syncs in the background and remembers every fork.
 //!
 //! Verified proofs are cached across requests, and one timer drives everything.
 
@@ -13,7 +13,7 @@ use splitbrain_bitcoin::{Hash256, RawHeader, U256, Verifier};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Wallet {
     headers: BTreeMap<Hash256, RawHeader>,
-    /// The work and the hash of the best tip.
+    /// The best chain's total work and the hash of its tip.
     best: (U256, Hash256),
     /// Pairs of a transaction and a block that contains it.
     verified: BTreeSet<(Hash256, Hash256)>,
@@ -35,7 +35,7 @@ impl Node for Wallet {
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
         let Request::Confirmations { txid } = request;
-        // The header may take a second, and its proof another.
+        // Allow one second for the header to arrive, and another for the proof.
         self.queue.push_back((cx.now() + ms(2_000), id, txid));
     }
 
@@ -77,7 +77,7 @@ impl Wallet {
         Some(())
     }
 
-    /// The hashes from this header back to the genesis.
+    /// Returns the hashes from this header back to the genesis block.
     fn ancestry(&self, mut hash: Hash256) -> Vec<Hash256> {
         let mut hashes = Vec::new();
         while let Some(header) = self.headers.get(&hash).and_then(|raw| Oracle::decode(raw)) {

@@ -1,4 +1,4 @@
-//! A light client: it counts a payment's confirmations, and needs only one honest peer.
+//! A light client that counts a payment's confirmations and needs only one honest peer.
 //| //!
 //| //! Read README.md in this directory first. There are four TODOs.
 
@@ -24,7 +24,7 @@ struct Wallet {
 struct Lookup {
     txid: Hash256,
     //<
-    /// Block hashes with their proofs. They are checked last, when the chain is up to date.
+    /// Block hashes and their unverified proofs, which are checked once the chain is up to date.
     claims: BTreeSet<(Hash256, Proof)>,
     //>
     //| is_found: bool,
@@ -32,8 +32,8 @@ struct Lookup {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    Ask(RequestId), //<
-    Answer(RequestId),
+    Query(RequestId), //<
+    Respond(RequestId),
 }
 
 impl Node for Wallet {
@@ -50,12 +50,12 @@ impl Node for Wallet {
         let Request::Confirmations { txid } = request;
         //<
         self.pending.insert(id, Lookup { txid, claims: BTreeSet::new() });
-        self.ask(cx, id);
+        self.query_peers(cx, id);
         //>
         //| self.pending.insert(id, Lookup { txid, is_found: false });
         //| // TODO 2: ask for headers too, and repeat both queries.
         //| cx.broadcast(Message::GetProof { txid });
-        cx.set_timer(Timer::Answer(id), ms(1_000));
+        cx.set_timer(Timer::Respond(id), ms(1_000));
     }
 
     fn on_message(&mut self, _cx: &mut Context<Self>, _from: NodeId, message: Message) {
@@ -70,7 +70,7 @@ impl Node for Wallet {
             _ => {} // A denial proves nothing.
         }
         //>
-        //| // TODO 3: handle `Headers`, and keep the proofs instead of believing them.
+        //| // TODO 3: handle `Headers`, and save the proofs for verification instead of trusting them.
         //| if let Message::Found { txid, .. } = message {
         //|     for lookup in self.pending.values_mut() {
         //|         lookup.is_found |= lookup.txid == txid;
@@ -80,8 +80,8 @@ impl Node for Wallet {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Ask(id) => self.ask(cx, id), //<
-            Timer::Answer(id) => {
+            Timer::Query(id) => self.query_peers(cx, id), //<
+            Timer::Respond(id) => {
                 let Some(lookup) = self.pending.remove(&id) else { return };
                 //<
                 let count = self.confirmations(&lookup).unwrap_or(0);
@@ -96,22 +96,22 @@ impl Node for Wallet {
 
 //<
 impl Wallet {
-    fn ask(&self, cx: &mut Context<Self>, id: RequestId) {
+    fn query_peers(&self, cx: &mut Context<Self>, id: RequestId) {
         let Some(lookup) = self.pending.get(&id) else { return };
         let locator = self.chain.iter().rev().map(|raw| Hash256::of(raw)).collect();
         cx.broadcast(Message::GetHeaders { locator });
         cx.broadcast(Message::GetProof { txid: lookup.txid });
-        cx.set_timer(Timer::Ask(id), ms(100));
+        cx.set_timer(Timer::Query(id), ms(100));
     }
 
     fn on_headers(&mut self, headers: &[RawHeader]) {
         let Some(first) = headers.first().and_then(|raw| Bitcoin::decode(raw)) else { return };
         let Some(parent) = self.height_of(first.previous) else { return };
-        let offered = [&self.chain[..=parent], headers].concat();
+        let candidate = [&self.chain[..=parent], headers].concat();
         let params = light_client::params();
-        let Some(work) = Bitcoin::chain_work(&params, &offered) else { return };
+        let Some(work) = Bitcoin::chain_work(&params, &candidate) else { return };
         if Some(work) > Bitcoin::chain_work(&params, &self.chain) {
-            self.chain = offered;
+            self.chain = candidate;
         }
     }
 
@@ -175,13 +175,13 @@ impl Verifier for Bitcoin {
         let (mut headers, mut tip, mut work) = (Vec::new(), None, U256::ZERO);
         for raw in chain {
             let (header, hash) = (Self::decode(raw)?, Hash256::of(raw));
-            let follows = match tip {
+            let is_valid_link = match tip {
                 None => hash == params.genesis,
                 Some(tip) if header.previous != tip => false,
                 Some(_) => header.bits == Self::next_bits(params, &headers),
             };
             let target = Self::target(header.bits)?;
-            if !follows || U256::from_le_bytes(hash.0) > target {
+            if !is_valid_link || U256::from_le_bytes(hash.0) > target {
                 return None;
             }
             work += target.work();
@@ -192,12 +192,12 @@ impl Verifier for Bitcoin {
     }
 
     fn best_chain(params: &Params, chains: &[Vec<RawHeader>]) -> Option<usize> {
-        let (mut best, mut most) = (None, None);
+        let (mut best, mut most_work) = (None, None);
         for (index, chain) in chains.iter().enumerate() {
             let work = Self::chain_work(params, chain);
             // `None` is less than any `Some`, so an invalid chain never wins.
-            if work > most {
-                (best, most) = (Some(index), work);
+            if work > most_work {
+                (best, most_work) = (Some(index), work);
             }
         }
         best

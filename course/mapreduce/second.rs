@@ -1,9 +1,10 @@
-//! A second coordinator of MapReduce: it watches the workers, as that of the paper does.
+//! A MapReduce coordinator that monitors its workers, like the master in the paper.
 //!
-//! It has no table of tasks, and reads no clock. Reports only update what it knows of each worker,
-//! and a timer derives from that what is left to do. The task and the output of a silent worker do
-//! not count until it reports again, so they are repeated before a reduce task misses them. Each
-//! worker has its own attempt numbers. Late is measured against the fastest task, not the median.
+//! It has no task table and never reads the clock. Reports update each worker's state, from which a
+//! periodic timer derives the remaining work. An unresponsive worker's task and output are ignored
+//! until it reports again, so they are re-executed before a reduce task finds them missing.
+//! Attempts are numbered per worker, and stragglers are measured against the fastest task instead
+//! of the median.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,15 +16,15 @@ use splitbrain_computing::word_count::{
 
 /// The length of a tick. All other times are in ticks.
 const TICK_MS: u64 = 50;
-/// A worker is suspected when three reports in a row are missing.
+/// A worker is suspected of having failed after it misses three reports in a row.
 const SUSPECT_AFTER: u32 = 14;
 const RESEND_EVERY: u32 = 6;
-/// No healthy worker needs longer for a task.
+/// The longest that a task can take on a healthy worker.
 const LONGEST_TASK: u32 = 72;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Coordinator {
-    workers: BTreeMap<NodeId, Machine>,
+    workers: BTreeMap<NodeId, WorkerState>,
     progress: Option<Progress>,
     /// The shortest time that a task has taken.
     fastest: u32,
@@ -36,19 +37,19 @@ struct Progress {
     files: BTreeMap<u16, File>,
 }
 
-/// What the coordinator knows of one worker.
+/// What the coordinator knows about a worker.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-struct Machine {
+struct WorkerState {
     attempt: u64,
-    order: Option<Order>,
+    assignment: Option<Assignment>,
     outputs: BTreeSet<u16>,
-    silence: u32,
+    silent_ticks: u32,
     /// How long its last attempt ran. Fast workers get tasks first.
-    pace: u32,
+    last_duration: u32,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Order {
+struct Assignment {
     task: Task,
     sources: Vec<(u16, NodeId)>,
     age: u32,
@@ -56,22 +57,25 @@ struct Order {
 }
 
 impl Coordinator {
-    fn alive(&self) -> impl Iterator<Item = (NodeId, &Machine)> {
-        let all = self.workers.iter().map(|(&id, machine)| (id, machine));
-        all.filter(|(_, machine)| machine.silence < SUSPECT_AFTER)
+    fn alive(&self) -> impl Iterator<Item = (NodeId, &WorkerState)> {
+        let all = self.workers.iter().map(|(&id, state)| (id, state));
+        all.filter(|(_, state)| state.silent_ticks < SUSPECT_AFTER)
     }
 
-    /// The age of the youngest attempt at `task` on a worker that is alive.
+    /// Returns the age of the most recent attempt at `task` on a live worker.
     fn youngest(&self, task: Task) -> Option<u32> {
-        let orders = self.alive().filter_map(|(_, machine)| machine.order.as_ref());
-        orders.filter(|order| order.task == task).map(|order| order.age).min()
+        let assignments = self.alive().filter_map(|(_, state)| state.assignment.as_ref());
+        assignments
+            .filter(|assignment| assignment.task == task)
+            .map(|assignment| assignment.age)
+            .min()
     }
 
-    /// The unfinished tasks of the present phase, and the sources that they need.
+    /// Returns the current phase's unfinished tasks and the map outputs that they need.
     fn phase(&self, progress: &Progress) -> (Vec<Task>, Vec<(u16, NodeId)>) {
         let mut holders = BTreeMap::new();
-        for (id, machine) in self.alive() {
-            holders.extend(machine.outputs.iter().map(|&map| (map, id)));
+        for (id, state) in self.alive() {
+            holders.extend(state.outputs.iter().map(|&map| (map, id)));
         }
         let maps = (0..progress.job.maps()).filter(|map| !holders.contains_key(map));
         let maps: Vec<_> = maps.map(Task::Map).collect();
@@ -82,32 +86,33 @@ impl Coordinator {
         (reduces.map(Task::Reduce).collect(), holders.into_iter().collect())
     }
 
-    /// Gives free workers the tasks that nobody runs, and then the late ones.
+    /// Assigns tasks to idle workers: unassigned tasks first, then backups for stragglers.
     fn assign(&mut self) {
         let Some(progress) = &self.progress else { return };
         let (mut tasks, sources) = self.phase(progress);
-        let late = self.fastest * 7 / 4 + 2;
-        tasks.retain(|&task| self.youngest(task).is_none_or(|age| age > late));
+        let timeout = self.fastest * 7 / 4 + 2;
+        tasks.retain(|&task| self.youngest(task).is_none_or(|age| age > timeout));
         tasks.sort_by_key(|&task| self.youngest(task).is_some());
-        let free = self.alive().filter(|(_, machine)| machine.order.is_none());
-        let free: BTreeSet<_> = free.map(|(id, machine)| (machine.pace, id)).collect();
+        let free = self.alive().filter(|(_, state)| state.assignment.is_none());
+        let free: BTreeSet<_> = free.map(|(id, state)| (state.last_duration, id)).collect();
         for (task, (_, id)) in tasks.into_iter().zip(free) {
-            let machine = self.workers.entry(id).or_default();
+            let state = self.workers.entry(id).or_default();
             let sources = sources.clone();
-            machine.attempt += 1;
-            machine.order = Some(Order { task, sources, age: 0, confirmed: false });
+            state.attempt += 1;
+            state.assignment = Some(Assignment { task, sources, age: 0, confirmed: false });
         }
     }
 
-    /// Takes note of how the present attempt of `worker` has ended.
-    fn settle(&mut self, worker: NodeId, status: Status) {
-        let machine = self.workers.entry(worker).or_default();
-        let (Some(order), Some(progress)) = (machine.order.take(), &mut self.progress) else {
+    /// Records the result of a worker's current attempt.
+    fn record_result(&mut self, worker: NodeId, status: Status) {
+        let state = self.workers.entry(worker).or_default();
+        let (Some(assignment), Some(progress)) = (state.assignment.take(), &mut self.progress)
+        else {
             return;
         };
-        match (order.task, status) {
+        match (assignment.task, status) {
             (Task::Map(map), Status::Mapped) => {
-                machine.outputs.insert(map);
+                state.outputs.insert(map);
             }
             (Task::Reduce(reduce), Status::Reduced(file)) => {
                 progress.files.insert(reduce, file);
@@ -120,17 +125,19 @@ impl Coordinator {
             }
             _ => return,
         }
-        machine.pace = order.age;
-        self.fastest = self.fastest.min(order.age);
+        state.last_duration = assignment.age;
+        self.fastest = self.fastest.min(assignment.age);
     }
 
-    fn answer_if_done(&mut self, cx: &mut Context<Self>) {
-        let done = self.progress.take_if(|it| it.files.len() == usize::from(it.job.reduces()));
+    fn reply_if_done(&mut self, cx: &mut Context<Self>) {
+        let done = self
+            .progress
+            .take_if(|progress| progress.files.len() == usize::from(progress.job.reduces()));
         let Some(Progress { client, files, .. }) = done else { return };
         cx.reply(client, Response::CountOk { files: files.into_values().collect() });
-        for machine in self.workers.values_mut() {
-            machine.order = None;
-            machine.outputs.clear();
+        for state in self.workers.values_mut() {
+            state.assignment = None;
+            state.outputs.clear();
         }
     }
 }
@@ -143,7 +150,8 @@ impl Node for Coordinator {
 
     fn start(cx: &mut Context<Self>) -> Self {
         cx.role("coordinator");
-        let workers = cx.part("worker").into_iter().map(|id| (id, Machine::default())).collect();
+        let workers =
+            cx.part("worker").into_iter().map(|id| (id, WorkerState::default())).collect();
         Self { workers, progress: None, fastest: LONGEST_TASK }
     }
 
@@ -158,31 +166,31 @@ impl Node for Coordinator {
 
     fn on_message(&mut self, cx: &mut Context<Self>, worker: NodeId, message: Message) {
         let Message::Report { attempt, status } = message else { return };
-        let machine = self.workers.entry(worker).or_default();
-        machine.silence = 0;
+        let state = self.workers.entry(worker).or_default();
+        state.silent_ticks = 0;
         if status == Status::Idle {
-            // The worker has restarted. If the report is only an old one, this costs some work.
-            machine.outputs.clear();
+            // The worker has restarted. If the report is merely stale, some work is repeated.
+            state.outputs.clear();
         }
-        let Some(order) = &mut machine.order else { return };
-        order.confirmed = attempt == machine.attempt;
-        if order.confirmed && status != Status::Running {
-            self.settle(worker, status);
-            self.answer_if_done(cx);
+        let Some(assignment) = &mut state.assignment else { return };
+        assignment.confirmed = attempt == state.attempt;
+        if assignment.confirmed && status != Status::Running {
+            self.record_result(worker, status);
+            self.reply_if_done(cx);
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, (): ()) {
         let Some(Progress { job, .. }) = self.progress else { return };
         self.assign();
-        for (&id, machine) in &mut self.workers {
-            machine.silence += 1;
-            let Some(order) = &mut machine.order else { continue };
-            if !order.confirmed && order.age.is_multiple_of(RESEND_EVERY) {
-                let (attempt, sources) = (machine.attempt, order.sources.clone());
-                cx.send(id, Message::Run { attempt, task: order.task, job, sources });
+        for (&id, state) in &mut self.workers {
+            state.silent_ticks += 1;
+            let Some(assignment) = &mut state.assignment else { continue };
+            if !assignment.confirmed && assignment.age.is_multiple_of(RESEND_EVERY) {
+                let (attempt, sources) = (state.attempt, assignment.sources.clone());
+                cx.send(id, Message::Run { attempt, task: assignment.task, job, sources });
             }
-            order.age += 1;
+            assignment.age += 1;
         }
         cx.set_timer((), ms(TICK_MS));
     }

@@ -1,4 +1,4 @@
-//! The coordinator of MapReduce: it hands out tasks, and repeats those that are slow or lost.
+//! A MapReduce coordinator, which assigns tasks and re-executes those that are slow or lost.
 
 //<
 use std::collections::BTreeMap;
@@ -13,16 +13,16 @@ use splitbrain_computing::word_count::{
 };
 
 //<
-/// How long an attempt may take while nobody knows the usual time.
-const FIRST_PATIENCE: Duration = ms(10_000);
+/// The straggler timeout to use until the first map task has finished.
+const INITIAL_TIMEOUT: Duration = ms(10_000);
 
 //>
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Coordinator {
-    /// The job that is under way.
+    /// The job in progress.
     progress: Option<Progress>,
     //<
-    /// The number of the latest attempt, of any job.
+    /// The latest attempt number, which keeps increasing across jobs.
     attempts: u64,
     //>
 }
@@ -32,17 +32,17 @@ struct Progress {
     client: RequestId,
     job: Job,
     //<
-    /// What each worker was told to do, until it reports the end.
+    /// The attempt currently assigned to each worker.
     running: BTreeMap<NodeId, Attempt>,
     /// The worker that has the output of each finished map task.
     outputs: BTreeMap<u16, NodeId>,
-    /// The file of each finished reduce task.
+    /// The output file of each finished reduce task.
     files: BTreeMap<u16, File>,
-    /// How long the finished map tasks took, the shortest first.
+    /// The durations of the finished map tasks, in ascending order.
     times: Vec<Duration>,
     //>
     //| files: Vec<File>,
-    //| // TODO: what runs where, and since when? Who has the output of which map task?
+    //| // TODO: track where each task is running, when it started, and where each map output is.
 }
 
 //<
@@ -85,15 +85,15 @@ impl Node for Coordinator {
         let Some(progress) = &mut self.progress else { return };
         //<
         let now = cx.now();
-        if let Some(&told) = progress.running.get(&worker) {
-            let is_current = attempt == told.number;
+        if let Some(&assigned) = progress.running.get(&worker) {
+            let is_current = attempt == assigned.number;
             if is_current && status == Status::Running {
                 return;
             } else if is_current {
-                progress.record(worker, told.task, status, now.since(told.since));
-            } else if progress.is_due(told.task) {
-                // `Run` is lost or still on its way, or the worker has restarted.
-                return cx.send(worker, progress.run(told));
+                progress.record(worker, assigned.task, status, now.since(assigned.since));
+            } else if progress.is_runnable(assigned.task) {
+                // The `Run` was lost or is still in flight, or the worker has restarted.
+                return cx.send(worker, progress.run_message(assigned));
             }
             progress.running.remove(&worker);
         }
@@ -102,14 +102,14 @@ impl Node for Coordinator {
             cx.reply(progress.client, Response::CountOk { files });
             self.progress = None;
         } else if let Some(task) = progress.next_task(now) {
-            // Only a worker that has just reported gets a task, so a dead one gets no more.
+            // Assign tasks only in response to a report, so that dead workers get no new ones.
             self.attempts += 1;
             let next = Attempt { number: self.attempts, task, since: now };
             progress.running.insert(worker, next);
-            cx.send(worker, progress.run(next));
+            cx.send(worker, progress.run_message(next));
         }
         //>
-        //| // TODO: this runs one map task and one reduce task, and takes them for the whole job.
+        //| // TODO: this runs only one map task and one reduce task, instead of the whole job.
         //| let (task, sources) = match status {
         //|     Status::Idle => (Task::Map(0), Vec::new()),
         //|     Status::Mapped => (Task::Reduce(0), vec![(0, worker)]),
@@ -128,27 +128,28 @@ impl Node for Coordinator {
 
     fn show_shapes(&self, _disk: &(), shapes: &mut Shapes) {
         let Some(progress) = &self.progress else { return };
-        let sign = |task| match progress.latest_start(task) {
+        let symbol = |task| match progress.latest_start(task) {
             _ if progress.is_done(task) => '●',
             Some(_) => '○',
             None => '·',
         };
         let job = progress.job;
-        shapes.value("maps", String::from_iter((0..job.maps()).map(Task::Map).map(sign)));
-        shapes.value("reduces", String::from_iter((0..job.reduces()).map(Task::Reduce).map(sign)));
+        shapes.value("maps", String::from_iter((0..job.maps()).map(Task::Map).map(symbol)));
+        shapes
+            .value("reduces", String::from_iter((0..job.reduces()).map(Task::Reduce).map(symbol)));
     }
     //>
 }
 
 //<
 impl Progress {
-    /// Takes note of an attempt that has ended.
-    fn record(&mut self, worker: NodeId, task: Task, status: Status, took: Duration) {
+    /// Records the result of a finished attempt.
+    fn record(&mut self, worker: NodeId, task: Task, status: Status, elapsed: Duration) {
         match (task, status) {
-            // [dean2004 §3.3] Of several attempts at one task, only one counts.
+            // [dean2004 §3.3] If a task is executed more than once, only the first result is used.
             (Task::Map(map), Status::Mapped) => {
                 self.outputs.entry(map).or_insert(worker);
-                self.times.insert(self.times.partition_point(|time| *time < took), took);
+                self.times.insert(self.times.partition_point(|time| *time < elapsed), elapsed);
             }
             (Task::Reduce(reduce), Status::Reduced(file)) => {
                 self.files.entry(reduce).or_insert(file);
@@ -161,21 +162,23 @@ impl Progress {
         }
     }
 
-    /// A task that nobody runs; or else one whose attempts all take too long.
+    /// Returns an unassigned task or, failing that, one whose attempts are all overdue.
     fn next_task(&self, now: Time) -> Option<Task> {
         let maps = (0..self.job.maps()).map(Task::Map);
         let tasks = maps.chain((0..self.job.reduces()).map(Task::Reduce));
-        let mut due = tasks.filter(|task| self.is_due(*task));
-        let fresh = due.clone().find(|task| self.latest_start(*task).is_none());
-        // [dean2004 §3.6] Near the end, idle workers run backups. Slow or dead makes no difference.
+        let mut runnable = tasks.filter(|task| self.is_runnable(*task));
+        let unassigned = runnable.clone().find(|task| self.latest_start(*task).is_none());
+        // [dean2004 §3.6] Near the end, idle workers run backup tasks. This handles both stragglers
+        // and dead workers.
         let median = self.times.get(self.times.len() / 2);
-        let patience = median.map_or(FIRST_PATIENCE, |median| *median * 3 / 2);
-        let is_late = |task: &Task| self.latest_start(*task).is_some_and(|at| at + patience < now);
-        fresh.or_else(|| due.find(is_late))
+        let timeout = median.map_or(INITIAL_TIMEOUT, |median| *median * 3 / 2);
+        let is_straggler =
+            |task: &Task| self.latest_start(*task).is_some_and(|at| at + timeout < now);
+        unassigned.or_else(|| runnable.find(is_straggler))
     }
 
-    /// Whether a task is needed, and has its input.
-    fn is_due(&self, task: Task) -> bool {
+    /// Returns whether a task is unfinished and its input is available.
+    fn is_runnable(&self, task: Task) -> bool {
         let is_mapped = self.outputs.len() == usize::from(self.job.maps());
         !self.is_done(task) && (is_mapped || matches!(task, Task::Map(_)))
     }
@@ -188,10 +191,14 @@ impl Progress {
     }
 
     fn latest_start(&self, task: Task) -> Option<Time> {
-        self.running.values().filter(|it| it.task == task).map(|it| it.since).max()
+        self.running
+            .values()
+            .filter(|attempt| attempt.task == task)
+            .map(|attempt| attempt.since)
+            .max()
     }
 
-    fn run(&self, Attempt { number, task, .. }: Attempt) -> Message {
+    fn run_message(&self, Attempt { number, task, .. }: Attempt) -> Message {
         let sources = match task {
             Task::Map(_) => Vec::new(),
             Task::Reduce(_) => self.outputs.clone().into_iter().collect(),

@@ -1,8 +1,9 @@
-//! Raft snapshots, a second design: followers fetch a checkpoint, and answer reads themselves.
+//! A variant of Raft in which followers fetch checkpoints and serve reads themselves.
 //!
-//! The disk is a journal. A checkpoint is one of its records, and contains the entries that follow
-//! it, so it is written in one piece. Each node answers its own clients from its own store. For a
-//! read, it asks the leader how far it must have executed the log.
+//! The disk holds a journal. A checkpoint is a single record that also contains the entries after
+//! it, so it is written atomically. Each node responds to its own clients from its own store.
+//! Before serving a read, it gets a read index from the leader and applies the log up to that
+//! index.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms};
 
-/// A checkpoint is made after so many executed entries.
-const EVERY: usize = 24;
+/// The number of entries to apply between checkpoints.
+const CHECKPOINT_EVERY: usize = 24;
 
 type Cx = Context<Replica>;
 type Outcome = Result<Response, ErrorCode>;
@@ -20,17 +21,17 @@ type Entry = (u64, Option<(RequestId, Request)>);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Replica {
-    /// The index and the term of the entry before `log`. The first entry has the index 1.
-    before: (usize, u64),
+    /// The index and term of the entry just before `log`. Indexes start at 1.
+    base: (usize, u64),
     log: Vec<Entry>,
     state: State,
     leader: Option<NodeId>,
     votes: BTreeSet<NodeId>,
-    lead: Option<Lead>,
+    leading: Option<LeaderState>,
     clients: BTreeMap<RequestId, Pending>,
 }
 
-/// The store after the entry with this index and this term.
+/// The state machine, with the index and term of the last applied entry.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 struct State {
     index: usize,
@@ -40,11 +41,11 @@ struct State {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-struct Lead {
-    /// The index of its first entry.
+struct LeaderState {
+    /// The index of the first entry in this leader's term.
     first: usize,
     matched: BTreeMap<NodeId, usize>,
-    /// For each read, the node that asks, and those that have confirmed the leader for it.
+    /// For each read, the requesting node and the nodes that have since confirmed this leader.
     polls: BTreeMap<RequestId, (NodeId, BTreeSet<NodeId>)>,
 }
 
@@ -52,8 +53,8 @@ struct Lead {
 struct Pending {
     request: Request,
     tries: u32,
-    /// The index from which on a read may be answered.
-    readable: Option<usize>,
+    /// The index that must be applied before this read can be served.
+    read_index: Option<usize>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -65,21 +66,21 @@ enum Record {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Body {
-    Campaign { last: (u64, usize) },
+    RequestVote { last: (u64, usize) },
     Vote,
     Submit(RequestId, Request),
-    Entries { previous: (usize, u64), entries: Vec<Entry>, commit: usize },
+    AppendEntries { previous: (usize, u64), entries: Vec<Entry>, commit: usize },
     Matched(usize),
     Fetch { after: usize },
     Checkpoint(State),
     Poll(RequestId),
-    Polled(RequestId),
-    Readable(RequestId, usize),
+    PollAck(RequestId),
+    ReadIndex(RequestId, usize),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    /// A heartbeat for a leader, an election for any other node.
+    /// The heartbeat timer on a leader, and the election timer on any other node.
     Tick,
     Submit(RequestId),
 }
@@ -95,47 +96,47 @@ impl Node for Replica {
         for record in cx.disk.log() {
             replica.replay(record.clone());
         }
-        wait(cx);
+        reset_election_timer(cx);
         replica
     }
 
     fn on_request(&mut self, cx: &mut Cx, id: RequestId, request: Request) {
-        self.clients.insert(id, Pending { request, tries: 0, readable: None });
+        self.clients.insert(id, Pending { request, tries: 0, read_index: None });
         self.submit(cx, id);
     }
 
-    fn on_message(&mut self, cx: &mut Cx, from: NodeId, (theirs, body): (u64, Body)) {
-        if theirs < term(cx) {
+    fn on_message(&mut self, cx: &mut Cx, from: NodeId, (sender_term, body): (u64, Body)) {
+        if sender_term < term(cx) {
             return;
         }
-        if theirs > term(cx) {
-            cx.disk.set((theirs, None));
+        if sender_term > term(cx) {
+            cx.disk.set((sender_term, None));
             self.votes.clear();
             cx.role("follower");
-            if self.lead.take().is_some() {
-                wait(cx);
+            if self.leading.take().is_some() {
+                reset_election_timer(cx);
             }
         }
         match body {
-            Body::Campaign { last } => {
+            Body::RequestVote { last } => {
                 if last >= self.last() && cx.disk.get().1.is_none_or(|it| it == from) {
-                    cx.disk.set((theirs, Some(from)));
+                    cx.disk.set((sender_term, Some(from)));
                     send(cx, from, Body::Vote);
-                    wait(cx);
+                    reset_election_timer(cx);
                 }
             }
             Body::Vote if self.votes.is_empty() => {}
             Body::Vote => self.on_vote(cx, from),
             Body::Submit(id, request) => self.on_submit(cx, from, id, request),
-            Body::Entries { previous, entries, commit } => {
+            Body::AppendEntries { previous, entries, commit } => {
                 self.leader = Some(from);
-                wait(cx);
-                let answer = self.on_entries(cx, previous, entries, commit);
-                send(cx, from, answer);
+                reset_election_timer(cx);
+                let response = self.on_entries(cx, previous, entries, commit);
+                send(cx, from, response);
             }
             Body::Matched(index) => self.on_matched(cx, from, index),
-            Body::Fetch { .. } if self.lead.is_none() => {}
-            Body::Fetch { after } if after >= self.before.0 => self.replicate(cx, from, after),
+            Body::Fetch { .. } if self.leading.is_none() => {}
+            Body::Fetch { after } if after >= self.base.0 => self.replicate(cx, from, after),
             Body::Fetch { .. } => send(cx, from, Body::Checkpoint(self.state.clone())),
             Body::Checkpoint(state) => {
                 if state.index > self.state.index {
@@ -143,25 +144,27 @@ impl Node for Replica {
                 }
                 send(cx, from, Body::Matched(self.state.index));
             }
-            Body::Poll(id) => send(cx, from, Body::Polled(id)),
-            Body::Polled(id) => self.on_polled(cx, from, id),
-            Body::Readable(id, index) => {
-                self.clients.entry(id).and_modify(|it| it.readable = it.readable.or(Some(index)));
+            Body::Poll(id) => send(cx, from, Body::PollAck(id)),
+            Body::PollAck(id) => self.on_poll_ack(cx, from, id),
+            Body::ReadIndex(id, index) => {
+                self.clients
+                    .entry(id)
+                    .and_modify(|read| read.read_index = read.read_index.or(Some(index)));
             }
         }
-        self.answer_clients(cx);
+        self.respond_to_clients(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Cx, timer: Timer) {
         match timer {
             Timer::Submit(id) => self.submit(cx, id),
-            Timer::Tick if self.lead.is_some() => self.beat(cx),
+            Timer::Tick if self.leading.is_some() => self.broadcast_entries(cx),
             Timer::Tick => {
                 cx.disk.set((term(cx) + 1, Some(cx.id())));
                 cx.sync();
                 cx.role("candidate");
-                cx.broadcast((term(cx), Body::Campaign { last: self.last() }));
-                wait(cx);
+                cx.broadcast((term(cx), Body::RequestVote { last: self.last() }));
+                reset_election_timer(cx);
                 self.votes.clear();
                 self.on_vote(cx, cx.id());
             }
@@ -179,10 +182,10 @@ impl Replica {
         cx.set_timer(Timer::Submit(id), ms(150));
     }
 
-    fn answer_clients(&mut self, cx: &mut Cx) {
+    fn respond_to_clients(&mut self, cx: &mut Cx) {
         self.clients.retain(|id, pending| {
-            let outcome = match (pending.readable, self.state.sessions.get(&id.client)) {
-                (Some(index), _) if index <= self.state.index => self.state.run(&pending.request),
+            let outcome = match (pending.read_index, self.state.sessions.get(&id.client)) {
+                (Some(index), _) if index <= self.state.index => self.state.apply(&pending.request),
                 (None, Some((sequence, outcome))) if *sequence == id.sequence => outcome.clone(),
                 _ => return true,
             };
@@ -196,32 +199,32 @@ impl Replica {
 
     fn on_vote(&mut self, cx: &mut Cx, from: NodeId) {
         self.votes.insert(from);
-        if self.lead.is_none() && self.votes.len() >= cx.majority() {
+        if self.leading.is_none() && self.votes.len() >= cx.majority() {
             cx.role("leader");
             self.leader = Some(cx.id());
-            self.lead = Some(Lead { first: self.last().1 + 1, ..Lead::default() });
+            self.leading = Some(LeaderState { first: self.last().1 + 1, ..LeaderState::default() });
             self.append(cx, None);
         }
     }
 
     fn on_submit(&mut self, cx: &mut Cx, from: NodeId, id: RequestId, request: Request) {
-        let Some(lead) = &mut self.lead else { return };
+        let Some(leading) = &mut self.leading else { return };
         if matches!(request, Request::Read { .. }) {
-            lead.polls.entry(id).or_insert((from, BTreeSet::new()));
+            leading.polls.entry(id).or_insert((from, BTreeSet::new()));
             cx.broadcast((term(cx), Body::Poll(id)));
-            self.on_polled(cx, cx.id(), id);
+            self.on_poll_ack(cx, cx.id(), id);
         } else if !self.log.iter().flat_map(|entry| &entry.1).any(|(known, _)| *known == id) {
             self.append(cx, Some((id, request)));
         }
     }
 
-    fn on_polled(&mut self, cx: &mut Cx, from: NodeId, id: RequestId) {
-        let Some(lead) = &mut self.lead else { return };
-        let Some((asker, confirmed)) = lead.polls.get_mut(&id) else { return };
+    fn on_poll_ack(&mut self, cx: &mut Cx, from: NodeId, id: RequestId) {
+        let Some(leading) = &mut self.leading else { return };
+        let Some((origin, confirmed)) = leading.polls.get_mut(&id) else { return };
         confirmed.insert(from);
         if confirmed.len() >= cx.majority() {
-            send(cx, *asker, Body::Readable(id, self.state.index.max(lead.first)));
-            lead.polls.remove(&id);
+            send(cx, *origin, Body::ReadIndex(id, self.state.index.max(leading.first)));
+            leading.polls.remove(&id);
         }
     }
 
@@ -229,23 +232,27 @@ impl Replica {
         let index = self.last().1 + 1;
         self.record(cx, Record::Put(index, (term(cx), command)));
         cx.sync();
-        self.beat(cx);
+        self.broadcast_entries(cx);
         self.on_matched(cx, cx.id(), index);
     }
 
-    fn beat(&self, cx: &mut Cx) {
-        let Some(lead) = &self.lead else { return };
+    fn broadcast_entries(&self, cx: &mut Cx) {
+        let Some(leading) = &self.leading else { return };
         for peer in cx.peers() {
-            let after = lead.matched.get(&peer).copied().unwrap_or(lead.first - 1);
-            self.replicate(cx, peer, after.max(self.before.0));
+            let after = leading.matched.get(&peer).copied().unwrap_or(leading.first - 1);
+            self.replicate(cx, peer, after.max(self.base.0));
         }
         cx.set_timer(Timer::Tick, ms(100));
     }
 
     fn replicate(&self, cx: &mut Cx, to: NodeId, after: usize) {
         let Some(term) = self.term_at(after) else { return };
-        let entries = self.log[after - self.before.0..].to_vec();
-        send(cx, to, Body::Entries { previous: (after, term), entries, commit: self.state.index });
+        let entries = self.log[after - self.base.0..].to_vec();
+        send(
+            cx,
+            to,
+            Body::AppendEntries { previous: (after, term), entries, commit: self.state.index },
+        );
     }
 
     fn on_entries(
@@ -269,35 +276,38 @@ impl Replica {
     }
 
     fn on_matched(&mut self, cx: &mut Cx, from: NodeId, index: usize) {
-        let Some(lead) = &mut self.lead else { return };
-        lead.matched.entry(from).and_modify(|it| *it = index.max(*it)).or_insert(index);
-        let copies = |index: &usize| lead.matched.values().filter(|it| *it >= index).count();
-        let safe = lead.matched.values().copied().filter(|it| copies(it) >= cx.majority()).max();
-        if let Some(safe) = safe.filter(|it| *it >= lead.first && *it > self.state.index) {
+        let Some(leading) = &mut self.leading else { return };
+        leading.matched.entry(from).and_modify(|it| *it = index.max(*it)).or_insert(index);
+        let copies = |index: &usize| leading.matched.values().filter(|it| *it >= index).count();
+        let safe =
+            leading.matched.values().copied().filter(|index| copies(index) >= cx.majority()).max();
+        if let Some(safe) =
+            safe.filter(|index| *index >= leading.first && *index > self.state.index)
+        {
             self.execute(cx, safe);
-            self.beat(cx); // the clients of the followers wait for this
+            self.broadcast_entries(cx); // followers need the commit index to respond
         }
     }
 
     fn execute(&mut self, cx: &mut Cx, commit: usize) {
         while self.state.index < commit {
-            let (term, command) = &self.log[self.state.index - self.before.0];
+            let (term, command) = &self.log[self.state.index - self.base.0];
             (self.state.index, self.state.term) = (self.state.index + 1, *term);
             if let Some((id, request)) = command
-                && self.state.sessions.get(&id.client).is_none_or(|it| it.0 < id.sequence)
+                && self.state.sessions.get(&id.client).is_none_or(|last| last.0 < id.sequence)
             {
-                let outcome = self.state.run(request);
+                let outcome = self.state.apply(request);
                 self.state.sessions.insert(id.client, (id.sequence, outcome));
             }
         }
-        if self.state.index >= self.before.0 + EVERY {
+        if self.state.index >= self.base.0 + CHECKPOINT_EVERY {
             self.checkpoint(cx, self.state.clone());
         }
     }
 
     fn checkpoint(&mut self, cx: &mut Cx, state: State) {
         let continues = self.term_at(state.index) == Some(state.term);
-        let rest = if continues { self.log[state.index - self.before.0..].into() } else { vec![] };
+        let rest = if continues { self.log[state.index - self.base.0..].into() } else { vec![] };
         let older = cx.disk.log().len();
         self.record(cx, Record::Checkpoint(state, rest));
         cx.disk.discard(older);
@@ -312,36 +322,36 @@ impl Replica {
     fn replay(&mut self, record: Record) {
         match record {
             Record::Put(index, entry) => {
-                self.log.truncate(index - self.before.0 - 1);
+                self.log.truncate(index - self.base.0 - 1);
                 self.log.push(entry);
             }
             Record::Checkpoint(state, log) => {
-                self.before = (state.index, state.term);
+                self.base = (state.index, state.term);
                 (self.state, self.log) = (state, log);
             }
         }
     }
 
     fn term_at(&self, index: usize) -> Option<u64> {
-        match index.checked_sub(self.before.0)? {
-            0 => Some(self.before.1),
+        match index.checked_sub(self.base.0)? {
+            0 => Some(self.base.1),
             offset => self.log.get(offset - 1).map(|entry| entry.0),
         }
     }
 
-    /// The term and the index of the last entry.
+    /// Returns the term and index of the last entry.
     fn last(&self) -> (u64, usize) {
-        (self.log.last().map_or(self.before.1, |entry| entry.0), self.before.0 + self.log.len())
+        (self.log.last().map_or(self.base.1, |entry| entry.0), self.base.0 + self.log.len())
     }
 }
 
 impl State {
-    fn run(&mut self, request: &Request) -> Outcome {
-        let held = self.values.get(&request.key()).copied().ok_or(ErrorCode::KEY_DOES_NOT_EXIST);
+    fn apply(&mut self, request: &Request) -> Outcome {
+        let current = self.values.get(&request.key()).copied().ok_or(ErrorCode::KEY_DOES_NOT_EXIST);
         let (value, response) = match *request {
-            Request::Read { .. } => return Ok(Response::ReadOk { value: held? }),
+            Request::Read { .. } => return Ok(Response::ReadOk { value: current? }),
             Request::Write { value, .. } => (value, Response::WriteOk),
-            Request::Cas { from, to, .. } if held? == from => (to, Response::CasOk),
+            Request::Cas { from, to, .. } if current? == from => (to, Response::CasOk),
             Request::Cas { .. } => return Err(ErrorCode::PRECONDITION_FAILED),
         };
         self.values.insert(request.key(), value);
@@ -353,13 +363,13 @@ const fn term(cx: &Cx) -> u64 {
     cx.disk.get().0
 }
 
-/// Sends a message when all earlier writes are on disk.
+/// Syncs all earlier writes to disk, then sends a message.
 fn send(cx: &mut Cx, to: NodeId, body: Body) {
     cx.sync();
     cx.send(to, (term(cx), body));
 }
 
-fn wait(cx: &mut Cx) {
+fn reset_election_timer(cx: &mut Cx) {
     cx.set_timer(Timer::Tick, ms(300)..ms(600));
 }
 

@@ -1,19 +1,20 @@
 //<
-//! Replication: a log that a majority has, and a store that is built from it (Ongaro and Ousterhout
-//! 2014, §5.3 and §5.4).
+//! Raft log replication: a key-value store built from a log that is replicated to a majority
+//! (Ongaro and Ousterhout 2014, §5.3 and §5.4).
 //>
-//| //! Replication: a log that a majority has, and a store that is built from it.
+//| //! Log replication: a key-value store built from a log that is replicated to a majority.
 //!
 //<
-//! The leader appends commands to its log and sends them to all other nodes. An entry that a
-//! majority has on disk is committed. Every node executes the committed commands in the order of
-//! the log.
+//! The leader appends commands to its log and sends them to its followers. Once a majority has an
+//! entry from the leader's term on disk, the log is committed up to that entry. Every node applies
+//! the committed commands in log order.
 //>
-//| //! Read README.md in this folder first. There are five TODOs, and the last one is for the medal
-//| //! *efficient*.
+//| //! Read README.md in this directory first. There are five TODOs, and the last one is for the
+//| //! *Efficient* medal.
 //| //!
-//| //! The election is our solution of the last exercise. You may replace it with yours, if yours also
-//| //! writes each new term to disk: a node that returned to an older term would obey a deposed leader.
+//| //! The election code is based on the reference solution to `election`. You can use your own, as
+//| //! long as it also persists each new term. A node that fell back to an older term would accept
+//| //! entries from a deposed leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -25,24 +26,24 @@ use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Shapes, Wal, ms};
 
 //<
-/// How often a leader sends a heartbeat, with all entries that are not confirmed.
+/// How often a leader sends a heartbeat, which also carries any unacknowledged entries.
 //>
 //| /// How often a leader sends a heartbeat.
-const HEARTBEAT: Duration = ms(100);
+const HEARTBEAT_INTERVAL: Duration = ms(100);
 /// How long a node waits for a heartbeat before it starts an election.
-const PATIENCE: RangeInclusive<Duration> = ms(300)..=ms(600);
+const ELECTION_TIMEOUT: RangeInclusive<Duration> = ms(300)..=ms(600);
 
 //<
-/// The log is on the disk, and nowhere else.
+/// A Raft server. Its log is kept only on disk.
 //>
-//| /// The log is on the disk, and nowhere else: `cx.disk.log()`.
+//| /// A Raft server. Its log is kept only on disk, in `cx.disk.log()`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Replication {
-    /// The newest term that this node knows, and the node that it voted for in this term.
+    /// The latest term that this node has seen, and the candidate that it voted for in that term.
     term: u64,
-    vote: Option<NodeId>,
+    voted_for: Option<NodeId>,
     role: Role,
-    /// How many entries are committed, as far as this node knows. It has executed all of them.
+    /// The number of entries known to be committed (`commitIndex`). All of them have been applied.
     committed: usize,
     store: BTreeMap<u64, u64>,
 }
@@ -50,7 +51,7 @@ struct Replication {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Role {
     Follower,
-    /// Has asked for votes, and these nodes have voted for it.
+    /// Holds the nodes that have voted for this candidate so far.
     Candidate(BTreeSet<NodeId>),
     Leader(Leader),
 }
@@ -58,22 +59,22 @@ enum Role {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 //<
 struct Leader {
-    /// The waiting clients, each by the place of its command in the log.
+    /// The pending client requests, keyed by the zero-based log index of their command.
     waiting: BTreeMap<usize, RequestId>,
-    followers: BTreeMap<NodeId, Follower>,
+    followers: BTreeMap<NodeId, Progress>,
 }
 
-/// What a leader knows about another node.
+/// The leader's record of a follower's replication progress.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Follower {
-    /// The number of its entries that are certainly the same as those of the leader.
-    has: usize,
-    /// The place of the next entry to send. At first this is a guess.
+struct Progress {
+    /// The number of entries known to match the leader's log (`matchIndex`).
+    matched: usize,
+    /// The zero-based index of the next entry to send (`nextIndex`). It starts as a guess.
     next: usize,
 }
 //>
 //| struct Leader {
-//|     /// The waiting clients, each by the place of its command in the log.
+//|     /// The pending client requests, keyed by the zero-based log index of their command.
 //|     waiting: BTreeMap<usize, RequestId>,
 //| }
 
@@ -85,43 +86,42 @@ struct Entry {
 }
 
 //<
-/// The end of a log: the term of its last entry, and its length. Of two logs, the one with the
-/// larger term is ahead. The lengths decide only if the terms are equal.
+/// The term of an entry, and the log's length up to and including it. The ordering is Raft's "more
+/// up to date" rule, which compares terms first and then lengths.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-struct Mark {
+struct LogPosition {
     term: u64,
     length: usize,
 }
 
 //>
-/// The messages between nodes. Each has the term in which it was sent.
+/// The messages that nodes exchange. Each carries the sender's current term.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     //<
-    /// Vote for me! This is the end of my log.
-    Elect { term: u64, log: Mark },
+    /// Sent by a candidate to ask for a vote. `log` is the end of the candidate's log.
+    RequestVote { term: u64, log: LogPosition },
     //>
-    //| /// Vote for me!
-    //| Elect { term: u64 },
-    /// You have my vote.
+    //| /// Sent by a candidate to ask for a vote.
+    //| RequestVote { term: u64 },
+    /// Grants the sender's vote to the candidate.
     Vote { term: u64 },
     //<
-    /// I lead. These entries follow the entry at the end of `after`, and the first `committed`
-    /// entries of the log are committed.
-    Append { term: u64, after: Mark, entries: Vec<Entry>, committed: usize },
-    /// The first `length` entries of my log are the same as yours.
-    Have { term: u64, length: usize },
-    /// I do not have the entry before the new ones. Try again from the place `length`.
-    Lack { term: u64, length: usize },
+    /// Carries the entries that follow position `prev`, and the leader's commit index.
+    AppendEntries { term: u64, prev: LogPosition, entries: Vec<Entry>, committed: usize },
+    /// Acknowledges that the follower's first `length` entries match the leader's.
+    AppendOk { term: u64, length: usize },
+    /// Reports that the follower has no entry matching `prev`. The leader retries from `length`.
+    AppendRejected { term: u64, length: usize },
     //>
-    //| /// I lead, and this is my log. TODO 5: must it be the whole log every time?
+    //| /// Carries the leader's log. TODO 5: does it have to be the whole log every time?
     //| Log { term: u64, log: Vec<Entry> },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
-    /// The node has heard from no leader for too long.
-    Silence,
+    /// The election timeout has elapsed without a heartbeat.
+    Election,
     /// The next heartbeat is due.
     Heartbeat,
 }
@@ -130,65 +130,65 @@ impl Node for Replication {
     type Api = LinKv;
     type Message = Message;
     type Timer = Timer;
-    /// The term and the vote in this term, and the log.
+    /// The persistent state: the current term, the vote cast in it, and the log.
     type Disk = Wal<(u64, Option<NodeId>), Entry>;
 
     fn start(cx: &mut Context<Self>) -> Self {
-        let (term, vote) = *cx.disk.get();
-        cx.set_timer(Timer::Silence, PATIENCE);
-        Self { term, vote, role: Role::Follower, committed: 0, store: BTreeMap::new() }
+        let (term, voted_for) = *cx.disk.get();
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
+        Self { term, voted_for, role: Role::Follower, committed: 0, store: BTreeMap::new() }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, command: Request) {
         let Role::Leader(leader) = &mut self.role else {
-            let why = "ask the leader";
-            return cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, why);
+            let reason = "ask the leader";
+            return cx.reply_error(id, ErrorCode::TEMPORARILY_UNAVAILABLE, reason);
         };
         leader.waiting.insert(cx.disk.log().len(), id);
         cx.disk.append(Entry { term: self.term, command });
         //| cx.sync();
-        cx.sync(); // the leader counts its own copy, too //<
-        self.send_all(cx);
-        //| // TODO 1: the entry is in one log. When is it certain that every later leader has it?
+        cx.sync(); // the leader's own log counts towards the majority //<
+        self.broadcast_entries(cx);
+        //| // TODO 1: only this node has the entry. When is every future leader sure to have it?
         //| self.commit(cx, cx.disk.log().len());
-        self.count(cx); //<
+        self.advance_commit(cx); //<
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         //<
-        let (Message::Elect { term, .. }
+        let (Message::RequestVote { term, .. }
         | Message::Vote { term }
-        | Message::Append { term, .. }
-        | Message::Have { term, .. }
-        | Message::Lack { term, .. }) = message;
+        | Message::AppendEntries { term, .. }
+        | Message::AppendOk { term, .. }
+        | Message::AppendRejected { term, .. }) = message;
         //>
-        //| let (Message::Elect { term } | Message::Vote { term } | Message::Log { term, .. }) =
+        //| let (Message::RequestVote { term } | Message::Vote { term } | Message::Log { term, .. }) =
         //|     message;
         if term < self.term {
             //| return;
-            return; // the sender will learn of the newer term, too //<
+            return; // ignore stale messages; the sender will learn the new term later //<
         }
         if term > self.term {
-            (self.term, self.vote) = (term, None);
-            cx.disk.set((term, None)); // synced later, before the next vote or answer
-            self.follow(cx);
+            (self.term, self.voted_for) = (term, None);
+            cx.disk.set((term, None)); // synced before the next vote or acknowledgement
+            self.become_follower(cx);
         }
         match message {
-            //| Message::Elect { .. } => self.on_elect(cx, from),
-            Message::Elect { log, .. } => self.on_elect(cx, from, log), //<
+            //| Message::RequestVote { .. } => self.on_request_vote(cx, from),
+            Message::RequestVote { log, .. } => self.on_request_vote(cx, from, log), //<
             Message::Vote { .. } => self.on_vote(cx, from),
             //<
-            Message::Append { after, entries, committed, .. } => {
-                self.follow(cx);
-                cx.set_timer(Timer::Silence, PATIENCE);
-                self.on_append(cx, from, after, entries, committed);
+            Message::AppendEntries { prev, entries, committed, .. } => {
+                self.become_follower(cx);
+                cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
+                self.on_append_entries(cx, from, prev, entries, committed);
             }
-            Message::Have { length, .. } => self.on_have(cx, from, length),
-            Message::Lack { length, .. } => self.on_lack(cx, from, length),
+            Message::AppendOk { length, .. } => self.on_append_ok(cx, from, length),
+            Message::AppendRejected { length, .. } => self.on_append_rejected(cx, from, length),
             //>
             //| Message::Log { log, .. } => {
-            //|     self.follow(cx);
-            //|     cx.set_timer(Timer::Silence, PATIENCE);
+            //|     self.become_follower(cx);
+            //|     cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
             //|     self.on_log(cx, log);
             //| }
         }
@@ -196,127 +196,125 @@ impl Node for Replication {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Silence => self.campaign(cx),
-            Timer::Heartbeat => self.send_all(cx),
+            Timer::Election => self.start_election(cx),
+            Timer::Heartbeat => self.broadcast_entries(cx),
         }
     }
 
-    //| /// The state that verdicts and pictures show. It has no effect on the run.
+    //| /// Describes this node's state for reports and diagrams. It does not affect the run.
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("term", self.term);
-        let entries = disk.log().iter().map(|entry| (entry.term, words(&entry.command)));
+        let entries = disk.log().iter().map(|entry| (entry.term, describe_command(&entry.command)));
         shapes.log("log", 1, entries, self.committed as u64);
     }
 }
 
-/// The leader's log, and its copies on the followers.
+/// Log replication.
 impl Replication {
     //<
-    /// Sends each follower the entries that it may lack. Without entries, the message is a
-    /// heartbeat.
+    /// Sends each follower the entries that it may be missing, or an empty heartbeat.
     //>
-    fn send_all(&self, cx: &mut Context<Self>) {
+    fn broadcast_entries(&self, cx: &mut Context<Self>) {
         //<
         for peer in cx.peers() {
-            self.send_log(cx, peer);
+            self.send_entries(cx, peer);
         }
         //>
         //| let log = cx.disk.log().to_vec();
         //| cx.broadcast(Message::Log { term: self.term, log });
-        cx.set_timer(Timer::Heartbeat, HEARTBEAT);
+        cx.set_timer(Timer::Heartbeat, HEARTBEAT_INTERVAL);
     }
 
     //<
-    fn send_log(&self, cx: &mut Context<Self>, to: NodeId) {
+    fn send_entries(&self, cx: &mut Context<Self>, to: NodeId) {
         let Role::Leader(leader) = &self.role else { return };
         let next = leader.followers[&to].next;
-        let (after, entries) = (mark(cx, next), cx.disk.log()[next..].to_vec());
+        let (prev, entries) = (position_at(cx, next), cx.disk.log()[next..].to_vec());
         let (term, committed) = (self.term, self.committed);
-        cx.send(to, Message::Append { term, after, entries, committed });
+        cx.send(to, Message::AppendEntries { term, prev, entries, committed });
     }
 
-    fn on_append(
+    fn on_append_entries(
         &mut self,
         cx: &mut Context<Self>,
         from: NodeId,
-        after: Mark,
+        prev: LogPosition,
         entries: Vec<Entry>,
         committed: usize,
     ) {
-        let held = cx.disk.log().len();
-        if after.length > held || after != mark(cx, after.length) {
-            let length = held.min(after.length - 1);
-            return cx.send(from, Message::Lack { term: self.term, length });
+        let log_len = cx.disk.log().len();
+        if prev.length > log_len || prev != position_at(cx, prev.length) {
+            let length = log_len.min(prev.length - 1);
+            return cx.send(from, Message::AppendRejected { term: self.term, length });
         }
-        let length = after.length + entries.len();
-        for (place, entry) in (after.length..).zip(entries) {
-            // A late message may contain fewer entries than this log. Remove only entries that
-            // differ.
-            if cx.disk.log().get(place).is_none_or(|held| held.term != entry.term) {
-                cx.disk.truncate(place);
+        let length = prev.length + entries.len();
+        for (index, entry) in (prev.length..).zip(entries) {
+            // Truncate only on a conflict, because a delayed message may end before this log does.
+            if cx.disk.log().get(index).is_none_or(|local| local.term != entry.term) {
+                cx.disk.truncate(index);
                 cx.disk.append(entry);
             }
         }
-        cx.sync(); // before the node confirms the entries
+        cx.sync(); // persist before acknowledging
         self.commit(cx, committed.min(length));
-        cx.send(from, Message::Have { term: self.term, length });
+        cx.send(from, Message::AppendOk { term: self.term, length });
     }
 
-    fn on_have(&mut self, cx: &mut Context<Self>, from: NodeId, length: usize) {
+    fn on_append_ok(&mut self, cx: &mut Context<Self>, from: NodeId, length: usize) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(follower) = leader.followers.get_mut(&from) {
-            follower.has = follower.has.max(length);
-            follower.next = follower.has;
+            follower.matched = follower.matched.max(length);
+            follower.next = follower.matched;
         }
-        self.count(cx);
+        self.advance_commit(cx);
     }
 
-    fn on_lack(&mut self, cx: &mut Context<Self>, from: NodeId, length: usize) {
+    fn on_append_rejected(&mut self, cx: &mut Context<Self>, from: NodeId, length: usize) {
         let Role::Leader(leader) = &mut self.role else { return };
-        // The same refusal may arrive twice. Only the first one counts: otherwise the leader would
-        // send its log twice, and get two answers, and so on.
+        // Ignore stale and duplicate rejections. Otherwise, each duplicate would trigger another
+        // resend and another response, and the messages would multiply.
         if let Some(follower) = leader.followers.get_mut(&from)
-            && (follower.has..follower.next).contains(&length)
+            && (follower.matched..follower.next).contains(&length)
         {
             follower.next = length;
-            self.send_log(cx, from);
+            self.send_entries(cx, from);
         }
     }
 
-    /// Commits the entries that a majority has.
-    fn count(&mut self, cx: &mut Context<Self>) {
+    /// Commits the entries that are stored on a majority.
+    fn advance_commit(&mut self, cx: &mut Context<Self>) {
         let Role::Leader(leader) = &self.role else { return };
-        let mut lengths: Vec<usize> = leader.followers.values().map(|it| it.has).collect();
+        let mut lengths: Vec<usize> = leader.followers.values().map(|peer| peer.matched).collect();
         lengths.push(cx.disk.log().len());
-        lengths.sort_unstable_by(|one, other| other.cmp(one));
+        lengths.sort_unstable_by(|a, b| b.cmp(a));
         let length = lengths[cx.majority() - 1];
-        // Another leader can still replace entries of older terms, even if a majority has them.
-        // They are safe when an entry of the current term follows them.
-        if mark(cx, length).term == self.term {
+        // An entry from an older term can still be overwritten, even if a majority has it (Figure 8
+        // in the paper). It is safe only once a later entry from the current term is committed.
+        if position_at(cx, length).term == self.term {
             self.commit(cx, length);
         }
     }
     //>
-    //| /// TODO 2: the leader must learn which entries each follower has. And a message may be late:
-    //| /// it may contain fewer entries than this log.
+    //| /// TODO 2: the leader needs to learn which entries each follower has. Also, a delayed message
+    //| /// may contain fewer entries than this log.
     //| fn on_log(&self, cx: &mut Context<Self>, log: Vec<Entry>) {
     //|     cx.disk.truncate(0);
     //|     log.into_iter().for_each(|entry| cx.disk.append(entry));
-    //|     // TODO 3: when may a follower execute the commands in its log?
+    //|     // TODO 3: when may a follower apply the commands in its log?
     //| }
 
-    /// Executes the entries up to `length` that are not executed yet, and answers their clients.
+    /// Applies the newly committed entries up to `length`, and responds to their clients.
     fn commit(&mut self, cx: &mut Context<Self>, length: usize) {
         while self.committed < length {
             let Entry { term, command } = cx.disk.log()[self.committed].clone();
-            // The place and the term identify the command. All nodes must execute the same one.
-            let index = self.committed as u64 + 1; // as in the paper, the first entry is entry 1
-            cx.agree("one command in each place: entry {subject} has term {value}", index, term);
-            let answer = self.carry_out(&command);
+            // An index and a term identify a command. Every node must apply the same one.
+            let index = self.committed as u64 + 1; // the paper numbers entries from 1
+            cx.agree("one command per index: entry {subject} has term {value}", index, term);
+            let outcome = self.apply_command(&command);
             if let Role::Leader(leader) = &mut self.role
                 && let Some(client) = leader.waiting.remove(&self.committed)
             {
-                match answer {
+                match outcome {
                     Ok(response) => cx.reply(client, response),
                     Err(code) => cx.reply_error(client, code, code.to_string()),
                 }
@@ -325,9 +323,9 @@ impl Replication {
         }
     }
 
-    fn carry_out(&mut self, command: &Request) -> Result<Response, ErrorCode> {
-        let held = self.store.get(&command.key()).copied();
-        match (command, held) {
+    fn apply_command(&mut self, command: &Request) -> Result<Response, ErrorCode> {
+        let current = self.store.get(&command.key()).copied();
+        match (command, current) {
             (Request::Write { key, value }, _) => {
                 self.store.insert(*key, *value);
                 Ok(Response::WriteOk)
@@ -343,43 +341,43 @@ impl Replication {
     }
 }
 
-/// The election.
+/// Leader election.
 impl Replication {
-    fn campaign(&mut self, cx: &mut Context<Self>) {
+    fn start_election(&mut self, cx: &mut Context<Self>) {
         self.term += 1;
         self.role = Role::Candidate(BTreeSet::new());
         cx.role("candidate");
         self.vote_for(cx, cx.id());
-        //| cx.broadcast(Message::Elect { term: self.term });
-        cx.broadcast(Message::Elect { term: self.term, log: end(cx) }); //<
-        cx.set_timer(Timer::Silence, PATIENCE);
+        //| cx.broadcast(Message::RequestVote { term: self.term });
+        cx.broadcast(Message::RequestVote { term: self.term, log: log_end(cx) }); //<
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         self.on_vote(cx, cx.id());
     }
 
     //<
-    fn on_elect(&mut self, cx: &mut Context<Self>, candidate: NodeId, log: Mark) {
-        // A leader must have all committed entries, and this node may have one of them. So it votes
-        // only for a log that is not behind its own.
-        let worthy = log >= end(cx);
-        if worthy && self.vote.is_none_or(|chosen| chosen == candidate) {
+    fn on_request_vote(&mut self, cx: &mut Context<Self>, candidate: NodeId, log: LogPosition) {
+        // The election restriction: a leader must have every committed entry, so vote only for a
+        // candidate whose log is at least as up to date as this node's.
+        let is_up_to_date = log >= log_end(cx);
+        if is_up_to_date && self.voted_for.is_none_or(|chosen| chosen == candidate) {
             self.vote_for(cx, candidate);
             cx.send(candidate, Message::Vote { term: self.term });
-            cx.set_timer(Timer::Silence, PATIENCE);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
     //>
-    //| /// TODO 4: may every node become the leader?
-    //| fn on_elect(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
-    //|     if self.vote.is_none_or(|chosen| chosen == candidate) {
+    //| /// TODO 4: should every candidate be allowed to become the leader?
+    //| fn on_request_vote(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
+    //|     if self.voted_for.is_none_or(|chosen| chosen == candidate) {
     //|         self.vote_for(cx, candidate);
     //|         cx.send(candidate, Message::Vote { term: self.term });
-    //|         cx.set_timer(Timer::Silence, PATIENCE);
+    //|         cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
     //|     }
     //| }
 
     fn vote_for(&mut self, cx: &mut Context<Self>, candidate: NodeId) {
-        self.vote = Some(candidate);
-        cx.disk.set((self.term, self.vote));
+        self.voted_for = Some(candidate);
+        cx.disk.set((self.term, self.voted_for));
         cx.sync();
     }
 
@@ -387,51 +385,52 @@ impl Replication {
         if let Role::Candidate(voters) = &mut self.role {
             voters.insert(voter);
             if voters.len() >= cx.majority() {
-                self.lead(cx);
+                self.become_leader(cx);
             }
         }
     }
 
-    fn lead(&mut self, cx: &mut Context<Self>) {
+    fn become_leader(&mut self, cx: &mut Context<Self>) {
         //<
         let next = cx.disk.log().len();
-        let followers = cx.peers().map(|peer| (peer, Follower { has: 0, next })).collect();
+        let followers = cx.peers().map(|peer| (peer, Progress { matched: 0, next })).collect();
         self.role = Role::Leader(Leader { followers, waiting: BTreeMap::new() });
         //>
         //| self.role = Role::Leader(Leader::default());
         cx.role("leader");
         let me = u64::from(cx.id().0) + 1;
         cx.agree("one leader per term: n{value} leads in term {subject}", self.term, me);
-        cx.cancel_timer(Timer::Silence);
-        self.send_all(cx);
+        cx.cancel_timer(Timer::Election);
+        self.broadcast_entries(cx);
     }
 
-    /// A deposed leader does not answer its waiting clients: others decide about its commands.
-    fn follow(&mut self, cx: &mut Context<Self>) {
+    /// Steps down. A deposed leader drops its pending requests without responding, because a later
+    /// leader may still commit them.
+    fn become_follower(&mut self, cx: &mut Context<Self>) {
         if self.role != Role::Follower {
             self.role = Role::Follower;
             cx.role("follower");
             cx.cancel_timer(Timer::Heartbeat);
-            cx.set_timer(Timer::Silence, PATIENCE);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
 }
 
 //<
-/// The end of this node's log.
-fn end(cx: &Context<Replication>) -> Mark {
-    mark(cx, cx.disk.log().len())
+/// Returns the position at the end of this node's log.
+fn log_end(cx: &Context<Replication>) -> LogPosition {
+    position_at(cx, cx.disk.log().len())
 }
 
-/// The end of the log if it had only its first `length` entries.
-fn mark(cx: &Context<Replication>, length: usize) -> Mark {
+/// Returns the position after the first `length` entries.
+fn position_at(cx: &Context<Replication>, length: usize) -> LogPosition {
     let last = length.checked_sub(1).and_then(|last| cx.disk.log().get(last));
-    Mark { term: last.map_or(0, |entry| entry.term), length }
+    LogPosition { term: last.map_or(0, |entry| entry.term), length }
 }
 
 //>
-/// A command in pictures: `x?` reads, `x=1` writes, and `x→2` is a compare-and-set.
-fn words(command: &Request) -> String {
+/// Labels a command in diagrams: `x?` is a read, `x=1` a write and `x→2` a compare-and-set.
+fn describe_command(command: &Request) -> String {
     let key = key_name(command.key());
     match command {
         Request::Read { .. } => format!("{key}?"),

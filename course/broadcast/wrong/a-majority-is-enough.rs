@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::broadcast::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, Wal, ms};
 
-/// How long to wait for a majority before telling the others again.
+/// How long to wait for a majority before resending.
 const RETRY: Duration = ms(300);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -25,7 +25,7 @@ struct Broadcast {
     open: BTreeMap<u64, Open>,
 }
 
-/// Who has a number, and who waits for its answer.
+/// The nodes that have a number, and the client that is waiting for it.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 struct Open {
     client: Option<RequestId>,
@@ -34,9 +34,9 @@ struct Open {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Store these.
+    /// Delivers numbers for the receiver to store.
     Store { messages: BTreeSet<u64> },
-    /// These values are on my disk.
+    /// Acknowledges that these values are on disk.
     Stored { messages: BTreeSet<u64> },
 }
 
@@ -53,7 +53,7 @@ impl Node for Broadcast {
 
     fn start(cx: &mut Context<Self>) -> Self {
         let known: BTreeSet<u64> = cx.disk.log().iter().copied().collect();
-        // A crash may have come before a majority had them.
+        // The node may have crashed before these reached a majority.
         let open = known.iter().map(|message| (*message, Open::default())).collect();
         cx.set_timer(Timer::Retry, RETRY);
         Self { known, open }

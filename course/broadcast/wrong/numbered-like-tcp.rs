@@ -1,4 +1,4 @@
-//! Broadcast over streams: what a node sends to a peer is numbered, and the peer says how much it
+//! Broadcast over streams: messages have sequence numbers, and each peer acknowledges how many it
 //! has.
 //!
 //! sentence: "This is how TCP works, as does any queue with at-least-once delivery."
@@ -21,7 +21,7 @@ struct Broadcast {
     known: BTreeSet<u64>,
     /// What this node sends to each of its peers, in order.
     stream: Vec<u64>,
-    /// How much of it each peer has confirmed.
+    /// How much of the stream each peer has acknowledged.
     confirmed: BTreeMap<NodeId, usize>,
     /// How much of each peer's stream this node has received.
     received: BTreeMap<NodeId, usize>,
@@ -29,9 +29,9 @@ struct Broadcast {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// My stream, from this place.
+    /// The sender's stream, starting at this offset.
     Data { from: usize, messages: Vec<u64> },
-    /// I have your stream up to this place.
+    /// Acknowledges the stream up to this offset.
     Ack { upto: usize },
 }
 
@@ -50,7 +50,7 @@ impl Node for Broadcast {
         let known: BTreeSet<u64> = cx.disk.log().iter().copied().collect();
         cx.set_timer(Timer::Retry, RETRY);
         Self {
-            // Nobody knows who has what, so everything is sent again.
+            // Acknowledgements are not persisted, so resend everything.
             stream: known.iter().copied().collect(),
             known,
             confirmed: BTreeMap::new(),
@@ -83,7 +83,7 @@ impl Node for Broadcast {
                     self.store(cx, &messages[received - start..]);
                     self.received.insert(from, end);
                 }
-                // After a gap, this tells the sender where to begin again.
+                // After a gap, this tells the sender where to resume.
                 cx.send(from, Message::Ack { upto: received.max(self.received_from(from)) });
             }
             Message::Ack { upto } => {

@@ -1,4 +1,4 @@
-//! Broadcast along the suggested neighbours: whoever learns something tells its neighbours.
+//! Broadcast over the suggested topology: each node forwards new numbers to its neighbours.
 //!
 //! sentence: "Once a node replies with `BroadcastOk`, the number is acknowledged and must never be
 //!     lost."
@@ -19,7 +19,7 @@ const RETRY: Duration = ms(300);
 struct Broadcast {
     /// The known values. All of them are on disk.
     known: BTreeSet<u64>,
-    /// What each neighbour may not know yet.
+    /// The numbers that each neighbour has yet to acknowledge.
     owed: BTreeMap<NodeId, BTreeSet<u64>>,
 }
 
@@ -34,7 +34,7 @@ enum Timer {
     Retry,
 }
 
-/// A number, and whether a client of this node has sent it.
+/// A number, and whether it came from one of this node's clients.
 type Entry = (u64, bool);
 
 impl Node for Broadcast {
@@ -96,7 +96,7 @@ impl Node for Broadcast {
 }
 
 impl Broadcast {
-    /// Writes what is new to disk, and tells all neighbours except the one that told it.
+    /// Persists new numbers and forwards them to every neighbour except the sender.
     fn learn(&mut self, cx: &mut Context<Self>, from: Option<NodeId>, messages: &BTreeSet<u64>) {
         let new: BTreeSet<u64> = messages.difference(&self.known).copied().collect();
         if new.is_empty() {

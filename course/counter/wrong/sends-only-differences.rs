@@ -1,5 +1,5 @@
-//! A counter that sends to each peer what was added since the last time, under a number, until the
-//! peer has confirmed it.
+//! A counter that sends each peer numbered deltas instead of its state, and retries each until the
+//! peer acknowledges it.
 //!
 //! sentence: "Instead, each node counts locally and periodically exchanges its counter with the
 //!     others."
@@ -18,11 +18,11 @@ const PERIOD: Duration = ms(300);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Counter {
-    /// How often this node has started.
+    /// The boot count.
     boot: u64,
     /// The sum of everything that this node has heard of. It is on disk, too.
     value: i64,
-    /// What is on its way to each peer.
+    /// The outgoing updates for each peer.
     exchanges: BTreeMap<NodeId, Exchange>,
     /// The last exchange that each peer has begun with this node.
     last: BTreeMap<NodeId, (u64, u64)>,
@@ -31,17 +31,17 @@ struct Counter {
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 struct Exchange {
     number: u64,
-    /// Sent under this number, and not confirmed.
+    /// The unacknowledged delta and its sequence number.
     sent: i64,
-    /// Counted since then.
+    /// The delta accumulated since the last send.
     new: i64,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Add this, if you have not done it under this number.
+    /// Applies a delta, unless its sequence number has been seen before.
     Add { number: (u64, u64), delta: i64 },
-    /// It is added.
+    /// Acknowledges a delta.
     Added { number: (u64, u64) },
 }
 
@@ -54,7 +54,7 @@ impl Node for Counter {
     type Api = pn_counter::PnCounter;
     type Message = Message;
     type Timer = Timer;
-    /// How often this node has started, and the sum.
+    /// The boot count and the sum.
     type Disk = Wal<(u64, i64), ()>;
 
     fn start(cx: &mut Context<Self>) -> Self {

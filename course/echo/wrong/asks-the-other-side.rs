@@ -1,4 +1,4 @@
-//! Echo: the text goes to another node and comes back, as a sound comes back from a wall.
+//! Echo: the text makes a round trip to another node before the client gets a response.
 //!
 //! sentence: "`ping` uses an echo to measure round-trip time."
 //! reading: an echo shows that the network works, so the text must go over the network
@@ -10,27 +10,27 @@ use serde::{Deserialize, Serialize};
 use splitbrain::workload::echo::{self, Request, Response};
 use splitbrain::{Context, Node, NodeId, RequestId, ms};
 
-/// Remembers who asked.
+/// Remembers the pending request.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Echo {
-    /// How many texts this node has sent around.
+    /// How many strings this node has forwarded.
     sent: u64,
-    /// The requests whose texts are on their way.
+    /// The requests whose strings are in flight.
     open: BTreeMap<u64, (RequestId, String)>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// Say this.
+    /// Asks a peer to echo a string.
     There { number: u64, text: String },
-    /// You said this.
+    /// Returns the echoed string.
     Back { number: u64, text: String },
 }
 
 impl Node for Echo {
     type Api = echo::Echo;
     type Message = Message;
-    /// This text did not come back: send it again.
+    /// Resends a string that has not come back.
     type Timer = u64;
     type Disk = ();
 
@@ -63,7 +63,7 @@ impl Node for Echo {
 }
 
 impl Echo {
-    /// Sends a text to the next node, for the first time or again.
+    /// Sends or resends a string to the next node.
     fn send(&mut self, cx: &mut Context<Self>, number: u64) {
         let next = cx.peers().find(|peer| *peer > cx.id()).or_else(|| cx.peers().next());
         if let Some((_, text)) = self.open.get(&number) {

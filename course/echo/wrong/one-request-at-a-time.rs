@@ -1,4 +1,4 @@
-//! Echo: a handler only takes the request in, and a timer answers it.
+//! Echo: the handler only stores the request, and a timer sends the response.
 //!
 //! sentence: "It simulates 200 runs, in which clients perform one operation (a request and its
 //!     response) after another."
@@ -17,7 +17,7 @@ struct Echo {
 impl Node for Echo {
     type Api = echo::Echo;
     type Message = ();
-    /// Time to answer.
+    /// It is time to respond.
     type Timer = ();
     type Disk = ();
 

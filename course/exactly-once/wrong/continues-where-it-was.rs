@@ -18,18 +18,18 @@ const RETRY: Duration = ms(150);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct ExactlyOnce {
-    /// Server: the sum, and the calls that are in it.
+    /// On the server, the sum and the calls that have been applied.
     total: u64,
     counted: BTreeSet<Name>,
-    /// Gateway: the number of its last call, once the server has said it.
+    /// On a gateway, the last call number, once the server has reported it.
     last: Option<u64>,
-    /// Gateway: who came before that.
+    /// On a gateway, the requests that are waiting for that number.
     waiting: Vec<Call>,
-    /// Gateway: the calls that are not answered, by their numbers.
+    /// On a gateway, the pending calls, keyed by call number.
     open: BTreeMap<u64, Call>,
 }
 
-/// A gateway, and the number of its call.
+/// A gateway and its call number.
 type Name = (NodeId, u64);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -40,9 +40,9 @@ struct Call {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
-    /// To the server: what was my last number?
+    /// Asks the server for this gateway's last call number.
     Hello,
-    /// To a gateway: this one.
+    /// Returns the gateway's last call number.
     Welcome {
         last: u64,
     },
@@ -66,7 +66,7 @@ impl Node for ExactlyOnce {
     type Api = g_counter::GCounter;
     type Message = Message;
     type Timer = Timer;
-    /// The server's: of each call the name and the amount.
+    /// On the server, the ID and amount of each call.
     type Disk = Wal<(), (Name, u64)>;
 
     fn start(cx: &mut Context<Self>) -> Self {
@@ -134,7 +134,7 @@ impl ExactlyOnce {
         cx.set_timer(Timer::Hello, RETRY);
     }
 
-    /// Makes the calls of all who wait, if the last number is known.
+    /// Sends the queued requests, once the last call number is known.
     fn call(&mut self, cx: &mut Context<Self>) {
         let Some(mut last) = self.last else { return };
         for call in std::mem::take(&mut self.waiting) {

@@ -25,11 +25,14 @@ const WORDS: [(&str, &str); 6] = [
     ("\nenum ", "\npub enum "),
 ];
 
-/// The beginning of each given function, and the store's version of it.
-const FUNCTIONS: [(&str, &str); 3] = [
+/// How each provided function may begin, and the rest of the store's version, if it has one.
+/// Names from older skeletons come first, because such a solution may use the current name for a
+/// function of its own.
+const FUNCTIONS: [(&[&str], Option<&str>); 3] = [
     (
-        "    fn carry_out(",
-        "    fn carry_out(&mut self, command: &Request) -> Result<Response, ErrorCode> {
+        &["    fn carry_out(", "    fn apply_command("],
+        Some(
+            "&mut self, command: &Request) -> Result<Response, ErrorCode> {
         let Request::Txn(ops) = command else { return Err(ErrorCode::NOT_SUPPORTED) };
         let done = execute(ops, |key| self.store.get(key).cloned())?;
         for (key, value) in done.writes {
@@ -41,16 +44,19 @@ const FUNCTIONS: [(&str, &str); 3] = [
         Ok(Response::TxnOk(done.results))
     }
 ",
+        ),
     ),
     (
-        "fn words(",
-        "fn words(command: &Request) -> String {
+        &["fn words(", "fn describe_command("],
+        Some(
+            "command: &Request) -> String {
     let Request::Txn(ops) = command else { return format!(\"{command:?}\") };
     ops.iter().map(|op| op.key()).collect()
 }
 ",
+        ),
     ),
-    ("fn main(", ""),
+    (&["fn main("], None),
 ];
 
 /// Replaces the module `node`. Returns what to tell the learner.
@@ -104,15 +110,45 @@ pub fn node(program: &str) -> Result<(String, Vec<String>)> {
     let name = splitbrain_builder::node_type(program)
         .context("could not find the node type in its main function")?;
     let (mut text, mut missing) = (words_of_the_store(program), Vec::new());
-    for (begin, new) in FUNCTIONS {
+    for (beginnings, rest) in FUNCTIONS {
+        let found = beginnings.iter().find(|begin| text.contains(&format!("\n{begin}")));
+        let begin = found.or(beginnings.last()).expect("every function has a name");
+        let new = rest.map_or_else(String::new, |rest| format!("{begin}{rest}"));
         let end = format!("\n{}}}\n", &begin[..begin.len() - begin.trim_start().len()]);
         let place = text.find(&format!("\n{begin}")).map(|at| at + 1);
         match place.and_then(|at| Some(at..at + text[at..].find(&end)? + end.len())) {
-            Some(place) => text.replace_range(place, new),
+            Some(place) => text.replace_range(place, &new),
             None => missing.push(format!("{})", begin.trim_start())),
         }
     }
     let alias =
         if name == "Machine" { String::new() } else { format!("\npub type Machine = {name};\n") };
     Ok((format!("{}\n{alias}", text.trim_end()), missing))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with_old_names(text: &str) -> String {
+        text.replace("apply_command", "carry_out").replace("describe_command", "words")
+    }
+
+    #[test]
+    fn solutions_based_on_older_skeletons_keep_their_function_names() {
+        let solution = lab::find(EXERCISE).unwrap().solution;
+        let (current, missing) = node(solution).unwrap();
+        assert!(missing.is_empty(), "{missing:?}");
+        assert_eq!(current.matches("let Request::Txn(ops)").count(), 2);
+
+        let own = "\nfn describe_command() {\n}\n";
+        let old = node(&format!("{own}{}", with_old_names(solution))).unwrap();
+        assert_eq!(old, (format!("{own}{}", with_old_names(&current)), Vec::new()));
+    }
+
+    #[test]
+    fn a_missing_function_is_reported_by_its_current_name() {
+        let renamed = lab::find(EXERCISE).unwrap().solution.replace("apply_command", "run");
+        assert_eq!(node(&renamed).unwrap().1, ["fn apply_command()"]);
+    }
 }
