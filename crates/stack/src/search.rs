@@ -25,6 +25,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc;
 
 pub(crate) use cluster_coverage::ClusterCoverage;
+pub(crate) use fault_points::untargeted_calls;
 pub(crate) use shrink::{culprits, fails_alike, shrink};
 pub(crate) use strategy::{Coverage, Sweep};
 

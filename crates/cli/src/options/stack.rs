@@ -142,7 +142,7 @@ pub(crate) struct Common {
     /// The faults to inject: lost-answer, reset, delay, partition, crash, power-cut, pause,
     /// restart, truncated-response, idle-close, blackhole, disk-full, clock-jump, http-429,
     /// http-503, deploy, failover, region-outage, or none [default: all up to blackhole, and any
-    /// deploy in the file]
+    /// deploy in the file; chaos skips power-cut and blackhole]
     #[arg(long, value_delimiter = ',', value_name = "KINDS")]
     pub(crate) faults: Vec<String>,
     /// Inject a specific fault instead of random ones, such as 'at=1 for=2 crash db' or 'at=1 for=4

@@ -20,7 +20,7 @@ use crate::obligations::{Evidence, Injections};
 use crate::races::trial::Trials;
 use crate::record::{Call, EntryKind};
 use crate::run::{RunResult, SetupResult, Warning};
-use crate::search::{ClusterCoverage, Coverage};
+use crate::search::{ClusterCoverage, Coverage, untargeted_calls};
 use crate::time::{MS, duration};
 
 /// Anything shorter is just a failed request.
@@ -59,6 +59,7 @@ struct Totals {
     /// For each kind of request or operation: `None` once it has succeeded, or else what it got.
     unsuccessful: BTreeMap<String, Option<String>>,
     opaque_links: BTreeSet<String>,
+    untargeted_calls: Option<String>,
     /// The longest outage, and its description.
     outage: Option<(u64, String)>,
     usage: Usage,
@@ -107,6 +108,7 @@ impl<'a> Summary<'a> {
     pub(crate) fn add_baseline(&mut self, result: &RunResult, validation: Validation) {
         self.totals.costs = costs(self.system, &result.record, self.is_real);
         self.totals.clients_exited = result.clients_exited;
+        self.totals.untargeted_calls = untargeted_calls(self.system, result);
         self.baseline.problems = validation.problems;
         self.baseline.warnings.extend(validation.warnings);
         self.add(result);
@@ -279,6 +281,7 @@ impl<'a> Summary<'a> {
             gaps.push("promoting a replica: use --faults failover".into());
         }
         gaps.extend(self.cluster.gaps.iter().cloned());
+        gaps.extend(self.totals.untargeted_calls.clone().filter(|_| self.coverage.total > 0));
         gaps.extend(self.coverage.gap());
         gaps
     }

@@ -59,6 +59,45 @@ const OUTAGES: [(FaultKind, u32, [u64; 2]); 4] = [
     (FaultKind::Pause, 1, [32, 40]),
 ];
 
+/// An example of each kind of call and its count, the most important first: those that faults
+/// target, and those beyond the limit.
+fn ranked_calls<'r>(
+    system: &System,
+    RunResult { record, targetable, .. }: &'r RunResult,
+) -> [Vec<(&'r Call, u32)>; 2] {
+    let mut examples = BTreeMap::new();
+    for call in record.calls.iter().filter(|it| it.class > CallClass::Housekeeping) {
+        // A statement may run both inside and outside of transactions.
+        let example = examples.entry(call.kind.name(system)).or_insert(call);
+        if call.class > example.class {
+            *example = call;
+        }
+    }
+    let mut counts = BTreeMap::<_, u32>::new();
+    for call in targetable {
+        *counts.entry(&record.calls[*call].kind).or_default() += 1;
+    }
+    let counted = examples.into_values().filter_map(|call| Some((call, *counts.get(&call.kind)?)));
+    let mut counted = Vec::from_iter(counted.filter(|it| system.role(it.0.from) != Role::Check));
+    counted.sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
+    let rest = counted.split_off(counted.len().min(KINDS_MAX));
+    let (control, skipped): (Vec<_>, _) =
+        rest.into_iter().partition(|it| it.0.class == CallClass::Control);
+    counted.extend(control);
+    [counted, skipped]
+}
+
+/// Describes the kinds of calls that no fault targets because there are too many.
+pub(crate) fn untargeted_calls(system: &System, baseline: &RunResult) -> Option<String> {
+    let [_, skipped] = ranked_calls(system, baseline);
+    let (example, count) = (skipped.first()?.0.kind.name(system), skipped.len());
+    Some(format!(
+        "faults at {count} of {} kinds of calls, such as {example}. To cover them, divide your \
+         requests among several files",
+        count + KINDS_MAX
+    ))
+}
+
 #[derive(Clone, Copy)]
 pub(super) struct Catalog<'a> {
     pub(super) system: &'a System,
@@ -67,7 +106,8 @@ pub(super) struct Catalog<'a> {
 
 impl Catalog<'_> {
     pub(super) fn points(self, baseline: &RunResult) -> Vec<FaultPoint> {
-        let (calls, mut points, mut links) = (self.calls(baseline), Vec::new(), BTreeSet::new());
+        let [calls, _] = ranked_calls(self.system, baseline);
+        let (mut points, mut links) = (Vec::new(), BTreeSet::new());
         let (recurring, steps) = (baseline.recurring(self.system), self.steps(&baseline.record));
         for &(call, count) in &calls {
             let (mut own, recurs) = (self.leaks(call, count), recurring.contains(&call.kind));
@@ -121,30 +161,6 @@ impl Catalog<'_> {
         for point in points.iter_mut().filter(|it| it.is_kill && !acks.is_empty()) {
             point.rank += u8::from(point.fault.call().is_none_or(|it| !acks.contains(it)));
         }
-    }
-
-    /// An example of each kind of call and its count, the most important first.
-    fn calls(self, RunResult { record, targetable, .. }: &RunResult) -> Vec<(&Call, u32)> {
-        let mut examples = BTreeMap::new();
-        for call in record.calls.iter().filter(|it| it.class > CallClass::Housekeeping) {
-            // A statement may run both inside and outside of transactions.
-            let example = examples.entry(call.kind.name(self.system)).or_insert(call);
-            if call.class > example.class {
-                *example = call;
-            }
-        }
-        let mut counts = BTreeMap::<_, u32>::new();
-        for call in targetable {
-            *counts.entry(&record.calls[*call].kind).or_default() += 1;
-        }
-        let counted =
-            examples.into_values().filter_map(|call| Some((call, *counts.get(&call.kind)?)));
-        let mut counted =
-            Vec::from_iter(counted.filter(|it| self.system.role(it.0.from) != Role::Check));
-        counted.sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
-        let rest = counted.split_off(counted.len().min(KINDS_MAX));
-        counted.extend(rest.into_iter().filter(|it| it.0.class == CallClass::Control));
-        counted
     }
 
     /// The kinds of calls that follow another call for the same request, and those that precede

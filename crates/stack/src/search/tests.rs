@@ -1,6 +1,7 @@
 //! The search and the shrinker, on scripted systems.
 
 use super::*;
+use crate::backend::scripted::{Input, Script};
 use crate::config::parse;
 use crate::fault::{Fault, FaultKind};
 use crate::protocol::CallClass;
@@ -85,4 +86,24 @@ fn leak_runs_target_the_login_and_the_statement_of_a_connect_hook() {
     record.calls.iter_mut().take(4).for_each(|it| it.class = CallClass::Housekeeping);
     let setup = fault_points::setup_calls(record.calls.last().unwrap(), &record);
     assert_eq!(Vec::from_iter(setup.map(|it| it.kind.signature.to_string())), ["log in", "SET"]);
+}
+
+#[test]
+fn kinds_of_calls_beyond_the_limit_are_reported() {
+    let system = parse("machines.app = 'x'\nclients.c = 'x {app}'").unwrap();
+    let gap = |kinds: usize| {
+        let paths = ('g'..='z').flat_map(|a| ('g'..='z').map(move |b| format!("POST /{a}{b}")));
+        let mut paths = paths.take(kinds);
+        let script: Script = Box::new(move |io, name, input| match (name, input) {
+            (_, Input::Request(connection, _)) => io.respond(connection, 200),
+            ("c", _) => match paths.next() {
+                Some(path) => io.request("app", &path),
+                None => io.exit(0),
+            },
+            _ => {}
+        });
+        untargeted_calls(&system, &execute(&system, script, &recipe(Vec::new())).ok().unwrap())
+    };
+    assert_eq!(gap(100), None);
+    assert!(gap(103).unwrap().starts_with("faults at 3 of 103 kinds of calls"));
 }
