@@ -114,12 +114,13 @@ function chart({ title, unit, values, scale }, { bar_us: step, actions = [] }, r
     };
     const className = range && start >= range[0] && end <= range[1] ? 'selected' : '';
     const taken = actions.filter(it => it.at_us >= start && it.at_us < end);
-    const tips = [`${value}${unit} at ${seconds(start)}`, ...taken.map(it => visible(it.text, 80))];
+    const tips = [`${withUnit(value, unit)} at ${seconds(start)}`,
+      ...taken.map(it => visible(it.text, 80))];
     const column = h('span', { className, title: tips.join('\n'), onclick }, bar);
     column.classList.toggle('has-action', taken.length > 0);
     return column;
   });
-  const maximum = `max ${peak}${unit || ` per ${step / 1e6} s`}`;
+  const maximum = `max ${unit ? withUnit(peak, unit) : `${peak} per ${step / 1e6} s`}`;
   return h('figure', null,
     h('figcaption', null, h('b', null, title), h('span', { className: 'quiet' }, maximum)),
     h('div', { className: 'bars', role: 'img', 'aria-label': values.join(', ') }, bars),
@@ -145,4 +146,12 @@ try {
   show(await load());
 } catch (why) {
   fill(document.body, h('main', null, h('p', { className: 'warning' }, refusal(why))));
+}
+
+/**
+ * @param {number} value
+ * @param {string} unit A space followed by `ms` or a plural noun, or an empty string.
+ */
+function withUnit(value, unit) {
+  return `${value}${value === 1 && unit !== ' ms' ? unit.replace(/s$/, '') : unit}`;
 }

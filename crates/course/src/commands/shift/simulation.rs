@@ -55,7 +55,8 @@ impl Simulation {
         });
         let simulation = Self { process, responses, log, now_us: 0 };
         let started = simulation.await_greeting(workspace, progress);
-        // The faults would give away the cause.
+        // The shell could read these files, and both would give away the cause.
+        fs::remove_file(system)?;
         fs::remove_file(scenario)?;
         started.map(|()| simulation)
     }

@@ -11,7 +11,7 @@ pub(super) const HELP: &str = "\
 Look around (the clock stands still)
   status                 alerts, charts and machines
   logs [WORDS] [-n 50]   the latest log lines, as in 'logs worker error'
-  traces [WORDS] [-n 9]  requests and their queries; try 'failed' or 'slow'
+  traces [WORDS] [-n 9]  requests and their queries; try failed, slow or full
   view                   all of that in a browser, updated as you go
   runbook                how the shop works, with commands to try
   hint                   the next hint; your result says how many you used
@@ -55,6 +55,9 @@ pub(super) fn parse(line: &str) -> Result<Command> {
     let command = match name {
         _ if line.is_empty() || line.starts_with('#') => return Ok(Command::Nothing),
         "help" | "?" => return Ok(Command::Help),
+        "edit" if rest.contains('/') || rest.starts_with(['.', '-', '+']) => {
+            bail!("give the name of a file in this shift, as in 'edit orders.js'")
+        }
         "edit" => return Ok(Command::Edit(rest.into())),
         "status" => Command::Act(Action::Status),
         "deploy" => Command::Act(Action::Deploy),
@@ -158,6 +161,14 @@ mod tests {
             assert_eq!(parse(line).unwrap(), Command::Act(action));
         }
         for line in ["wait 1h", "wait -1", "logs | grep x", "logs -n", "rollback app", "SELECT 1"] {
+            assert!(parse(line).is_err(), "{line}");
+        }
+    }
+
+    #[test]
+    fn only_files_in_the_shift_can_be_edited() {
+        assert_eq!(parse("edit repair.sql").unwrap(), Command::Edit("repair.sql".into()));
+        for line in ["edit ../x.js", "edit /x.js", "edit ..", "edit --help"] {
             assert!(parse(line).is_err(), "{line}");
         }
     }

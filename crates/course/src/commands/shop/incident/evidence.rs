@@ -61,11 +61,11 @@ impl Dashboard {
     /// One row per chart, followed by the learner's actions and the time axis.
     pub(super) fn sparklines(&self) -> String {
         let mut text = String::new();
-        for chart @ Chart { title, unit, values, scale } in &self.charts {
+        for chart @ Chart { title, values, scale, .. } in &self.charts {
             let peak = chart.peak();
             let level = |value: &u64| usize::try_from((8 * value).div_ceil(*scale));
             let bars = String::from_iter(values.iter().flat_map(level).map(|it| BLOCKS[it]));
-            _ = writeln!(text, "  {title:<20} {bars} max {peak}{unit}");
+            _ = writeln!(text, "  {title:<20} {bars} max {peak}");
         }
         if !self.actions.is_empty() {
             let has_action = |bar| self.actions.iter().any(|it| it.at_us / self.bar_us == bar);
@@ -136,8 +136,7 @@ impl Dashboard {
             _ = write!(
                 body,
                 "<text x='10' y='{y}'>{title}</text><text x='370' y='{y}' text-anchor='end'>max \
-                 {peak}{}</text><path d='M10 {base}h360' stroke='#c4ccd6'/><path fill='{}' d='",
-                chart.unit,
+                 {peak}</text><path d='M10 {base}h360' stroke='#c4ccd6'/><path fill='{}' d='",
                 if row == 1 { "#c73b00" } else { "#113eb2" },
                 y = base - 34,
             );

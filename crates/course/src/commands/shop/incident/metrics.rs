@@ -124,7 +124,10 @@ impl Chart {
         }
     }
 
-    pub(super) fn peak(&self) -> u64 {
-        self.values.iter().copied().max().unwrap_or(0)
+    /// The highest value with its unit, such as `1 session` or `3 sessions`.
+    pub(super) fn peak(&self) -> String {
+        let (peak, unit) = (self.values.iter().copied().max().unwrap_or(0), self.unit.as_str());
+        let singular = unit.strip_suffix('s').filter(|_| peak == 1 && unit != " ms");
+        format!("{peak}{}", singular.unwrap_or(unit))
     }
 }

@@ -15,6 +15,10 @@ const ROWS: usize = 23;
 const RECENT_SECONDS: u64 = 5;
 const SLOW_US: u64 = 500_000;
 const CALLS_SHOWN: usize = 10;
+/// The word that turns off the shortening of traces.
+const FULL: &str = "full";
+/// The status for a declined card, which is part of an ordinary day.
+const DECLINED: &str = "402";
 /// The width of the column with the time.
 const MARGIN: usize = 9;
 
@@ -61,8 +65,9 @@ impl Monitor {
     /// The last traces that contain all of these words. `failed` and `slow` select by outcome.
     pub(in crate::commands) fn traces(&self, words: &[&str], count: usize) -> String {
         let has = |call: &Call, word: &str| match word {
+            FULL => true,
             "failed" => has_failed(call),
-            "slow" => busy_us(call) > SLOW_US,
+            "slow" => is_slow(call),
             _ => [&call.from, &call.to, &call.request, &call.response]
                 .iter()
                 .any(|it| contains(it, word)),
@@ -73,7 +78,11 @@ impl Monitor {
             .iter()
             .rev()
             .filter(|trace| words.iter().all(|word| trace.spans().any(|it| has(it, word))));
-        listing(matches.map(trace_rows), count, "traces")
+        let text = listing(matches.map(|trace| trace_rows(trace, words)), count, "traces");
+        if text.contains('…') && !words.contains(&FULL) {
+            return format!("{text}Add '{FULL}' to see every call and field.\n");
+        }
+        text
     }
 
     fn machine_rows(&self) -> Vec<String> {
@@ -135,28 +144,38 @@ fn listing(mut items: impl Iterator<Item = Vec<String>>, count: usize, noun: &st
     listed.into_iter().rev().flatten().map(|it| it + "\n").collect()
 }
 
-/// A long trace is reduced to its failed and slowest calls.
-fn trace_rows(trace: &Trace) -> Vec<String> {
+/// A long trace is reduced to the calls that failed, contain one of the words, or took longest.
+fn trace_rows(trace: &Trace, words: &[&str]) -> Vec<String> {
+    let is_full = words.contains(&FULL);
+    let is_wanted = |call: &Call| {
+        words.iter().any(|word| contains(&call.request, word) || contains(&call.response, word))
+    };
     let Some(first) = trace.spans().next() else { return Vec::new() };
     let time = format!("{:>MARGIN$}", seconds(first.active_since_us()) + "  ");
     let mut rows = match &trace.request {
-        Some(request) => call_rows(&time, request),
+        Some(request) => call_rows(&time, request, true),
         None => vec![format!("{time}{}: background work", first.from)],
     };
     let mut calls = Vec::from_iter(&trace.calls);
-    calls.sort_by_key(|it| Reverse((has_failed(it), busy_us(it))));
-    calls.truncate(CALLS_SHOWN);
+    calls.sort_by_key(|it| Reverse((has_failed(it), is_slow(it), is_wanted(it), busy_us(it))));
+    calls.truncate(if is_full { usize::MAX } else { CALLS_SHOWN });
     calls.sort_by_key(|it| it.id);
-    rows.extend(calls.iter().flat_map(|it| call_rows(&" ".repeat(MARGIN), it)));
-    if trace.calls.len() > CALLS_SHOWN {
-        let others = plural((trace.calls.len() - CALLS_SHOWN) as u64, "other call");
-        rows.push(format!("{:MARGIN$}and {others}", ""));
+    for (index, call) in calls.iter().enumerate() {
+        let is_retry = calls[..index]
+            .iter()
+            .any(|it| it.request == call.request && it.response == call.response);
+        let is_notable = has_failed(call) || is_slow(call) || is_wanted(call);
+        rows.extend(call_rows(&" ".repeat(MARGIN), call, is_full || (is_notable && !is_retry)));
+    }
+    if trace.calls.len() > calls.len() {
+        let others = plural((trace.calls.len() - calls.len()) as u64, "other call");
+        rows.push(format!("{:MARGIN$}… and {others}", ""));
     }
     rows
 }
 
-/// An ordinary call gets one row. A request, or a call that is slow or has failed, may get more.
-fn call_rows(margin: &str, call: &Call) -> Vec<String> {
+/// Unless it is shown in full, a call is shortened to one row.
+fn call_rows(margin: &str, call: &Call, is_full: bool) -> Vec<String> {
     let millis = call.duration_us().div_ceil(1_000);
     let mut label = format!("{margin}{:<7} {millis:>5} ms  ", call.to);
     let (indent, Call { request, response, .. }) = (width(&label), call);
@@ -164,10 +183,8 @@ fn call_rows(margin: &str, call: &Call) -> Vec<String> {
     let (whole, result) = (format!("{request} → {response}"), format!("→ {response}"));
     let lines = if width(&whole) <= room {
         vec![shown(&whole, room)]
-    } else if call.is_request() || has_failed(call) || busy_us(call) > SLOW_US {
-        let result =
-            if call.succeeded { vec![shown(&result, room)] } else { wrapped(&result, room, 3) };
-        [vec![shown(request, room)], result].concat()
+    } else if is_full {
+        [folded(request, room), folded(&result, room)].concat()
     } else {
         let result = shown(&result, room.saturating_sub(width(request) + 1).max(12));
         vec![format!("{} {result}", shown(request, room - width(&result) - 1))]
@@ -175,8 +192,28 @@ fn call_rows(margin: &str, call: &Call) -> Vec<String> {
     lines.iter().map(|it| format!("{:indent$}{it}", std::mem::take(&mut label))).collect()
 }
 
-const fn has_failed(call: &Call) -> bool {
-    !call.succeeded && !call.pending
+/// Wraps without losing anything. JSON has few spaces, so a row can also end after a comma.
+fn folded(text: &str, columns: usize) -> Vec<String> {
+    let (mut rows, mut row) = (Vec::new(), String::new());
+    for word in shown(text, usize::MAX).split_inclusive([' ', ',']) {
+        let is_long = width(word) > columns;
+        for part in word.split_inclusive(|_: char| is_long) {
+            if width(&row) + width(part) > columns {
+                rows.push(std::mem::take(&mut row).trim_end().to_owned());
+            }
+            row += part;
+        }
+    }
+    rows.push(row);
+    rows
+}
+
+const fn is_slow(call: &Call) -> bool {
+    busy_us(call) > SLOW_US
+}
+
+fn has_failed(call: &Call) -> bool {
+    !call.succeeded && !call.pending && !call.response.starts_with(DECLINED)
 }
 
 const fn busy_us(call: &Call) -> u64 {

@@ -42,6 +42,52 @@ fn a_job_follows_the_wait_that_returned_it() {
     assert_eq!(monitor.traces(&["slow"], 5), "No traces match.\n");
 }
 
+/// A monitor with one successful checkout, which made these calls and got these responses.
+fn checkout(calls: &[(&str, &str)]) -> Monitor {
+    let mut all = vec![Call { succeeded: true, ..request(0, false, 9) }];
+    all.extend((1..).zip(calls).map(|(id, &(text, response))| Call {
+        parent: Some(0),
+        from: "app-1".into(),
+        request: text.into(),
+        response: response.into(),
+        succeeded: response == "200",
+        ..request(id, false, 9)
+    }));
+    let mut monitor = Monitor::new("Shift 1");
+    update(&mut monitor, 9, &all, &[]);
+    monitor
+}
+
+#[test]
+fn a_declined_card_is_not_a_failure() {
+    let failed = |response| checkout(&[("POST /charges", response)]).traces(&["failed"], 5);
+    assert_eq!(failed("402 card declined"), "No traces match.\n");
+    assert!(failed("409 out of stock").contains("POST /charges"));
+}
+
+#[test]
+fn a_shortened_trace_keeps_what_failed_or_was_searched_for() {
+    let long = format!("POST /parcels {},birthday", "x".repeat(200));
+    let traces = |response, words: &[&str]| {
+        checkout(&[vec![("select 1", "200"); 12], vec![(&*long, response)]].concat())
+            .traces(words, 1)
+    };
+    let short = traces("200", &[]);
+    assert!(!short.contains("birthday") && short.contains("Add 'full'"), "{short}");
+    for text in [traces("500", &[]), traces("200", &["parcels"]), traces("200", &["full"])] {
+        assert!(text.contains("birthday") && text.matches('x').count() == 200, "{text}");
+        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+    }
+}
+
+#[test]
+fn a_peak_of_one_has_a_singular_unit() {
+    let mut monitor = checkout(&[]);
+    update(&mut monitor, 9, &[], &[(METRICS, "Queued jobs|jobs|1")]);
+    let status = monitor.status();
+    assert!(status.contains("max 1 job\n") && status.contains("max 1 ms\n"), "{status}");
+}
+
 #[test]
 fn scripts_and_the_partner_stay_hidden() {
     let mut monitor = Monitor::new("Shift 1");
