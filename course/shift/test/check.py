@@ -34,6 +34,9 @@ def page_is_complete() -> Iterator[str]:
     status, page = request("GET /products/lamp", url="app:8080")
     if not page.get("rating"):
         yield f"the page for lamp has no rating; the request {describe(status)}"
+    [row] = Connection("audit").select("select price from products where id = 'lamp'")
+    if page.get("price") != row["price"]:
+        yield f"lamp costs {row['price']}, but its page shows {page.get('price')}"
 
 
 CHECKS = {

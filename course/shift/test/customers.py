@@ -83,6 +83,8 @@ class DeliveryVisitor(Customer):
     def visit(self) -> None:
         estimate = self.get(f"/delivery/{self.postcode}")
         if estimate is not None and estimate.get("days") != 1 + sum(self.postcode.encode()) % 4:
+            # An outage excuses a missing estimate, but not one that was made up.
+            self.is_excused &= estimate.get("days") is None
             self.harm(f"the delivery estimate for {self.postcode} was wrong or missing")
 
 
@@ -93,6 +95,7 @@ class Buyer(Customer):
         self.order = form["id"]
         self.price = 0
         self.max_wait_seconds = 10
+        self.retry_seconds = 1
         # The order's status according to the checkout, if that responded with one.
         self.told = ""
 
@@ -107,7 +110,7 @@ class Buyer(Customer):
         status, response = request("POST /orders", self.form)
         if status == 0 or status >= 500:
             report(ERRORS)
-            time.sleep(1)
+            time.sleep(self.retry_seconds)
             status, response = request("POST /orders", self.form)
         self.told = str(response.get("status", "")) if status == 200 else ""
         if status not in (200, 409):

@@ -27,6 +27,7 @@ Reply = tuple[int, Json | str]
 conditions: Json = {
     "courier_limit": 1000,
     "is_courier_down": False,
+    "is_courier_busy": False,
     # Postcodes whose first estimate fails.
     "flaky_postcodes": [],
     # How many seconds each card issuer takes, if it is slower than usual.
@@ -34,6 +35,7 @@ conditions: Json = {
     # Issuers whose charges take effect, but return an error.
     "failing_issuers": [],
     "is_warehouse_down": False,
+    "warehouse_seconds": 0,
     "unprintable_orders": [],
     "edition_sizes": {},
     "is_handed_over": False,
@@ -63,7 +65,7 @@ def is_suspended() -> bool:
 def call_courier() -> Reply | None:
     """Returns the error, if any. Rejected requests count towards the limit too."""
     courier_requests.append(now())
-    if courier_load() > conditions["courier_limit"]:
+    if courier_load() > conditions["courier_limit"] or conditions["is_courier_busy"]:
         return error(429, "too many requests")
     return error(503, "service unavailable") if conditions["is_courier_down"] else None
 
@@ -186,6 +188,8 @@ def serve(connection: socket.socket) -> None:
         # The work goes on even if the caller hangs up in the meantime.
         if path == "/charges" and ("charge", key) not in by_key:
             time.sleep(conditions["slow_issuers"].get(issuer(body), CHARGE_SECONDS))
+        if path == "/parcels" and conditions["warehouse_seconds"]:
+            time.sleep(conditions["warehouse_seconds"])
         with lock:
             status, reply = route(method, path, body, key)
         head = f"HTTP/1.1 {status} {'OK' if status == 200 else 'Error'}"

@@ -81,10 +81,17 @@ class Plan:
     def set_partner(self, seconds: float, **conditions: object) -> None:
         self.at(seconds, lambda: partner("PUT /internal/conditions", conditions))
 
-    def run_report(self) -> None:
+    def add_editions(self, sizes: dict[str, int]) -> None:
+        prices.update(dict.fromkeys(sizes, 15000))
+        rows = ", ".join(f"('{name}', {prices[name]}, {size})" for name, size in sizes.items())
+        insert = f"insert into products (id, price, edition_size) values {rows}"
+        self.at(1, lambda: Connection("catalog-import").execute(insert))
+        self.set_partner(1, edition_sizes=sizes)
+
+    def run_report(self, application: str = "finance-export") -> None:
         """Finance reads the invoices through a cursor, in one transaction."""
         try:
-            session = Connection("finance-export")
+            session = Connection(application)
             session.execute("begin; declare export cursor for select * from invoices")
             for _ in range(self.report_seconds):
                 if not self.is_closed:
@@ -104,6 +111,13 @@ class Plan:
                 if receive(connection)[0][1] == "200":
                     return
             time.sleep(2)
+
+    def check_migration(self) -> None:
+        try:
+            if Connection("pipeline").select("select from invoices where currency is null"):
+                self.problems.append("the migration left invoices without a currency")
+        except OSError:
+            self.problems.append("the migration hadn't finished 8 seconds after the export")
 
     def cut_price(self) -> None:
         price = prices[self.featured] - 100

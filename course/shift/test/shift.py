@@ -5,6 +5,7 @@ import time
 
 from audit import audit
 from customers import Buyer, Customer, harmed, partner, prices
+from drills import DRILLS
 from oncall import finish, join_all, log, now, request, sleep_until, spawn
 from plan import Plan
 from postgres import Connection
@@ -58,7 +59,12 @@ def main() -> None:
         # Warm the cache and the connection pools, as earlier traffic would have.
         spawn(request, f"GET /products/{product['id']}")
     plan = Plan(int(os.environ["DRILL"]))
-    TRIGGERS[int(os.environ["TRIGGER"])](plan)
+    cause = int(os.environ["TRIGGER"])
+    if drill := DRILLS.get((cause, plan.drill)):
+        plan.customers, plan.events = [], []
+        drill(plan)
+    else:
+        TRIGGERS[cause](plan)
     if not plan.drill:
         spawn(end_when_quiet, plan)
     send_traffic(plan)

@@ -1,27 +1,21 @@
-"""What each cause changes about an ordinary day, in the shift and in its drills.
+"""What each cause changes about an ordinary day, in the shift and in the drills that repeat it.
 
 The times here go together with those of the faults in each cause.toml.
 """
 
 from contextlib import suppress
 
-from customers import Buyer, Customer, DeliveryVisitor, PageVisitor, prices
+from customers import Buyer, Customer, DeliveryVisitor, PageVisitor
 from oncall import rng, sleep_until
 from plan import ISSUERS, SHIFT_SECONDS, Plan
 from postgres import Connection
 
 
 def lock_queue(plan: Plan) -> None:
-    def check_migration() -> None:
-        try:
-            Connection("pipeline").execute("select currency from invoices limit 1")
-        except OSError:
-            plan.problems.append("the migration hadn't finished 8 seconds after the export")
-
     plan.report_seconds = SHIFT_SECONDS
     if plan.drill:
         plan.seconds, plan.report_seconds = 26, 14
-        plan.at(25.5, check_migration)
+        plan.at(25.5, plan.check_migration)
         for buyer in plan.arrivals(Buyer):
             buyer.max_wait_seconds = 2
 
@@ -55,6 +49,8 @@ def vanished(plan: Plan) -> None:
         plan.seconds = recovered + 4
         # The other teams' jobs would fail during the failover, whatever the fix.
         plan.events.clear()
+        # Replication stops between this order and its invoice.
+        plan.add_buyer(6.4 if plan.drill == 1 else 4.4, plan.products[0])
         plan.is_audited = Buyer.is_confirmed
         plan.excuse(Customer, 0, recovered)
         plan.leave_out(PageVisitor, 0, recovered)
@@ -127,12 +123,8 @@ def oversold(plan: Plan) -> None:
     # With two copies, two instances that each take one order at a time would get away with it.
     copies = 1 if plan.drill else 2
     sales = {f"print-{first + it}": 4.4 + 7 * it for it in range(12)}
-    rows = ", ".join(f"('{it}', 15000, {copies})" for it in sales)
-    insert = f"insert into products (id, price, edition_size) values {rows}"
-    plan.at(1, lambda: Connection("catalog-import").execute(insert))
-    plan.set_partner(1, edition_sizes=dict.fromkeys(sales, copies))
+    plan.add_editions(dict.fromkeys(sales, copies))
     for product, start in sales.items():
-        prices[product] = 15000
         for _ in range(5):
             plan.add_buyer(start, product)
     if plan.drill:

@@ -13,7 +13,13 @@ const durableWrites = createPool({ options: "-c synchronous_commit=on" });
 //>
 
 app.put("/orders/:id", async (request, response) => {
-  const insert = "insert into orders (id, item) values ($1, $2) on conflict do nothing";
+  //| const insert = "insert into orders (id, item) values ($1, $2) on conflict do nothing";
+  //<
+  // A retry has to write too, because a commit without a write doesn't wait for the standby. After
+  // a restart, the primary can show an order that the standby never received.
+  const insert = `insert into orders (id, item) values ($1, $2)
+                  on conflict (id) do update set item = orders.item`;
+  //>
   //| await query(writes, insert, [request.params.id, request.body.item]);
   await query(durableWrites, insert, [request.params.id, request.body.item]); //<
   response.json({});

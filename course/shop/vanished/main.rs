@@ -35,7 +35,13 @@ struct Body {
 }
 
 async fn place_order(pools: State<Arc<Pools>>, id: Path<String>, body: Json<Body>) -> Answer {
-    let insert = "insert into orders (id, item) values ($1, $2) on conflict do nothing";
+    //| let insert = "insert into orders (id, item) values ($1, $2) on conflict do nothing";
+    //<
+    // A retry has to write too, because a commit without a write doesn't wait for the standby.
+    // After a restart, the primary can show an order that the standby never received.
+    let insert = "insert into orders (id, item) values ($1, $2)
+                  on conflict (id) do update set item = orders.item";
+    //>
     //| query(&pools.writes, insert, &[&id, &body.item]).await?;
     query(&pools.durable_writes, insert, &[&id, &body.item]).await?; //<
     Ok(Json(json!({})))

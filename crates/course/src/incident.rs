@@ -7,12 +7,16 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const FILE: &str = "incident.toml";
+/// The `system.toml` for the fault and race search.
+pub(crate) const SEARCH: &str = "search.toml";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Incident {
     /// The lesson in the guide that covers the cause. Only the last hint names it.
     pub(crate) lesson: String,
+    /// The arguments for `splitbrain sim` in each stage of the search.
+    pub(crate) search: Vec<String>,
     /// The first scenario is the incident itself, and the others are drills.
     #[serde(rename = "scenario")]
     pub(crate) scenarios: Vec<Scenario>,

@@ -1,11 +1,8 @@
-//! The exercises on the shop: small web services on the real PostgreSQL and Redis.
+//! The shop exercises: small web services that run on real PostgreSQL and Redis servers.
 //!
-//! IDEA        Each one is a [`Folder`] like any other exercise. Its program is ordinary code in
-//!             one of two languages, and its test is a system file.
-//! FILES       `course/shop/<name>/`: `exercise.toml`, `README.md`, `main.rs`, `main.js`,
-//!             `schema.sql`, `system.toml`, `customer.py`, `scripted.psql`, `notes.toml`,
-//!             `wrong/*.patch`
-//!             `course/shop/given/`, and some files of `demos/shop`: what all of them share
+//! Each one is a [`Folder`] like any other exercise, but its program is ordinary Rust or JavaScript
+//! and its test is a `system.toml`. Its files are in `course/shop/<name>/`. All of them share
+//! `course/shop/given/` and a few files from `demos/shop`.
 
 use std::sync::OnceLock;
 
@@ -168,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_incident_has_a_scenario_for_every_run() {
+    fn each_incident_has_a_scenario_for_every_run_and_a_search() {
         for folder in incidents() {
             let scenarios = folder.incident().scenarios;
             let runs = folder.exercise.all_clusters().flat_map(|it| it.seeds.clone());
@@ -177,6 +174,10 @@ mod tests {
                 assert_eq!(scenario.description.is_empty(), index == 0, "{}", scenario.name);
             }
             assert!(folder.settings.checks.keys().all(|it| folder.hints(it).is_some()));
+            let search: toml::Table = folder.shop_test(incident::SEARCH).parse().unwrap();
+            let mut checks = search["checks"].as_table().unwrap().keys();
+            assert!(checks.all(|it| folder.settings.checks.contains_key(it)), "{}", folder.name);
+            assert!(!folder.incident().search.is_empty());
         }
     }
 

@@ -55,6 +55,9 @@ def respond(method: str, path: str, body: Json, key: str) -> Response:
     endpoint, _, order = path[1:].partition("?order=")
     if endpoint == "audit":
         return 200, {"records": records_of(order), "calls": calls[order]}
+    if endpoint == "records":
+        with lock:
+            return 200, dict(records)
     if endpoint not in FIELDS:
         return 404, {"error": "no such endpoint"}
     is_post = method == "POST"

@@ -74,6 +74,15 @@ DRILLS = {
     },
     "long-outage": {
         11: Order(0, charges=("broken", 320)),
+        12: Order(1, shipments=("broken", 310)),
+        13: Order(2, SOLD_OUT, refunds=("down", 300)),
+    },
+    "database-outage": {
+        11: Order(0, charges=("broken", 25)),
+        12: Order(1, SOLD_OUT, refunds=("down", 25)),
+        13: Order(2, shipments=("broken", 8), extra=14),
+        14: Order(8, shipments=("slow", 1.5), extra=14),
+        15: Order(26, charges=("slow", 3)),
     },
     "lost-instance": {
         11: Order(0, extra=2),

@@ -73,6 +73,28 @@ def crawl() -> None:
         spawn(read, product)
 
 
+def reprice() -> None:
+    """Keeps a few rows locked, so that a backfill meets prices that change while it waits.
+
+    These writes can hold each other up whatever the fix, so they have no time limit.
+    """
+
+    def save(product: int) -> None:
+        prices[product] = 90000 + product
+        if request(f"PUT /products/{product}", {"cents": prices[product]})[0] != 200:
+            uncertain.add(product)
+
+    query(
+        "create trigger slow_write after update on products for each row "
+        "when (old.price < 900 and new.price >= 900) execute function stall(0.25)"
+    )
+    # The locked rows are adjacent, so a backfill that goes through the table must run into them.
+    for index, product in enumerate(range(200, 0, -1)):
+        sleep_until(DEPLOY_STARTS + index / 10)
+        if deploy.is_alive():
+            spawn(save, product)
+
+
 def audit_export() -> None:
     exported = query("select id, price_cents from products")
     for product in sorted(prices.keys() - uncertain):
@@ -86,9 +108,15 @@ if SCENARIO == "incident" and "crawler" not in WITHOUT:
     spawn(crawl)
 is_deployed = "deploy" not in WITHOUT
 deploy = spawn(query, "call wait_for_deploy()") if is_deployed else spawn(sleep_until, 12)
+if SCENARIO == "repricing":
+    spawn(reprice)
 rounds = 0
 while deploy.is_alive() and now() < DEPLOY_SECONDS_MAX:
-    spawn(edit, rounds)
+    if SCENARIO == "repricing":
+        spawn(request, "GET /products/1")
+        spawn(request, f"PUT /products/{201 + rounds}", {"cents": 1000})
+    else:
+        spawn(edit, rounds)
     rounds += 1
     sleep_until(rounds * ROUND_SECONDS)
 if deploy.is_alive():

@@ -25,10 +25,12 @@ TROUBLE_STARTS, RECOVERED = {
     "split-brain": (2, 14),
     "standby-outage": (2, 16),
     "long-outage": (2, 157),
+    "primary-restart": (2, 27),
 }[SCENARIO]
 # In the long outage, few customers visit until the rush. Each stalled commit occupies a server
 # process, so steady traffic would use up the database's connections first.
 QUIET_ROUNDS = range(10, 274)
+PRIMARY_RESTARTED = 11
 
 placed: list[str] = []
 cancelled: list[str] = []
@@ -52,7 +54,12 @@ def send(line: str, body: Json | None = None, expected: Json | None = None) -> b
 
 
 def send_with_retry(line: str, body: Json | None = None) -> bool:
-    return send(line, body) or send(line, body)
+    if send(line, body):
+        return True
+    if SCENARIO == "primary-restart":
+        # A restart makes the first attempt visible, although the standby never received it.
+        sleep_until(PRIMARY_RESTARTED)
+    return send(line, body)
 
 
 def place(order: str) -> None:
@@ -118,6 +125,8 @@ if SCENARIO == "maintenance":
     spawn(change_cart, "user-500")
 for number in range(int((RECOVERED + 3) / ROUND_SECONDS)):
     if SCENARIO == "long-outage" and number in QUIET_ROUNDS and number % 20 != 0:
+        continue
+    if SCENARIO == "primary-restart" and 4 <= number * ROUND_SECONDS < RECOVERED:
         continue
     sleep_until(number * ROUND_SECONDS)
     spawn(place, f"order-{number + 10}")

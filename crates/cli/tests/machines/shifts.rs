@@ -134,8 +134,9 @@ fn a_killed_shift_resumes_and_replays_with_its_input_and_deploys() {
 fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
     let (lab, seed) = (&new_lab("portfolio"), 6);
     let input = commands(&answer_sheet(seed), "How to stop") + "note <b>locks\n";
-    let input = input + "curl -s partner:8080/internal/conditions\nend\n";
-    play(lab, seed, &input, &["no such route", "✓ mitigated"]);
+    let input = input + "curl -s partner:8080/internal/conditions\n";
+    let input = input + "cat ../../system.toml\nend\n";
+    play(lab, seed, &input, &["no such route", "No such file", "✓ mitigated"]);
     write(lab, "shifts/6/POSTMORTEM.md", "## Cause\nA slow export.\n## Fix\nComing soon.");
     check(lab, "report", 0, &["1 on-call shift", "still needs text under Fix"]);
     let page = read(lab.join("report.html"));
@@ -218,4 +219,20 @@ fn a_directory_named_shift_is_still_a_path_outside_a_lab() {
 fn the_test_scripts_are_typed() {
     let files = format!("{ROOT}/course/shop/given/oncall.py {ROOT}/course/shift/test/*.py");
     sh(&folder("shift-types"), &format!("mypy --strict {files}"));
+}
+
+#[test]
+fn every_release_and_reference_fix_is_typed() {
+    let (here, source) = (&folder("shift-javascript"), Path::new(ROOT).join("course/shift"));
+    sh(
+        here,
+        &format!("cp '{ROOT}'/demos/shop/express/package*.json '{ROOT}'/course/shift/service/* ."),
+    );
+    let fixes = entries(source.join("causes")).map(|cause| cause.join("fix.patch"));
+    for patch in fixes.chain([source.join("previous.patch")]) {
+        let release = here.join("releases").join(patch.parent().unwrap().file_name().unwrap());
+        fs::create_dir_all(&release).unwrap();
+        apply(&patch, &release);
+    }
+    sh(here, "npm ci --no-audit --no-fund --ignore-scripts && npm run check -- releases/*/*.js");
 }

@@ -165,6 +165,19 @@ fn incidents_accept_other_designs() {
 }
 
 #[test]
+fn the_search_catches_a_fix_that_passes_every_drill() {
+    let (lab, incident) = (lab("track-search"), &incidents()[0]);
+    put(&lab, incident, &wrong(incident, "two-separate-writes").0);
+    if is_full() {
+        let text = check(&lab, "check shop-errors", 1, &["search · simulated", "tested ✗"]);
+        assert!(!text.contains("replay shop-errors"), "{text}");
+        check(&lab, "replay", 1, &["finance-export"]);
+        check(&lab, "hint shop-errors", 0, &["Hint 1 of 3 for finance-export"]);
+        check(&lab, "replay shop-errors", 0, &["the failure that the search found"]);
+    }
+}
+
+#[test]
 fn the_failure_report_shows_the_cause() {
     let lab = lab("track-causes");
     for (name, cause) in [

@@ -76,7 +76,7 @@ pub(super) fn next(graded: &Graded, noted: &anyhow::Result<()>) -> String {
     }
     let mut steps = Vec::new();
     let incident = crate::shop::incidents().iter().find(|it| it.name == name);
-    if let Some(folder) = incident.filter(|_| graded.run.is_some()) {
+    if let Some(folder) = incident.filter(|_| graded.run.is_some() && graded.seed.is_some()) {
         steps.push(("splitbrain view".into(), "open the dashboard for this run"));
         steps.push((shop_texts::replay_command(folder, graded.seed), "test a hypothesis"));
     } else if let Some(run) = &graded.run {

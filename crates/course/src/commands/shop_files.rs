@@ -10,11 +10,14 @@ use anyhow::{Result, ensure};
 
 use super::{places, postmortem, texts};
 use crate::folder::Folder;
+use crate::incident;
 use crate::shop::{Language, SHOP, all, incidents};
 
 pub(super) const SYSTEM: &str = "system.toml";
 /// The variant of `system.toml` for the scripted run.
 pub(super) const SCRIPTED: &str = "scripted.toml";
+/// The `system.toml` for an incident's search, which is hidden like those for its scenarios.
+pub(super) const SEARCH: &str = ".scenario-search.toml";
 /// The scripted run's triggers. A `.sql` file would count as part of the learner's solution.
 const TRIGGERS: &str = "scripted.psql";
 /// The folder of the compiled services.
@@ -141,6 +144,8 @@ pub(super) fn write_test(root: &Path, folder: &Folder, code: Code) -> Result<Pat
     let home = code.home(folder);
     if folder.is_incident() {
         write_incident(&root.join(&home), folder, code, &system)?;
+        let search = folder.shop_test(incident::SEARCH).replace("SERVICE", &service);
+        update(&root.join(&home).join(SEARCH), &search)?;
         return Ok(home.join(SYSTEM));
     }
     for (file, comment, text) in [

@@ -16,9 +16,9 @@ const NONE_FAILS: &str = "no request fails in a fault-free run.";
 pub(super) const NO_STEPS: &str =
     "v steps through this run in a browser; 'splitbrain replay' lists all its calls\n";
 
-/// Shown below a failure in watch mode.
+/// Shown below a failure in watch mode. An incident's search has no seed, and no dashboard.
 pub(super) fn replay(folder: &Folder, seed: Option<u64>) -> String {
-    if folder.is_incident() {
+    if folder.is_incident() && seed.is_some() {
         return format!("Press v for the dashboard, or run '{}'.\n", replay_command(folder, seed));
     }
     "Run 'splitbrain replay' to see every call and error in full.\n".into()
@@ -78,8 +78,9 @@ pub(super) fn readme(folder: &Folder) -> String {
         _ = writeln!(text, "  - `{check}`: {promise}");
     }
     text += &named_limits(&exercise.clusters, |_| "efficient");
+    let runs = if folder.is_incident() { "drills, and a fault and race search" } else { "runs" };
     for more in exercise.all_clusters().skip(1) {
-        _ = writeln!(text, "- **tested**: pass {} more runs.", more.count());
+        _ = writeln!(text, "- **tested**: pass {} more {runs}.", more.count());
     }
     if folder.is_incident() {
         return text
@@ -147,5 +148,6 @@ mod tests {
         let command = |seed| replay_command(&incidents()[1], Some(seed));
         assert_eq!(command(0), "splitbrain replay shop-billed");
         assert_eq!(command(1), "splitbrain replay shop-billed --drill partners");
+        assert!(replay(&incidents()[1], None).contains("'splitbrain replay'"));
     }
 }

@@ -23,7 +23,7 @@ pub(super) struct Cause {
     pub(super) lesson: String,
     #[serde(default)]
     pub(super) faults: Vec<Value>,
-    /// The arguments for `splitbrain sim`.
+    /// The arguments for `splitbrain sim` in each stage of the search.
     pub(super) search: Vec<String>,
     pub(super) answers: Answers,
     pub(super) actions: Actions,
@@ -106,6 +106,10 @@ mod tests {
         for cause in (1..=8).map(|seed| Cause::of(seed).unwrap()) {
             assert!(!cause.hints.is_empty() && !cause.drills.is_empty(), "{}", cause.name);
             embedded(&format!("causes/{}/search.toml", cause.name)).unwrap();
+            let has_races = |stage: &String| {
+                stage == "--only-races" || (stage.starts_with("--seeds=0") && !stage.contains(' '))
+            };
+            assert!(cause.search.iter().any(has_races), "{}", cause.name);
         }
     }
 }

@@ -2,14 +2,8 @@
 
 use std::fmt::Write as _;
 use std::path::Path;
-use std::process::Command;
-use std::sync::Mutex;
 
 use anyhow::Result;
-use serde_json::Value;
-use splitbrain_builder::process::{self, Lines, Patience};
-use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::grade::PROGRESS;
 
 use super::audit::Grade;
 use super::cause::{Drill, embedded};
@@ -18,7 +12,7 @@ use super::directory::Shift;
 use super::outage::Outage;
 use super::progress::Progress;
 use super::workspace::Workspace;
-use crate::commands::foreign::printable;
+use crate::commands::shop::{Failure, Search, SearchResult};
 
 const EVIDENCE: &str = "evidence/drill";
 const PROBLEMS_SHOWN: usize = 3;
@@ -77,71 +71,34 @@ fn search(workspace: &Workspace<'_>, code: &Code) -> Result<Grade> {
     let parts =
         [embedded("search.toml")?, embedded(&format!("causes/{}/search.toml", cause.name))?];
     let system = workspace.prepare(&parts.join("\n"), 0, code)?;
-    let mut sim = Command::new(std::env::current_exe()?);
-    sim.current_dir(workspace.root).arg("sim").arg(system).args(&cause.search);
-    sim.args(["--shrink=4", "--json", "--progress"]);
-    let json = Mutex::new(String::new());
-    let out = &|line: &str| json.lock().map(|mut json| json.push_str(line)).is_ok();
-    let errors = &|line: &str| {
-        if let Some(Ok(runs)) = line.strip_prefix(PROGRESS).map(str::parse) {
-            progress.show(&plural(runs, "run"));
-        }
+    let on_stage = &|index: u64| {
+        progress.show(&format!("stage {} of {}", index + 1, cause.search.len()));
     };
-    let ended = process::run(&mut sim, workspace.stop, Patience::default(), Lines { out, errors })?;
+    let search = Search { root: workspace.root, system: &system, stop: workspace.stop };
+    let result = search.run(&cause.search, on_stage)?;
     workspace.check_interrupt()?;
     if let Some(why) = workspace.tampering() {
         return Ok(Grade::inconclusive(&why));
     }
-    let report = serde_json::from_str(&json.into_inner()?).unwrap_or_default();
-    Ok(interpret(ended.status.and_then(|it| it.code()), &report, &ended.errors))
+    Ok(match result {
+        SearchResult::Passed => {
+            Grade::new(true, "passed the drills, and a search for other ways to fail".into())
+        }
+        SearchResult::Failed(failure) => Grade {
+            details: describe(&failure),
+            ..Grade::new(false, "passed the drills, but the search found a failure".into())
+        },
+        SearchResult::Inconclusive(why) => Grade {
+            details: why + "\n",
+            ..Grade::inconclusive("the search could not test your code")
+        },
+    })
 }
 
-/// Turns the exit code, JSON report and standard error of `sim` into a grade.
-fn interpret(status: Option<i32>, report: &Value, errors: &str) -> Grade {
-    let lines = |key: &str| -> String {
-        let lines = report[key].as_array().into_iter().flatten().filter_map(Value::as_str);
-        lines.map(|it| format!("{it}\n")).collect()
-    };
-    let (grade, mut details) = match (status, report["findings"].as_array().map(Vec::as_slice)) {
-        (Some(0), Some([])) => {
-            return Grade::new(
-                true,
-                "passed the drills, and a search for other ways to fail".into(),
-            );
-        }
-        (Some(1), Some([finding, ..])) => (
-            Grade::new(false, "passed the drills, but the search found a failure".into()),
-            format!("{}\n{}", finding["sentence"].as_str().unwrap_or_default(), lines("story")),
-        ),
-        _ => (
-            Grade::inconclusive("the search could not test your code"),
-            lines("undecided") + errors.split_once("error: ").map_or("", |it| it.1),
-        ),
-    };
-    if let Some(run) = report["run"].as_str().and_then(|it| Path::new(it).file_name()) {
-        _ = writeln!(details, "Every request in that run: splitbrain view {}", run.display());
+fn describe(Failure { message, timeline, run, .. }: &Failure) -> String {
+    let mut text = format!("{message}\n{}\n", timeline.join("\n"));
+    if let Some(run) = run.as_ref().and_then(|it| Path::new(it).file_name()) {
+        _ = writeln!(text, "Every request in that run: splitbrain view {}", run.display());
     }
-    Grade { details: printable(&details), ..grade }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-    use splitbrain_core::Validity::{Invalid, Unknown, Valid};
-
-    use super::*;
-
-    #[test]
-    fn only_a_search_that_reports_a_pass_earns_the_medal() {
-        let (clean, failed) = (json!({ "findings": [] }), json!({ "findings": [{}] }));
-        for (status, report, expected) in [
-            (Some(0), &clean, Valid),
-            (Some(1), &failed, Invalid),
-            (Some(2), &clean, Unknown),
-            (None, &clean, Unknown),
-            (Some(0), &Value::Null, Unknown),
-        ] {
-            assert_eq!(interpret(status, report, "").validity, expected, "{status:?} {report}");
-        }
-    }
+    text
 }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use splitbrain_core::Validity;
 use splitbrain_judges::show::visible::{shown, width, wrapped};
 use splitbrain_lab::Colour;
 use splitbrain_lab::grade::{Graded, Grader, Medal, Standing};
@@ -17,7 +18,7 @@ const GAPS: &str = "other kinds of faults; rare combinations";
 pub(super) struct Screen<'a> {
     pub(super) grader: &'a Grader<'a>,
     pub(super) graded: &'a Graded,
-    /// The sentence of the finding.
+    /// The finding's message, or why the last medal is inconclusive.
     pub(super) sentence: &'a str,
     /// Facts that point to the cause, such as a SQL error or an exception.
     pub(super) notes: &'a [String],
@@ -55,6 +56,7 @@ impl Screen<'_> {
         let Graded { exercise, seed, .. } = self.graded;
         let (colour, left) = match self.graded.problem() {
             Some(problem) => (BAD, format!("✗ {exercise}  {}", shown(&problem, 32))),
+            None if self.graded.verdict == Validity::Unknown => (FAULT, format!("? {exercise}")),
             None => (GOOD, format!("✓ {exercise}")),
         };
         let time = if self.is_real { "in real time" } else { "simulated" };
@@ -87,6 +89,11 @@ impl Screen<'_> {
         if let Some(missed) = graded.missed() {
             let why = wrapped(&missed.limit.why, COLUMNS - 2, 4);
             return text + "\n" + &String::from_iter(why.iter().map(|it| format!("  {it}\n")));
+        }
+        if graded.verdict == Validity::Unknown {
+            text += &self.row("tested", Standing::Open, "the search was inconclusive");
+            let why = self.sentence.lines().flat_map(|line| wrapped(line, COLUMNS - 2, 3));
+            return text + &String::from_iter(why.map(|line| format!("  {line}\n")));
         }
         text += &match (graded.proofs.first(), grader.learner.medals.contains(&Medal::Proven)) {
             (Some(more), _) => self.row("tested", Standing::Won, &format!("{more} passed{time}")),

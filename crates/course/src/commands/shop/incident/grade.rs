@@ -1,4 +1,4 @@
-//! Grades the fix for an incident by running the incident again, followed by its drills.
+//! Grades the fix for an incident by running the incident again, its drills, and then a search.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +15,8 @@ use crate::commands::foreign::printable;
 use crate::commands::judge::Job;
 use crate::commands::outcome::{Outcome, Step};
 use crate::commands::shop::screen::Screen;
-use crate::commands::shop_files::Code;
+use crate::commands::shop::search::{Search, SearchResult};
+use crate::commands::shop_files::{Code, SEARCH};
 use crate::commands::{columns, postmortem};
 
 struct Grading<'a> {
@@ -26,6 +27,8 @@ struct Grading<'a> {
     is_real: bool,
     /// The label and report of the run that failed.
     failure: Option<(String, String)>,
+    /// What the search found, or why it was inconclusive.
+    search_message: String,
 }
 
 impl Job<'_> {
@@ -40,8 +43,14 @@ impl Job<'_> {
         let grader = &Grader { exercise, learner, prove, threads: 1, shrink: 0, style };
         let (root, seeds) = (&*lab.root, exercise.clusters.seeds.clone());
         let runner = Runner { root, folder, code: Code::Current, stop, seed: seeds.start };
-        let mut grading =
-            Grading { runner, tell, required: seeds.count(), is_real: false, failure: None };
+        let mut grading = Grading {
+            runner,
+            tell,
+            required: seeds.count(),
+            is_real: false,
+            failure: None,
+            search_message: String::new(),
+        };
         let mut graded = match grader.award(&mut grading) {
             _ if stop.load(Ordering::Relaxed) => return Outcome::Stopped,
             Ok(graded) => graded,
@@ -51,15 +60,15 @@ impl Job<'_> {
         let screen = Screen {
             grader,
             graded: &graded,
-            sentence: "",
+            sentence: &grading.search_message,
             notes: &[],
-            run: run.as_deref(),
+            run: run.as_deref().or_else(|| graded.finding.as_ref().and(Some("search"))),
             passed: &format!("the incident and {}", plural(graded.clusters - 1, "drill")),
             is_real: grading.is_real,
         };
         graded.screen = match report {
             Some(report) => screen.head() + &report,
-            None if self.foreign.is_some() => screen.text(),
+            None if self.foreign.is_some() || graded.verdict != Validity::Valid => screen.text(),
             None => screen.text() + &postmortem::reminder(root, folder),
         };
         // The copy of another person's lab is deleted, along with its runs.
@@ -82,7 +91,12 @@ impl Attempts for Grading<'_> {
         }
         let drills = self.required..self.runner.folder.incident().scenarios.len();
         let summary = plural(drills.len() as u64, "more drill");
-        Ok(Some((self.run_all(drills, graded)?, summary)))
+        let standing = self.run_all(drills, graded)?;
+        // Race trials and long runs need simulation.
+        if standing != Standing::Won || self.is_real {
+            return Ok(Some((standing, summary)));
+        }
+        Ok(Some((self.search(graded)?, summary + " and a fault and race search")))
     }
 }
 
@@ -107,6 +121,27 @@ impl Grading<'_> {
             self.runner.discard(&run);
         }
         Ok(Standing::Won)
+    }
+
+    fn search(&mut self, graded: &mut Graded) -> Result<Standing> {
+        let Runner { root, folder, code, stop, .. } = self.runner;
+        let (incident, system) = (folder.incident(), &code.home(folder).join(SEARCH));
+        let (done, stages) = (incident.scenarios.len() as u64, incident.search.len() as u64);
+        let on_stage = &|index| (self.tell)(Step::Running(done + index, done + stages));
+        let result = Search { root, system, stop }.run(&incident.search, on_stage)?;
+        Ok(match result {
+            SearchResult::Passed => Standing::Won,
+            SearchResult::Failed(failure) => {
+                (graded.verdict, graded.finding) = (Validity::Invalid, Some(failure.name));
+                (graded.story, graded.run) = (failure.timeline, failure.run);
+                self.search_message = failure.message;
+                Standing::Missed
+            }
+            SearchResult::Inconclusive(why) => {
+                (graded.verdict, self.search_message) = (Validity::Unknown, why);
+                Standing::Open
+            }
+        })
     }
 
     /// Keeps the highest value of each cost.

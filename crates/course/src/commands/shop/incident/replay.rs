@@ -1,5 +1,7 @@
 //! `splitbrain replay INCIDENT`: reruns an incident, so that a learner can test a hypothesis.
 
+use std::path::Path;
+
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
 use serde_json::json;
@@ -133,6 +135,14 @@ fn next_step(lab: &Lab, folder: &Folder, index: usize, run: &Run) -> String {
     }
     if !run.dashboard.alerts.is_empty() {
         return format!("  If you get stuck: splitbrain hint {}\n", folder.name);
+    }
+    let search = tried.run.as_ref().filter(|_| tried.seed.is_none());
+    if let Some(name) = search.and_then(|it| Path::new(it).file_name()) {
+        return format!(
+            "\n  This replay didn't include the failure that the search found. To run it:\n  \
+             splitbrain replay {}\n",
+            name.display()
+        );
     }
     if tried.seed == Some(index as u64) || shop_texts::drill(folder, tried.seed).is_none() {
         return String::new();

@@ -1,0 +1,235 @@
+"""The drills that go beyond repeating a trigger. Each one starts from an empty plan.
+
+A drill only tests what the requirement in its cause.toml asks for, and its times go together with
+those of the faults in that file.
+"""
+
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import partial
+
+from customers import Buyer, Customer, DeliveryVisitor, PageVisitor, partner
+from failures import DISCONNECT, FAIL, evict_keys, fill_redis, on_write, run_sql
+from oncall import describe, request, sleep_until
+from plan import ISSUERS, Plan
+from postgres import Connection
+
+SHOP_SESSIONS = "pg_stat_activity where application_name ~ '^(app|worker)'"
+RATING_SCANS = "pg_locks where locktype = 'advisory' and objid = 7001"
+
+
+def add_buyers(plan: Plan, arrivals: Iterable[float], **fields: str) -> list[Buyer]:
+    buyers = [plan.add_buyer(arrival, plan.products[0]) for arrival in arrivals]
+    for buyer in buyers:
+        buyer.form.update(fields)
+    return buyers
+
+
+def limit_rows(plan: Plan, seconds: float, source: str, limit: int, problem: str) -> None:
+    def check() -> None:
+        if len(Connection("monitoring").select(f"select from {source}")) > limit:
+            plan.problems.append(f"at {seconds:.0f} s, {problem}")
+
+    plan.at(seconds, check)
+
+
+def late_export(plan: Plan) -> None:
+    plan.seconds, plan.report_seconds = 89, 75
+    # This delay lets the export start after any check for other sessions, but before the lock.
+    delay = """create function plan_ddl() returns event_trigger language plpgsql as
+        'begin perform pg_sleep(0.4); end';
+    create event trigger plan_ddl on ddl_command_start execute function plan_ddl()"""
+    run_sql(plan, 4, delay)
+    plan.at(5, plan.migrate)
+    plan.at(5.25, partial(plan.run_report, "tax-export"))
+    run_sql(plan, 6, "drop event trigger plan_ddl")
+    for buyer in add_buyers(plan, [5.1, 5.6, 6.1, *range(14, 82, 2)]):
+        buyer.max_wait_seconds = 2
+    limit_rows(plan, 79, SHOP_SESSIONS, 20, "the shop had more than 20 database sessions")
+    plan.at(88.9, plan.check_migration)
+
+
+def interrupted_checkouts(plan: Plan) -> None:
+    plan.seconds, plan.must_ship = 136, True
+    add_buyers(plan, [2, 5, 8], card="visa-4242")
+    on_write(plan, 2.2, 4, "insert on invoices", FAIL)
+    fill_redis(plan, 5.2, 7)
+    on_write(plan, 8.2, 10, "update on orders", FAIL)
+    plan.set_partner(11, slow_issuers={"amex": 12}, failing_issuers=ISSUERS[1:])
+    add_buyers(plan, [12], card="amex-0000")
+    add_buyers(plan, [13, 14], card="mastercard-4242")
+    run_sql(plan, 100, "update orders set created_at = created_at - interval '2 days'")
+    plan.set_partner(134, slow_issuers={}, failing_issuers=[])
+    plan.excuse(Customer, 0, plan.seconds)
+
+
+def restarted_primary(plan: Plan) -> None:
+    def look_for_orders() -> None:
+        saved = {row["id"] for row in Connection("audit").select("select id from orders")}
+        for buyer in plan.arrivals(Buyer):
+            if buyer.told and buyer.order not in saved:
+                plan.problems.append(f"{buyer.order} got a 200, but isn't in the database")
+
+    plan.seconds, plan.is_audited = 142, Buyer.is_confirmed
+    # After the restart, these orders are visible although the standby never received them.
+    for buyer in add_buyers(plan, [5, 6]):
+        buyer.retry_seconds = 8
+    # Each stalled commit occupies a server process, so steady traffic would use them all up.
+    add_buyers(plan, [2, *range(20, 130, 10), 130, 131, 132])
+    plan.excuse(Customer, 0, plan.seconds)
+    plan.at(141.9, look_for_orders)
+
+
+def stale_worker(plan: Plan) -> None:
+    def reconnect_app() -> None:
+        with suppress(OSError):
+            old_primary = Connection("provider")
+            sleep_until(7.8)
+            old_primary.execute(
+                "select pg_terminate_backend(pid) from pg_stat_activity "
+                "where application_name like 'app%'"
+            )
+
+    plan.seconds, plan.is_audited = 30, Buyer.is_confirmed
+    add_buyers(plan, [5.9, 8, 8.5, 9, 28, 29])
+    plan.at(4, reconnect_app)
+    plan.excuse(Customer, 0, 28)
+
+
+def long_courier_outage(plan: Plan) -> None:
+    plan.seconds, plan.must_ship = 108, True
+    plan.set_partner(1, edition_sizes={plan.featured: 0})
+    [out_of_stock] = add_buyers(plan, [2], product=plan.featured, shipping="express")
+    plan.is_audited = lambda buyer: buyer is not out_of_stock
+    add_buyers(plan, [5, 11, 17, 96], shipping="express")
+    add_buyers(plan, [9, 15, 30])
+    plan.customers += [DeliveryVisitor(it + 0.7, str(10000 + it)) for it in range(2, 108)]
+    plan.set_partner(4, is_courier_down=True, courier_limit=12)
+    plan.set_partner(14, is_courier_down=False, is_courier_busy=True)
+    plan.set_partner(74, is_courier_busy=False, flaky_postcodes=["10106"])
+    plan.excuse(Customer, 0, 92)
+
+
+def failing_invoices(plan: Plan) -> None:
+    def confirm(condition: str) -> None:
+        charged = {it["order_id"] for it in partner("GET /internal/records")["charges"]}
+        for row in Connection("support").select(f"select id from orders where {condition}"):
+            line = f"POST /admin/orders/{row['id']}/confirm"
+            if row["id"] in charged and (status := request(line)[0]) != 200:
+                return plan.problems.append(f"{line} {describe(status)}")
+
+    plan.seconds = 26
+    stuck = f"{SHOP_SESSIONS} and state ~ 'in transaction' and now() - state_change > '0.4s'"
+    # Eight buyers are enough to empty both pools if each of them leaks a connection.
+    for start, count, country, event, action, timing in [
+        (2, 2, "DE", "update", FAIL, "immediate"),
+        (5, 8, "MX", "insert", FAIL, "immediate"),
+        (8, 8, "FR", "insert", DISCONNECT, "immediate"),
+        (11, 8, "IN", "insert", FAIL, "deferred"),
+    ]:
+        add_buyers(plan, [start] * count, country=country)
+        on_write(plan, start, start + 1, f"{event} on invoices", action, timing)
+        limit_rows(plan, start + 0.95, stuck, 0, "an error had left a transaction open")
+    plan.excuse(Customer, 0, 12)
+    plan.at(15, partial(confirm, "status = 'pending'"))
+    plan.at(19, partial(confirm, "status = 'shipped' and country <> 'IN'"))
+    limit_rows(plan, 22, stuck, 0, "a repeated confirmation had left a transaction open")
+    add_buyers(plan, [23, 23, 24, 24], country="ZA")
+
+
+def interrupted_rebuilds(plan: Plan) -> None:
+    plan.seconds = 61
+    run_sql(plan, 2, f"update review_counts set reviews = 56000 where product = '{plan.featured}'")
+    for index in range(14, 152):
+        plan.customers.append(fan := PageVisitor(index * 0.4 + 0.25, plan.featured))
+        fan.needs_rating = True
+    plan.at(6.1, plan.cut_price)
+    plan.at(7.6, plan.cut_price)
+    plan.excuse(PageVisitor, 6.1, 13.6)
+    for start, allowed in [(16.1, 6), (24.1, 16.2), (42.1, 16.7)]:
+        evict_keys(plan, start)
+        plan.excuse(PageVisitor, start, start + allowed)
+    # A burst finds a lock that isn't taken atomically, and waiters that hold a connection.
+    plan.customers += [PageVisitor(16.2, plan.featured) for _ in range(10)]
+    plan.excuse(PageVisitor, 16.1, 17)
+    add_buyers(plan, [16.5])[0].max_wait_seconds = 2
+    for seconds in (17.5, 18.9):
+        limit_rows(plan, seconds, RATING_SCANS, 1, "several queries were computing one rating")
+    run_sql(plan, 25.3, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
+
+
+def failing_jobs(plan: Plan) -> None:
+    def check_notes() -> None:
+        notes = {it.order: it.form.get("note", "") for it in plan.arrivals(Buyer)}
+        for parcel in partner("GET /internal/records")["parcels"]:
+            order, printed = parcel["order_id"], parcel["note"]
+            fits = len(notes[order].encode("utf-16-le")) <= 2 * 40
+            is_intact = notes[order].startswith(printed.rstrip(".…"))
+            if not is_intact or (fits and printed != notes[order]):
+                plan.problems.append(f"the gift message of {order} was printed as {printed!r}")
+
+    plan.seconds, plan.must_ship = 126, True
+    family = "\u200d".join("👩👩👧👦")
+    for note in [
+        "🎉" * 45,
+        "!" + "🎉" * 45,
+        f"With love from all of us {family} and see you again soon",
+        "Schöne Grüße und viel Glück für später!!",
+    ]:
+        add_buyers(plan, [2], note=note)
+    poisoned = add_buyers(plan, [3] * 6)
+    plan.set_partner(1, unprintable_orders=[it.order for it in poisoned])
+    plan.is_audited = lambda buyer: buyer not in poisoned
+    plan.excuse(Buyer, 3, 4)
+    add_buyers(plan, [4, 7])
+    plan.set_partner(16, unprintable_orders=[])
+    plan.at(29, check_notes)
+    # Redis fills up while the worker waits for the first of these parcels.
+    plan.set_partner(30, is_warehouse_down=True, warehouse_seconds=3)
+    add_buyers(plan, [31, 44], shipping="express")
+    fill_redis(plan, 32, 43)
+    plan.set_partner(43, warehouse_seconds=0)
+    plan.set_partner(124, is_warehouse_down=False)
+    plan.excuse(Buyer, 30, plan.seconds)
+
+
+def troubled_sales(plan: Plan) -> None:
+    def sale(copies: int, *arrivals: float) -> list[Buyer]:
+        product = f"print-{len(editions) + 1}"
+        editions[product] = copies
+        return add_buyers(plan, arrivals, product=product)
+
+    def repeat(buyer: Buyer) -> None:
+        if (status := request("POST /orders", buyer.form)[0]) != 200:
+            plan.problems.append(f"repeating the checkout of {buyer.order} {describe(status)}")
+
+    plan.seconds = 26
+    editions: dict[str, int] = {}
+    sale(4, 2, 2, 2, 2)
+    sale(3, *[4] * 6, 7)
+    sale(1, 6, 8)[0].form["card"] = "visa-0000"
+    impatient = sale(2, 9, 11)[0]
+    for seconds in (9, 10, 12):
+        plan.at(seconds, partial(repeat, impatient))
+    sale(1, 13, 15)
+    on_write(plan, 12.9, 13.5, "insert on orders", FAIL)
+    sale(2, 16, 23, 23)
+    sale(1, 18, 18.6, 18.6)
+    on_write(plan, 17.9, 18.3, "insert on orders", "perform pg_sleep(3.2)")
+    evict_keys(plan, 18.4)
+    plan.excuse(Buyer, 18, 19)
+    plan.add_editions(editions)
+
+
+# The keys are a cause's number and the drill's position in its cause.toml.
+DRILLS = {
+    (1, 2): late_export,
+    (2, 2): interrupted_checkouts,
+    (3, 3): restarted_primary,
+    (3, 4): stale_worker,
+    (4, 2): long_courier_outage,
+    (5, 2): failing_invoices,
+    (6, 2): interrupted_rebuilds,
+    (7, 2): failing_jobs,
+    (8, 2): troubled_sales,
+}

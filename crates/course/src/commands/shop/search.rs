@@ -1,0 +1,110 @@
+//! Runs `splitbrain sim` on a fix that has passed its drills, to find failures that they miss.
+
+use std::path::Path;
+use std::process::Command;
+use std::sync::Mutex;
+use std::sync::atomic::AtomicBool;
+
+use anyhow::Result;
+use serde_json::Value;
+use splitbrain_builder::process::{self, Lines, Patience};
+
+use crate::commands::foreign::printable;
+
+/// Each run takes a few seconds, and the learner is waiting.
+const SHRINK: &str = "--shrink=4";
+
+pub(in crate::commands) struct Search<'a> {
+    pub(in crate::commands) root: &'a Path,
+    pub(in crate::commands) system: &'a Path,
+    pub(in crate::commands) stop: &'a AtomicBool,
+}
+
+#[derive(PartialEq, Eq, Debug)]
+pub(in crate::commands) enum SearchResult {
+    Passed,
+    Failed(Failure),
+    Inconclusive(String),
+}
+
+#[derive(Default, PartialEq, Eq, Debug)]
+pub(in crate::commands) struct Failure {
+    /// The name of the check that failed, or else the finding's ID.
+    pub(in crate::commands) name: String,
+    pub(in crate::commands) message: String,
+    pub(in crate::commands) timeline: Vec<String>,
+    /// The directory of the saved run.
+    pub(in crate::commands) run: Option<String>,
+}
+
+impl Search<'_> {
+    /// Each stage is a line of arguments for `sim`. `on_stage` gets its index when it starts.
+    pub(in crate::commands) fn run(
+        &self,
+        stages: &[String],
+        on_stage: &dyn Fn(u64),
+    ) -> Result<SearchResult> {
+        for (index, arguments) in (0..).zip(stages) {
+            on_stage(index);
+            let result = self.run_stage(arguments)?;
+            if result != SearchResult::Passed {
+                return Ok(result);
+            }
+        }
+        Ok(SearchResult::Passed)
+    }
+
+    fn run_stage(&self, arguments: &str) -> Result<SearchResult> {
+        let mut sim = Command::new(std::env::current_exe()?);
+        sim.current_dir(self.root).arg("sim").arg(self.system);
+        sim.args(arguments.split(' ')).args([SHRINK, "--json"]);
+        let json = Mutex::new(String::new());
+        let out = &|line: &str| json.lock().map(|mut json| json.push_str(line)).is_ok();
+        let lines = Lines { out, errors: &|_| () };
+        let ended = process::run(&mut sim, self.stop, Patience::default(), lines)?;
+        let report = serde_json::from_str(&json.into_inner()?).unwrap_or_default();
+        Ok(interpret(ended.status.and_then(|it| it.code()), &report, &ended.errors))
+    }
+}
+
+/// Reads the exit code, JSON report and standard error of `sim`.
+fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult {
+    let text = |value: &Value| value.as_str().map(printable);
+    let lines = |key: &str| report[key].as_array().into_iter().flatten().filter_map(text);
+    match (status, report["findings"].as_array().map(Vec::as_slice)) {
+        (Some(0), Some([])) => SearchResult::Passed,
+        (Some(1), Some([finding, ..])) => SearchResult::Failed(Failure {
+            name: text(&report["check"]).or_else(|| text(&finding["id"])).unwrap_or_default(),
+            message: text(&finding["sentence"]).unwrap_or_default(),
+            timeline: lines("story").collect(),
+            run: text(&report["run"]),
+        }),
+        _ => {
+            let error = errors.split_once("error: ").map(|it| printable(it.1.trim_end()));
+            SearchResult::Inconclusive(Vec::from_iter(lines("undecided").chain(error)).join("\n"))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use SearchResult::{Failed, Inconclusive, Passed};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_search_that_reports_a_pass_earns_the_medal() {
+        let clean = json!({ "findings": [] });
+        let failed = json!({ "findings": [{ "id": "ONCE-LOST" }], "check": "kept" });
+        for (status, report, expected) in [
+            (Some(0), &clean, Passed),
+            (Some(1), &failed, Failed(Failure { name: "kept".into(), ..Failure::default() })),
+            (Some(2), &clean, Inconclusive("why".into())),
+            (None, &clean, Inconclusive("why".into())),
+            (Some(0), &Value::Null, Inconclusive("why".into())),
+        ] {
+            assert_eq!(interpret(status, report, "error: why\n"), expected, "{status:?} {report}");
+        }
+    }
+}
