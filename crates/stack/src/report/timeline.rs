@@ -244,8 +244,8 @@ impl Scores<'_> {
                 && calls[request].ended.is_some_and(|end| end <= call.sent)
                 && previous.ended > calls[request].ended
             {
-                self.give(Item::Call(request), NEAR);
-                self.give(Item::Call(previous_id), NEAR - 1);
+                self.give(Item::Call(request), NAMED);
+                self.give(Item::Call(previous_id), NAMED - 1);
             }
         }
     }
