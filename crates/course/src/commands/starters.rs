@@ -11,6 +11,7 @@ use splitbrain_core::Fingerprint;
 use super::places;
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
+use crate::shop;
 
 /// Updates every untouched exercise, and the store if all of it is untouched. Code that has earned
 /// a medal is left alone, because medals belong to a specific version of the code.
@@ -19,6 +20,11 @@ pub(super) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result
     let unsolved = exercises().iter().filter(|exercise| !has_medal(exercise));
     let mut programs =
         Vec::from_iter(unsolved.map(|it| vec![(places::source(it), it.skeleton.to_owned())]));
+    for exercise in shop::all().iter().filter(|exercise| !has_medal(exercise)) {
+        let files = exercise.shop_skeleton(places::language(root, exercise)).into_iter();
+        programs
+            .push(files.map(|(file, text)| (places::home(exercise).join(file), text)).collect());
+    }
     if !project().steps().any(has_medal) {
         let files = project().skeleton().into_iter();
         programs.push(files.map(|(file, text)| (Path::new(STORE).join(file), text)).collect());
