@@ -7,6 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use crate::collect::set_of;
 use crate::config::{Command, Placeholder, Program, Role, System, Template};
 use crate::fault::{Fault, FaultTarget};
 use crate::ids::{HostId, ProgramId};
@@ -51,7 +52,7 @@ impl Cluster {
         // A client may ask a sentinel before every request, but it always asks the same thing.
         groups.sort_by_cached_key(|group| {
             let calls = || outside().filter(|it| group.contains(&it.to));
-            Reverse((BTreeSet::from_iter(calls().map(|it| &it.text)).len(), calls().count()))
+            Reverse((set_of(calls().map(|it| &it.text)).len(), calls().count()))
         });
         (members.len() > 1).then_some(Self { groups, failover: Failover::NotMeasured })
     }
@@ -93,13 +94,13 @@ impl Cluster {
 fn declared_groups(system: &System, declared: &[ProgramId]) -> Vec<BTreeSet<ProgramId>> {
     let (single, several): (BTreeSet<_>, _) =
         declared.iter().partition(|it| system.programs[**it].hosts.len() == 1);
-    let groups = several.into_iter().map(|it| BTreeSet::from([it])).chain([single]);
+    let groups = several.into_iter().map(|it| set_of([it])).chain([single]);
     groups.filter(|it| !it.is_empty()).collect()
 }
 
 fn observed_groups(system: &System, record: &Record) -> Vec<BTreeSet<ProgramId>> {
     let links = record.links.iter().map(|it| it.map(|host| system.hosts[host].program));
-    let mut links = BTreeSet::from_iter(links);
+    let mut links = set_of(links);
     // Instances that are given each other's addresses may not have used them yet. The addresses in
     // `[env]` don't count, because they may be meant for the clients.
     for (id, program) in system.programs.iter_enumerated().filter(|it| it.1.role == Role::Machine) {
@@ -144,7 +145,7 @@ fn are_peers(system: &System, record: &Record, [one, other]: [ProgramId; 2]) -> 
     let signatures = |from, to| {
         let calls = record.calls.iter().filter(|it| it.class > CallClass::Control);
         let kinds = calls.map(|it| &it.kind).filter(|it| (it.from, it.to) == (from, to));
-        BTreeSet::from_iter(kinds.map(|it| &it.signature))
+        set_of(kinds.map(|it| &it.signature))
     };
     have_same_command(programs) || !signatures(one, other).is_disjoint(&signatures(other, one))
 }

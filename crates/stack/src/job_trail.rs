@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serial::SerialKey;
 
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::ids::CallId;
 use crate::protocol::{CallClass, Flow, Outcome};
@@ -37,7 +38,7 @@ impl<'a> JobTrail<'a> {
     /// Starts from the calls that a finding is about.
     pub(crate) fn new(system: &'a System, record: &'a Record, calls: &'a [CallId]) -> Self {
         let is_request = |call: &CallId| system.role(record.calls[*call].from) == Role::Client;
-        let requests = BTreeSet::from_iter(calls.iter().copied().filter(is_request));
+        let requests = set_of(calls.iter().copied().filter(is_request));
         let trail = Self { system, record, calls, requests, job_calls: BTreeSet::new() };
         Self { job_calls: trail.follow(), ..trail }
     }
@@ -91,7 +92,7 @@ impl<'a> JobTrail<'a> {
         others.retain(|it| it.1.class > CallClass::Housekeeping && self.is_background(it.0));
         let ids = self.unique_ids(first, &own);
         let with_id = others.iter().filter(|it| it.1.values().any(|it| ids.contains(it)));
-        let mut found = BTreeSet::from_iter(with_id.map(|it| it.0));
+        let mut found = set_of(with_id.map(|it| it.0));
         for key in SerialKey::generated_by(&own) {
             key.follow(&others, &mut found);
         }
@@ -110,8 +111,8 @@ impl<'a> JobTrail<'a> {
     /// The values in the requests' own calls that identify them.
     fn unique_ids(&self, first: CallId, own: &[&'a Call]) -> BTreeSet<&'a str> {
         let writes = own.iter().filter(|it| it.class > CallClass::Read);
-        let written = BTreeSet::from_iter(writes.flat_map(|it| it.values()));
-        let mut ids = BTreeSet::from_iter(own.iter().flat_map(|it| values(&it.text)));
+        let written = set_of(writes.flat_map(|it| it.values()));
+        let mut ids = set_of(own.iter().flat_map(|it| values(&it.text)));
         ids.extend(&written);
         ids.retain(|it| it.len() >= ID_LENGTH_MIN && !is_timestamp(it));
         for (id, call) in self.record.calls.iter_enumerated() {

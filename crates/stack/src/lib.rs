@@ -24,6 +24,7 @@ mod builtin;
 pub mod campaign;
 mod check;
 mod cluster;
+mod collect;
 mod command;
 mod config;
 mod dotenv;

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::collect::set_of;
 use crate::protocol::Resource;
 use crate::secrets::Secrets;
 use crate::segment::is_word;
@@ -111,7 +112,7 @@ fn names_among(values: &[(u64, &str)]) -> BTreeSet<String> {
     let is_short_lived =
         |uses: &Uses| uses.iter().all(|(seed, at)| (at[at.len() - 1] - at[0]) * 3 < totals[seed]);
     let exclusive = uses.values().filter(|it| it.len() == 1).flat_map(Uses::keys);
-    let runs_with_new_values = BTreeSet::from_iter(exclusive).len();
+    let runs_with_new_values = set_of(exclusive).len();
     let differs_by_run = totals.len() > 1 && runs_with_new_values == totals.len();
     // A test suite visits many routes once each, but no later run adds new ones.
     let first_run = totals.keys().next().copied().unwrap_or(0);

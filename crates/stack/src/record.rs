@@ -20,6 +20,7 @@ use serde_json::Value;
 use splitbrain_core::End;
 use typed_index_collections::TiVec;
 
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::http::Message;
 use crate::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId};
@@ -372,7 +373,7 @@ impl Record {
             let calls = self.calls.iter().filter(|it| {
                 it.to == *host && it.is_http1() && system.role(it.from) != Role::Check
             });
-            let routes = BTreeSet::from_iter(calls.map(|call| {
+            let routes = set_of(calls.map(|call| {
                 let (method, target) =
                     (call.kind.signature.verb.clone(), call.resource.name().into());
                 let request = Message { method, target, ..Message::default() };

@@ -7,7 +7,7 @@ use std::{fs, panic, thread};
 
 use anyhow::{Context, Result};
 use splitbrain_check::show::visible::{plural, shown};
-use splitbrain_core::Validity;
+use splitbrain_core::{SharedSort, Validity};
 use splitbrain_runner::read_text;
 
 use crate::config::{Accepted, System};
@@ -67,7 +67,7 @@ impl Suite {
         if !options.has_regression_tests() {
             return Ok(Self { skipped: files.len() as u64, ..suite });
         }
-        files.sort();
+        files.shared_sort();
         for file in files {
             let mut saved = SavedRun::parse(&file, &read_text(&file)?)?;
             saved.recipe.file.clone_from(&system.file);

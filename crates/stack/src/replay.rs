@@ -4,13 +4,13 @@
 //! does pass, the same faults are therefore tried in wider runs.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::listed;
 
 use crate::check::baseline;
 use crate::check::series::{self, Attempt, Source};
 use crate::cluster::Cluster;
+use crate::collect::set_of;
 use crate::config::System;
 use crate::experiments::{Lab, explain_failures, observe, races};
 use crate::fault::{FaultKind, Probe, Recipe};
@@ -47,7 +47,7 @@ pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
     }
     let result = explain_failures(lab, recipe)?;
     let names = result.failure.iter().flat_map(|it| &it.unrecovered).flat_map(|it| &it.names);
-    let made = BTreeSet::from_iter(result.record.calls.iter().map(|it| it.kind.name(lab.system)));
+    let made = set_of(result.record.calls.iter().map(|it| it.kind.name(lab.system)));
     let is_gone = names.into_iter().any(|it| !made.contains(it));
     if (is_gone || result.questions_deploy() || !result.kept_failing.is_empty())
         && !recipe.faults.is_empty()

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::collect::set_of;
 use crate::ids::CallId;
 use crate::protocol::{CallClass, Outcome, TransactionStep};
 use crate::record::Call;
@@ -25,7 +26,7 @@ pub(crate) fn rolled_back<'a>(calls: impl Iterator<Item = (CallId, &'a Call)>) -
     for (id, call) in calls {
         connections.entry(call.connection).or_default().add(id, call);
     }
-    connections.into_values().flat_map(|it| &it.undone - &BTreeSet::from_iter(it.writes)).collect()
+    connections.into_values().flat_map(|it| &it.undone - &set_of(it.writes)).collect()
 }
 
 impl<'a> Connection<'a> {

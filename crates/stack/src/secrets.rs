@@ -16,6 +16,7 @@ use std::ops::Range;
 
 pub(crate) use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
+use splitbrain_core::SharedSort;
 pub(crate) use variables::is_secret_name;
 
 use crate::segment::is_word;
@@ -114,7 +115,7 @@ impl Secrets {
         if ranges.is_empty() {
             return;
         }
-        ranges.sort_by_key(|it| it.start);
+        ranges.shared_sort_by_key(|it| it.start);
         let (mut redacted, mut end) = (String::new(), 0);
         for range in ranges {
             if range.start >= end {

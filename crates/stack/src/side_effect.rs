@@ -11,6 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
+use crate::collect::set_of;
 use crate::ids::{CallId, ProgramId};
 
 /// Stands for a row's value in a pattern.
@@ -149,7 +150,7 @@ impl Expectation {
 impl Finder {
     pub(crate) fn new(values: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let values = values.into_iter().map(|it| it.as_ref().to_ascii_lowercase());
-        let values = BTreeSet::from_iter(values);
+        let values = set_of(values);
         Self { lengths: values.iter().map(String::len).collect(), values }
     }
 

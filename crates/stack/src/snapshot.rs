@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use splitbrain_core::SharedSort;
+
 use crate::config::Dialect;
 use crate::ids::ProgramId;
 use crate::secrets::{Secrecy, secrecy};
@@ -181,7 +183,7 @@ fn rows_query(dialect: Dialect, index: usize, table: &Table, columns: &[Values])
 
 fn parse_rows(printed: &str, tables: &mut [(Table, Vec<Values>)]) -> Option<()> {
     let mut lines = Vec::from_iter(printed.lines().filter(|it| !it.is_empty()));
-    lines.sort_unstable();
+    lines.shared_sort();
     for line in lines {
         let mut row = serde_json::from_str::<Vec<Option<String>>>(line).ok()?.into_iter();
         for column in &mut tables.get_mut(row.next()??.parse::<usize>().ok()?)?.1 {

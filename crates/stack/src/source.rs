@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 use splitbrain_check::show::visible::shown;
 
+use crate::collect::set_of;
 use crate::config::System;
 use crate::ids::CallId;
 use crate::protocol::{CallClass, Resource};
@@ -97,7 +98,7 @@ fn query_helpers(record: &Record) -> BTreeSet<&Frame> {
             all.entry(frame).or_default().entry(caller).or_default().insert(&call.kind);
         }
     }
-    let mut helpers = BTreeSet::from_iter(all.keys().copied().filter(|frame| {
+    let mut helpers = set_of(all.keys().copied().filter(|frame| {
         all[frame].values().any(|one| all[frame].values().any(|it| one.is_disjoint(it)))
     }));
     // So does a line that makes all the calls of such a helper.
@@ -117,7 +118,7 @@ fn transaction_helpers<'a>(record: &'a Record, inner: &BTreeSet<&Frame>) -> BTre
         let calls = record.calls.iter().filter(move |it| is_control(it) == wanted);
         calls.filter_map(|it| without(inner, it).first())
     };
-    let workers = BTreeSet::from_iter(innermost(false).map(|it| (&it.file, &it.function)));
+    let workers = set_of(innermost(false).map(|it| (&it.file, &it.function)));
     // A handler may also commit by itself, but then it is not called from where the work is.
     let is_called_for_work = |helper: &Frame, caller: &Frame| {
         let mut stacks = record.calls.iter().filter(|it| !is_control(it)).map(|it| &it.frames);
@@ -128,7 +129,7 @@ fn transaction_helpers<'a>(record: &'a Record, inner: &BTreeSet<&Frame>) -> BTre
             })
     };
     let pairs = record.calls.iter().filter(|it| is_control(it)).map(|it| without(inner, it));
-    let pairs = BTreeSet::from_iter(pairs.filter_map(|it| it.first().zip(it.get(1))));
+    let pairs = set_of(pairs.filter_map(|it| it.first().zip(it.get(1))));
     let helpers = pairs.into_iter().filter(|(helper, caller)| {
         !workers.contains(&(&helper.file, &helper.function)) && is_called_for_work(helper, caller)
     });

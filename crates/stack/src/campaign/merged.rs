@@ -10,7 +10,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use serde_json::{Value, json};
-use splitbrain_core::Validity;
+use splitbrain_core::{SharedSort, Validity};
 use splitbrain_runner::campaign::{joined, missing};
 
 use super::identity::Identity;
@@ -74,7 +74,7 @@ impl Merged {
     /// The groups, ordered by their lowest seed.
     pub(super) fn groups(&self) -> Vec<&Group> {
         let mut groups = Vec::from_iter(self.totals.groups.values());
-        groups.sort_by_key(|it| it.first.seed);
+        groups.shared_sort_by_key(|it| it.first.seed);
         groups
     }
 
@@ -163,7 +163,7 @@ impl Merged {
     /// Puts the most common messages first, and marks those that apply only to some cycles.
     fn messages(&self, messages: &BTreeMap<String, Cycles>) -> Vec<String> {
         let (mut sorted, total) = (Vec::from_iter(messages), self.totals.results.len());
-        sorted.sort_by_key(|it| std::cmp::Reverse(it.1.len()));
+        sorted.shared_sort_by_key(|it| std::cmp::Reverse(it.1.len()));
         let texts = sorted.into_iter().map(|(text, cycles)| match cycles.len() {
             count if count == total => text.clone(),
             1 => format!("{text} (only in seeds {})", ranges(&seeds_of(cycles))),

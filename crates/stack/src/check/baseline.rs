@@ -4,13 +4,14 @@
 //! the test, and must therefore rule out a correct system. Anything that a correct system might
 //! also do is only a warning.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use splitbrain_check::show::visible::plural;
 
 use super::series::{self, Attempt, LONG_WAIT, Series, Source};
 use super::{cause, deploy_coverage};
 use crate::cluster::Cluster;
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::fault::{Expected, Recipe};
 use crate::protocol::{CallClass, Outcome};
@@ -208,7 +209,7 @@ fn got(record: &Record, attempt: &Attempt) -> String {
 /// Reports the clients that never sent a request.
 fn idle_clients(system: &System, record: &Record) -> Validation {
     let requests = series::requests(system, record).filter(|it| it.class > CallClass::Control);
-    let active = BTreeSet::from_iter(requests.map(|it| it.kind.from));
+    let active = set_of(requests.map(|it| it.kind.from));
     let machines = system.programs.iter().filter(|it| it.role == Role::Machine);
     let server =
         machines.max_by_key(|it| (it.listens, it.is_service())).map_or("app", |it| &it.name);

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::{listed, shown};
+use splitbrain_core::SharedSort;
 
 use super::failure::{DUPLICATE, Failure};
 use super::once::checks_of;
@@ -21,7 +22,7 @@ pub(crate) fn of_failure(system: &System, record: &Record, failure: &Failure) ->
     let mut notes = call.map(|it| of_call(system, record, *it)).unwrap_or_default();
     if notes.is_empty() && failure.id() != DUPLICATE {
         let mut services = Vec::from_iter(system.hosts.keys().filter(|it| is_own(system, *it)));
-        services.sort_by_key(|it| Some(*it) != failure.host);
+        services.shared_sort_by_key(|it| Some(*it) != failure.host);
         let logged = services.into_iter().filter_map(|host| {
             let line = logged(record, host, 0, u64::MAX)?;
             let is_new = !failure.finding.sentence.contains(&line);

@@ -4,9 +4,8 @@
 //! handles such errors and then fails has found a bug. Where the record cannot tell these apart,
 //! it yields a [`Suspicion`] for `experiments` to settle.
 
-use std::collections::BTreeMap;
-
 use super::failure::Failure;
+use crate::collect::map_of;
 use crate::fault::{Fault, FaultKind, FaultTarget, Trigger};
 use crate::ids::{CallId, HostId};
 use crate::protocol::{CallClass, Outcome};
@@ -73,7 +72,7 @@ impl<'a> Attempts<'a> {
     /// Whether the last attempt at some kind of request failed.
     pub(crate) fn leave_failures(&self) -> bool {
         let requests = self.iter().filter(|it| it.class > CallClass::Control);
-        let last = BTreeMap::from_iter(requests.map(|it| (&it.kind, it)));
+        let last = map_of(requests.map(|it| (&it.kind, it)));
         self.end_in_failure() || last.values().any(|it| self.has_failed(it))
     }
 

@@ -1,10 +1,9 @@
 //! A check's result, and the finding IDs.
 
-use std::collections::BTreeSet;
-
 use splitbrain_core::Finding;
 
 use super::race::{RACE_DATA, RACE_RETRY, Race};
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::fault::FindingKind;
 use crate::ids::{CallId, CheckId, HostId, OperationId};
@@ -98,7 +97,7 @@ impl Failure {
                     && system.role(record.calls[record.root(*at)].from) != Role::Check
             };
             let calls = Vec::from_iter(record.calls.keys().filter(has_it));
-            let roots = BTreeSet::from_iter(calls.iter().map(|it| record.root(*it)));
+            let roots = set_of(calls.iter().map(|it| record.root(*it)));
             if roots.len() <= ROOTS_MAX {
                 all.extend(calls.into_iter().chain(roots));
             }
@@ -162,8 +161,7 @@ impl CheckResult {
 
 /// Explains why a check found no successful operation to examine.
 pub(super) fn nothing(record: &Record, is_wanted: &dyn Fn(&str) -> bool) -> CheckResult {
-    let functions =
-        Vec::from_iter(BTreeSet::from_iter(record.operations.iter().map(|it| &*it.invocation.f)));
+    let functions = Vec::from_iter(set_of(record.operations.iter().map(|it| &*it.invocation.f)));
     CheckResult::Undecided(match functions.iter().find(|it| is_wanted(it)) {
         Some(function) => format!("no {function} operation succeeded"),
         None if functions.is_empty() => {

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_check::show::visible::shown;
 
 use super::failure::{CHECK, CheckResult, Failure};
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::ids::CallId;
 use crate::protocol::{BODY_MAX, CallClass, Outcome, Signature};
@@ -33,7 +34,7 @@ pub(crate) fn followed_by(
     rows: Rows<'_>,
 ) -> CheckResult {
     let [before, after] = [rows.before, rows.after].map(|printed| {
-        BTreeSet::from_iter(printed.lines().map(str::trim).filter(|it| !["", "NULL"].contains(it)))
+        set_of(printed.lines().map(str::trim).filter(|it| !["", "NULL"].contains(it)))
     });
     let (values, server) = (&after - &before, &system.programs[expected.server].name);
     if values.is_empty() {
@@ -88,7 +89,7 @@ pub(crate) fn side_effects(
     record: &Record,
     is_wanted: &dyn Fn(&Call) -> bool,
 ) -> Vec<SideEffect> {
-    let arrived = BTreeSet::from_iter(record.entries.iter().filter_map(|it| match it.kind {
+    let arrived = set_of(record.entries.iter().filter_map(|it| match it.kind {
         EntryKind::RequestReceived(call) => Some(call),
         _ => None,
     }));

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use super::series;
 use crate::cluster::Cluster;
+use crate::collect::set_of;
 use crate::config::System;
 use crate::ids::{CallId, HostId};
 use crate::record::{CallKind, Position, Record};
@@ -47,7 +48,7 @@ pub(super) fn went_to_leader(system: &System, record: &Record, id: CallId, since
     let served = series::requests(system, record).filter(|it| {
         it.sent >= since && it.has_succeeded() && it.kind.signature == refused.kind.signature
     });
-    if leader == refused.to || BTreeSet::from_iter(served.map(|it| it.to)) != [leader].into() {
+    if leader == refused.to || set_of(served.map(|it| it.to)) != [leader].into() {
         return false;
     }
     let cluster = Cluster::find(system, record);

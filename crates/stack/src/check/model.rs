@@ -1,14 +1,15 @@
 //! The clients' operations as a history, for the checkers of `splitbrain check`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use splitbrain_check::object::Question;
 use splitbrain_check::{Budget, Limits, Records};
-use splitbrain_core::{End, Finding, ProcessId};
+use splitbrain_core::{End, Finding, ProcessId, SharedSort};
 
 use super::failure::{CheckResult, Failure, nothing};
 use super::once::checks_of;
+use crate::collect::{map_of, set_of};
 use crate::config::{Model, System};
 use crate::ids::OperationId;
 use crate::record::{EntryKind, Record, Step};
@@ -90,7 +91,7 @@ fn ask(
     let records = Records::open(text.as_bytes(), Limits::default())
         .and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let outcome = records.and_then(|mut records| {
-        records.sort_by_key(|it| it.invoked.order);
+        records.shared_sort_by_key(|it| it.invoked.order);
         renumber(&mut records, &data);
         let (initial, models, budget) =
             (&model.initial, &model.consistency, Budget::of_history(records.len()));
@@ -106,7 +107,7 @@ fn ask(
             return CheckResult::Undecided(format!("{}{}", text.unwrap_or_default(), error.why));
         }
     };
-    let names = BTreeMap::from_iter(records.iter().filter_map(|it| {
+    let names = map_of(records.iter().filter_map(|it| {
         let host = record.operations[operation(it.invoked.line)?].host;
         Some((it.process.to_string(), system.name(host)))
     }));
@@ -117,7 +118,7 @@ fn ask(
     let nth = |index: usize| operation(records.get(index)?.invoked.line);
     let mut operations = Vec::from_iter(finding.operations.iter().filter_map(|it| nth(it.index())));
     let words = finding.sentence.split(|it: char| !it.is_alphanumeric());
-    let transactions = BTreeMap::from_iter(words.filter_map(|word| {
+    let transactions = map_of(words.filter_map(|word| {
         let id = nth(word.strip_prefix('T')?.parse().ok()?)?;
         // A key or value can look like a transaction's name.
         let is_involved = operations.contains(&id) && model.object.takes("serializable");
@@ -135,13 +136,13 @@ fn ask(
 /// `data`, even as part of a word, so that a name in a finding can never be a key or a value.
 fn renumber(records: &mut [splitbrain_check::Record], data: &str) {
     const DIGITS_MAX: usize = 10;
-    let taken = BTreeSet::from_iter(data.match_indices('c').flat_map(|(at, _)| {
+    let taken = set_of(data.match_indices('c').flat_map(|(at, _)| {
         let digits = data[at + 1..].bytes().take(DIGITS_MAX).take_while(u8::is_ascii_digit).count();
         (1..=digits).map(move |length| &data[at..=at + length])
     }));
     let free = (1..).map(ProcessId).filter(|it| !taken.contains(&*it.to_string()));
-    let processes = BTreeSet::from_iter(records.iter().map(|it| it.process));
-    let numbers = BTreeMap::from_iter(processes.into_iter().zip(free));
+    let processes = set_of(records.iter().map(|it| it.process));
+    let numbers = map_of(processes.into_iter().zip(free));
     records.iter_mut().for_each(|it| it.process = numbers[&it.process]);
 }
 

@@ -1,11 +1,12 @@
 //! The exactly-once checker, which compares each request's outcome with its number of effects.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use splitbrain_check::show::visible::{plural, shown};
 use splitbrain_core::{End, Finding};
 
 use super::failure::{CheckResult, DUPLICATE, Failure, LOST, REFUSED, nothing};
+use crate::collect::set_of;
 use crate::config::{Rule, System};
 use crate::ids::OperationId;
 use crate::record::{Record, bare};
@@ -74,7 +75,7 @@ pub(crate) fn once(
 /// Describes an effect that has no ID, and so may be a duplicate of any operation. A table can
 /// hold all sorts of rows, but at a stub's route, an ID that no client used counts too.
 pub(crate) fn unattributed(record: &Record, printed: &str, is_stub: bool) -> Option<String> {
-    let known = BTreeSet::from_iter(record.operations.iter().map(|it| bare(&it.invocation.value)));
+    let known = set_of(record.operations.iter().map(|it| bare(&it.invocation.value)));
     let knows_all = is_stub && record.operations.iter().all(|it| it.invoked.is_some());
     printed.lines().filter(|_| !printed.trim().is_empty()).find_map(|line| match line.trim() {
         "" | "NULL" | "null" | "None" | "undefined" => Some("an effect without an ID".into()),

@@ -10,11 +10,13 @@
 use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::plural;
+use splitbrain_core::SharedSort;
 
 use super::failure::{Failure, NO_PROGRESS, Unrecovered};
 use super::handover;
 use super::series::{self, Attempt, Series, Source};
 use crate::cluster::Cluster;
+use crate::collect::set_of;
 use crate::config::System;
 use crate::fault::{Expected, Recipe};
 use crate::ids::{CallId, HostId};
@@ -154,7 +156,7 @@ impl Recovery<'_> {
             assessment.untested.push((reason, series.label()));
         }
         // Of several calls that stopped, the first to do so is closest to the cause.
-        broken.sort_by_key(|(symptom, it, _)| {
+        broken.shared_sort_by_key(|(symptom, it, _)| {
             (*symptom, it.source, it.attempts.last().map_or(u64::MAX, |it| it.start))
         });
         assessment.failure = broken.first().map(|(symptom, series, evidence)| {
@@ -176,7 +178,7 @@ impl Recovery<'_> {
     /// The run's series, and an empty one for each expected kind that has not occurred.
     fn series(&self) -> Vec<Series<'_>> {
         let mut all = series::since(self.system, self.record, self.since, &self.in_flight);
-        let seen = BTreeSet::from_iter(all.iter().map(|it| it.name.clone()));
+        let seen = set_of(all.iter().map(|it| it.name.clone()));
         for (name, expected) in
             self.recipe.expected.iter().filter(|it| it.1.is_steady && !seen.contains(it.0))
         {
@@ -215,7 +217,7 @@ impl Recovery<'_> {
         let is_rejected = bad.iter().any(Attempt::is_served);
         if !is_rejected {
             bad.extend(self.failed_connections(series, all));
-            bad.sort_by_key(|it| it.start);
+            bad.shared_sort_by_key(|it| it.start);
         }
         let is_state_lost = |it: &Attempt| {
             it.call_in(self.record).is_some_and(|it| STATE_LOST.contains(&it.code()))
@@ -259,7 +261,7 @@ impl Recovery<'_> {
             let call = it.call_in(self.record)?;
             Some(if series.source == Source::Service { call.from } else { call.to })
         };
-        let working = BTreeSet::from_iter(good.iter().map(instance));
+        let working = set_of(good.iter().map(instance));
         let elsewhere =
             Vec::from_iter(bad.iter().filter(|it| !working.contains(&instance(it))).copied());
         let counts = series.source == Source::ClientRequest

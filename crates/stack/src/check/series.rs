@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::End;
+use splitbrain_core::{End, SharedSort};
 
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::http::names_call;
 use crate::ids::CallId;
@@ -113,7 +114,7 @@ pub(super) fn since<'a>(
         operations.entry(function).or_insert_with(new).attempts.push(attempt);
     }
     let mut all = Vec::from_iter(calls.into_values().chain(operations.into_values()));
-    all.sort_by_key(|it| it.source);
+    all.shared_sort_by_key(|it| it.source);
     all
 }
 
@@ -169,7 +170,7 @@ impl<'r> Series<'r> {
     /// from other threads of the same client.
     pub(crate) fn concurrent<'a>(&self, system: &System, record: &'a Record) -> Vec<&'a Call> {
         let own = Vec::from_iter(self.attempts.iter().filter_map(|it| it.call_in(record)));
-        let hosts = BTreeSet::from_iter(own.iter().map(|it| it.from));
+        let hosts = set_of(own.iter().map(|it| it.from));
         let overlaps = |call: &Call| {
             let previous = own[..own.partition_point(|it| it.sent <= call.sent)]
                 .iter()
@@ -226,7 +227,7 @@ pub(crate) fn longest_outage(all: &[Series<'_>], long_polls: &BTreeSet<String>) 
     // Refused connections belong to no kind of request, so all requests are also taken together.
     let requests = visible.iter().filter(|it| it.source == Source::ClientRequest);
     let mut together = Vec::from_iter(requests.flat_map(|it| it.attempts.iter().copied()));
-    together.sort_by_key(|it| it.start);
+    together.shared_sort_by_key(|it| it.start);
     let kinds = visible.iter().filter(|it| has_worked(it)).map(|it| (it.label(), &it.attempts));
     let outages =
         kinds.chain([("all requests".into(), &together)]).filter_map(|(label, attempts)| {

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
+use crate::collect::set_of;
 use crate::config::{Check, Role, Rule, System};
 use crate::ids::{HostId, ProgramId};
 use crate::protocol::{CallClass, Resource};
@@ -123,7 +124,7 @@ impl Usage {
             }
             _ => true,
         };
-        let source = BTreeSet::from_iter(words(&check.source));
+        let source = set_of(words(&check.source));
         let joins_written = self.written.iter().any(|it| match it {
             Resource::Table(name) => words(name).last().is_some_and(|it| source.contains(&it)),
             _ => false,

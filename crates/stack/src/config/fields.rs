@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use splitbrain_core::quantity;
+use splitbrain_core::{SharedSort, quantity};
 use splitbrain_runner::nearest;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -44,7 +44,7 @@ impl<'a> Fields<'a> {
             value: value.get_ref(),
         });
         let mut entries = Vec::from_iter(entries);
-        entries.sort_by_key(|entry| entry.at);
+        entries.shared_sort_by_key(|entry| entry.at);
         Self(entries)
     }
 

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_core::SharedSort;
 
 use super::model::System;
 use super::presets::{Install, Preset};
@@ -91,7 +92,7 @@ fn versioned_directories(prefixes: &[String]) -> Vec<PathBuf> {
             }
         }
     }
-    found.sort();
+    found.shared_sort();
     found.into_iter().rev().map(|(.., directory)| directory.join("bin")).collect()
 }
 

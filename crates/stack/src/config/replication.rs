@@ -1,5 +1,7 @@
 //! Reads which machines are replicas, and builds the commands for a failover.
 
+use splitbrain_core::SharedSort;
+
 use super::fields::{Entry, Fields, Parsed};
 use super::model::{Command, System};
 use super::presets::words;
@@ -32,7 +34,7 @@ pub(super) fn read(system: &mut System, machines: &Fields<'_>, test: &Fields<'_>
     for entry in &machines.0 {
         add_replicas(system, entry.key, &entry.program()?)?;
     }
-    system.replication.replicas.sort_by_key(|it| !it.is_synchronous);
+    system.replication.replicas.shared_sort_by_key(|it| !it.is_synchronous);
     for primary in Vec::from_iter(system.programs.keys()) {
         let replicas =
             Vec::from_iter(system.replication.of(primary).filter(|it| it.is_synchronous));

@@ -1,8 +1,9 @@
 //! Where the hosts of a system are, and which of them replicate which.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::presets::FailoverCommands;
+use crate::collect::set_of;
 use crate::fault::OldPrimary;
 use crate::ids::{HostId, ProgramId};
 
@@ -19,7 +20,7 @@ impl Regions {
     }
 
     pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
-        BTreeSet::from_iter(self.of_host.values()).into_iter()
+        set_of(self.of_host.values()).into_iter()
     }
 
     pub(crate) fn hosts(&self, region: &str) -> impl Iterator<Item = HostId> {

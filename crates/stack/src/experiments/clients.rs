@@ -1,5 +1,7 @@
 //! Finds out whether a client that failed has found a bug, or cannot cope with the test itself.
 
+use splitbrain_core::SharedSort;
+
 use super::Lab;
 use crate::check::client_failure::Suspicion;
 use crate::config::Role;
@@ -16,7 +18,7 @@ pub(crate) fn explain_failures(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResul
     let mut suspicions = std::mem::take(&mut result.suspicions);
     let is_likely =
         |it: &Suspicion| !it.has_lost_request && (it.has_retried_write || it.has_lost_work);
-    suspicions.sort_by_key(|it| (!is_likely(it), it.has_lost_request));
+    suspicions.shared_sort_by_key(|it| (!is_likely(it), it.has_lost_request));
     let count = suspicions.iter().filter(|it| is_likely(it)).count().clamp(1, SUSPICIONS_MAX);
     for suspicion in suspicions.into_iter().take(count) {
         if result.failure.is_none() && !is_explained(lab, recipe, &result, &suspicion)? {

@@ -7,6 +7,7 @@ use splitbrain_check::show::visible::listed;
 use super::Lab;
 use crate::check::race::RACE_ERROR;
 use crate::check::{CHECK, Failure, series};
+use crate::collect::set_of;
 use crate::config::Role;
 use crate::fault::{Probe, Recipe};
 use crate::observers::Observers;
@@ -83,9 +84,8 @@ pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
         }));
     }
     let writes = pairable.iter().filter(|it| is_write(it)).map(|it| it.kind.signature.to_string());
-    let missed = BTreeSet::from_iter(
-        writes.filter(|name| trials.repeated.as_ref().is_some_and(|it| !it.contains(name))),
-    );
+    let missed =
+        set_of(writes.filter(|name| trials.repeated.as_ref().is_some_and(|it| !it.contains(name))));
     trials.is_inconclusive |= trials.pairs == 0 && !missed.is_empty();
     let clients = others.iter().filter(|it| is_write(it)).map(|it| it.kind.link(system));
     for (names, why) in [

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_machine::hooks::StackFrame;
 
+use crate::collect::set_of;
 use crate::config::System;
 use crate::record::Frame;
 
@@ -68,7 +69,7 @@ fn name_of(system: &System, file: &Path) -> Option<String> {
     let programs = system.programs.iter();
     let contexts =
         programs.flat_map(|it| it.versions.iter().map(|it| &it.context).chain([&it.context]));
-    let mut roots = BTreeSet::from([system.directory.clone()]);
+    let mut roots = set_of([system.directory.clone()]);
     roots.extend(contexts.filter_map(|it| it.directory.clone()));
     roots.extend(system.source.names.iter().map(|it| system.directory.join(it)));
     if roots.iter().any(|root| belongs_to(&resolved(root), &file)) {

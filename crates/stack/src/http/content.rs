@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
+use splitbrain_core::SharedSort;
 use splitbrain_proxy::placeholders::{Syntax, Template};
 
 use super::multipart::{self, Part};
@@ -104,7 +105,7 @@ impl Content {
             }
         }
         // A server that streams uploads needs the other fields first.
-        parts.sort_by_key(|it| it.file.is_some());
+        parts.shared_sort_by_key(|it| it.file.is_some());
         parts
     }
 

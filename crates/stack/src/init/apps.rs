@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use splitbrain_core::SharedSort;
 
 use super::commands::{Startup, Translator};
 use super::compose::{Build, Origin, Service, Value};
@@ -61,7 +62,7 @@ pub(super) fn without_compose(project: &Project) -> Result<(Vec<Service>, Option
     let mut directories = Vec::from_iter(
         manifests.filter(|it| is_manifest(it) || file_name(it) == "Dockerfile").map(parent),
     );
-    directories.sort_by_key(|it| (!it.is_empty(), depth(it)));
+    directories.shared_sort_by_key(|it| (!it.is_empty(), depth(it)));
     directories.dedup();
     for directory in directories {
         let package = Package::of(project, directory)?;

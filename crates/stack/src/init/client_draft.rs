@@ -9,6 +9,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
+use splitbrain_core::SharedSort;
 
 use super::document::{Document, inline, key};
 use crate::config::METHODS;
@@ -65,7 +66,7 @@ impl ClientDraft {
             self.locate_uploads(&mut request, client);
             document.table(&format!("[clients.{client}.requests]"));
             let mut fields = Vec::from_iter(request.as_object().into_iter().flatten());
-            fields.sort_by_key(|it| {
+            fields.shared_sort_by_key(|it| {
                 (!METHODS.contains(&&**it.0), it.0 == "capture", it.0 != "headers")
             });
             fields.into_iter().for_each(|(name, value)| write(&mut document, name, value));
@@ -116,7 +117,7 @@ impl ClientDraft {
         let headers = self.requests.iter().filter_map(|it| it["headers"].as_object()).flatten();
         headers.for_each(|it| *counts.entry((it.0, it.1.as_str().unwrap_or(""))).or_default() += 1);
         let mut repeated = Vec::from_iter(counts.into_iter().filter(|it| it.1 > 1));
-        repeated.sort_by_key(|it| it.1);
+        repeated.shared_sort_by_key(|it| it.1);
         let shared = repeated.into_iter().map(|it| it.0).filter(|(name, value)| {
             let uses = crate::http::placeholders(value);
             let defines = |it: &Value| uses.iter().any(|name| it["capture"].get(name).is_some());

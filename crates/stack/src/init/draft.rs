@@ -15,6 +15,7 @@ use super::sensitive::{DUMMY, scrub};
 use super::servers::Server;
 use super::variables::{Environment, Rewriter};
 use super::{migrations, omissions, openapi, shell};
+use crate::collect::set_of;
 
 /// Two instances are enough to show a race, and each further one slows down every run.
 const COPIES_MAX: u16 = 2;
@@ -335,9 +336,8 @@ impl<'a> Writer<'a> {
         let (project, Inventory { servers, apps, tasks, .. }) = (self.project, self.inventory);
         let rows = self.rows.len();
         // A SQLite file is on its machine's own disk, which a setup step cannot reach.
-        let mut migrated = BTreeSet::from_iter(
-            apps.iter().filter(|it| it.sqlite().is_some()).map(|it| &it.package.directory),
-        );
+        let mut migrated =
+            set_of(apps.iter().filter(|it| it.sqlite().is_some()).map(|it| &it.package.directory));
         let mut written = BTreeSet::new();
         for app in tasks.iter().chain(apps.iter().filter(|it| it.sqlite().is_none())) {
             let (command, migrates) = (
@@ -401,7 +401,7 @@ impl<'a> Writer<'a> {
 
 /// Groups the guesses at the end, with one comment for each reason.
 fn write_environment(document: &mut Document, prefix: &str, environment: &Environment) {
-    for guess in BTreeSet::from_iter(environment.values().map(|it| it.guess)) {
+    for guess in set_of(environment.values().map(|it| it.guess)) {
         guess.iter().for_each(|it| document.guess(it));
         for (name, setting) in environment.iter().filter(|it| it.1.guess == guess) {
             document.line(&format!(

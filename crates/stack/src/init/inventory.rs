@@ -1,8 +1,7 @@
 //! Sorts a project's services into servers, apps, one-time tasks, and those that cannot be tested.
 
-use std::collections::BTreeSet;
-
 use anyhow::{Result, ensure};
+use splitbrain_core::SharedSort;
 
 use super::apps::{self, App};
 use super::compose::{self, Service};
@@ -13,6 +12,7 @@ use super::project::{Project, join, regex};
 use super::servers::{KINDS, Kind, Server};
 use super::variables::{self, Rewriter};
 use super::{mail, rails};
+use crate::collect::set_of;
 
 /// With their instances and setup steps, this many services still fit in a `system.toml`.
 const SERVICES_MAX: usize = 20;
@@ -62,7 +62,7 @@ impl Inventory {
         }
         inventory.add_processes(project)?;
         inventory.guess_servers(project);
-        inventory.servers.sort_by_key(|it| it.primary.is_some());
+        inventory.servers.shared_sort_by_key(|it| it.primary.is_some());
         let mut variables = inventory
             .apps
             .iter()
@@ -201,7 +201,7 @@ impl Inventory {
 
     /// Works out which databases each server needs, and whether apps expect it on `localhost`.
     fn connect_servers(&mut self, project: &Project) {
-        let mut ports = BTreeSet::from([0]);
+        let mut ports = set_of([0]);
         for at in 0..self.servers.len() {
             let server = &self.servers[at];
             let users = self.apps.iter().chain(&self.tasks).filter(|_| server.kind.is_sql());

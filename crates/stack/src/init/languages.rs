@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 use serde_json::Value;
+use splitbrain_core::SharedSort;
 
 use super::project::{Project, code_lines, file_name, join, parent, regex, relative};
 use super::shell::quote;
@@ -59,7 +60,7 @@ impl Package {
         let candidates = ancestors(directory)
             .flat_map(|it| MANIFESTS.map(|(name, language)| (join(it, name), language)));
         let mut manifests = Vec::from_iter(candidates.filter(|it| project.has(&it.0)));
-        manifests.sort_by_key(|it| {
+        manifests.shared_sort_by_key(|it| {
             it.1 == Language::Python
                 && file_name(&it.0) == "manage.py"
                 && project

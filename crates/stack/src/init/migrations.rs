@@ -1,5 +1,7 @@
 //! Finds the commands that create a project's database schema.
 
+use splitbrain_core::SharedSort;
+
 use super::apps::App;
 use super::document::literal;
 use super::project::{Project, depth, file_name, is_test, parent, regex, relative};
@@ -79,7 +81,7 @@ pub(super) fn sql_files(project: &Project) -> Vec<&str> {
     let number = |path: &str| {
         regex!(r"\d+").find(file_name(path)).and_then(|it| it.as_str().parse::<u64>().ok())
     };
-    migrations.sort_by_key(|it| (parent(it), number(it)));
+    migrations.shared_sort_by_key(|it| (parent(it), number(it)));
     // Migrations that start in the middle only upgrade older installations.
     let starts_late = migrations.first().is_some_and(|it| matches!(number(it), Some(2..10)));
     let schema = all.iter().filter(|it| file_name(it) == "schema.sql").min_by_key(|it| depth(it));

@@ -1,13 +1,12 @@
 //! Lists what a project declares but the draft does not reproduce. Each item becomes a TODO.
 
-use std::collections::BTreeMap;
-
 use super::apps::{App, FASTCGI_PORT};
 use super::compose::{Origin, Service};
 use super::concurrency;
 use super::inventory::Inventory;
 use super::project::{Project, file_name, join, parent, regex};
 use super::variables::{Environment, host_in};
+use crate::collect::map_of;
 
 const NAMES_MAX: usize = 8;
 
@@ -134,7 +133,7 @@ fn unset_variables(project: &Project, app: &App, environment: &Environment) -> V
     let lines = project.grep(directory, &["environ[", "ENV.fetch("]).into_iter().rev();
     let reads =
         lines.filter_map(|(file, it)| Some((required.captures(it)?.get(1)?.as_str(), file)));
-    let reads = BTreeMap::from_iter(reads.filter(|it| is_unset(it.0)));
+    let reads = map_of(reads.filter(|it| is_unset(it.0)));
     let mut todos = Vec::from_iter(listed(
         "these variables have no default, so set them if the service loads their file",
         reads.iter().map(|(name, file)| format!("{name} ({file})")),

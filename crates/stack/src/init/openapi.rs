@@ -22,6 +22,7 @@ mod tests;
 mod values;
 
 use anyhow::{Result, ensure};
+use splitbrain_core::SharedSort;
 
 use super::client_draft::ClientDraft;
 use super::project::{Project, regex};
@@ -49,7 +50,7 @@ pub(super) fn find(project: &Project) -> Option<(String, String)> {
     let is_data = |path: &&str| [".json", ".yaml", ".yml"].iter().any(|it| path.ends_with(it));
     let paths = project.under("").filter(is_data);
     let mut paths = Vec::from_iter(paths.filter(|it| named.is_match(it) && !foreign.is_match(it)));
-    paths.sort_by_key(|it| it.matches('/').count());
+    paths.shared_sort_by_key(|it| it.matches('/').count());
     let version = regex!(r#"(?m)(^|")(openapi|swagger)"?\s*:\s*["']?[23]\."#);
     paths.into_iter().find_map(|path| {
         let text = project.read(path).ok()?;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
+use splitbrain_core::SharedSort;
 
 use crate::config::read_limited;
 use crate::dotenv::{self, Variables};
@@ -53,7 +54,7 @@ impl Project {
             let entries = root.join(&directory).read_dir().into_iter().flatten().flatten();
             let mut names =
                 Vec::from_iter(entries.take(left).flat_map(|it| it.file_name().into_string()));
-            names.sort();
+            names.shared_sort();
             left -= names.len();
             if names.iter().any(|it| it == "pyvenv.cfg") {
                 names.retain(|it| it == "pyvenv.cfg");
@@ -138,7 +139,7 @@ impl Project {
             |path: &&str| path.rsplit_once('.').is_some_and(|it| EXTENSIONS.contains(&it.1));
         let mut paths =
             Vec::from_iter(self.under(directory).filter(is_code).filter(|it| !is_hidden(it)));
-        paths.sort_by_key(|it| depth(it));
+        paths.shared_sort_by_key(|it| depth(it));
         paths.truncate(SOURCES_MAX);
         paths
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use splitbrain_core::SharedSort;
+
 use super::apps::{App, relocate_sqlite};
 use super::compose::{Origin, Value};
 use super::document::literal;
@@ -70,9 +72,9 @@ pub(super) fn in_code(project: &Project, app: &App) -> Variables {
             found.push(("DATABASE_URL".into(), String::new()));
         }
     }
-    found.sort();
+    found.shared_sort();
     // The last default wins. A key that only has one in the development settings is still needed.
-    found.sort_by_key(|(name, default)| default.is_empty() && is_signing_key(name));
+    found.shared_sort_by_key(|(name, default)| default.is_empty() && is_signing_key(name));
     found.into_iter().collect()
 }
 

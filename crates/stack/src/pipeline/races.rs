@@ -1,5 +1,7 @@
 //! The part of a test that looks for races, and decides which of them fail it.
 
+use splitbrain_core::SharedSort;
+
 use super::{Pipeline, Progress, Results};
 use crate::check::Failure;
 use crate::experiments::{Lab, observe, races};
@@ -60,7 +62,7 @@ impl<'s> Pipeline<'_, 's> {
         }
         observed.into_iter().for_each(|it| add(it, true));
 
-        found.sort_by_key(|it| it.failure.as_ref().is_some_and(Failure::is_race_in_data));
+        found.shared_sort_by_key(|it| it.failure.as_ref().is_some_and(Failure::is_race_in_data));
         found.into_iter().for_each(|it| self.add_race(it, results));
         outcome.map(|()| results.examples.is_empty() || self.options.keep_going)
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::plural;
+use splitbrain_core::SharedSort;
 
 use super::facts::{CHANGE, FactKind, Fields, MASKED, Subject, without};
 use super::mask::{Mask, View, differing};
@@ -70,7 +71,7 @@ impl References {
         let surplus: BTreeSet<_> =
             subjects.iter().filter(|it| count(&actual, it) > count(&serial, it)).cloned().collect();
         // A missing row is usually the result of some other difference in its table.
-        subjects.sort_by_key(|it| {
+        subjects.shared_sort_by_key(|it| {
             (it.0.max(FactKind::Deleted), it.0 == FactKind::Inserted && !surplus.contains(it))
         });
         let responses =
@@ -219,7 +220,7 @@ fn describe_row(row: &Fields, others: &[Fields]) -> String {
             field.1.strip_suffix(CHANGE).and_then(|it| row.get(&(field.0.clone(), it.into())));
         !(is_common(field) && is_blank(values)) && has_value.is_none_or(|it| is_blank(it))
     }));
-    fields.sort_by_key(|it| is_common(it.0));
+    fields.shared_sort_by_key(|it| is_common(it.0));
     let texts = fields.into_iter().map(|(field @ (column, path), values)| {
         let name = format!("{column}{path}");
         let value = match secrecy(&name) {

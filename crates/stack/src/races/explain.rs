@@ -1,6 +1,8 @@
 //! Turns a difference into a finding: its message, its pattern, and the calls that show it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+
+use splitbrain_core::SharedSort;
 
 use super::compare::{Difference, RESPONSES, status_text};
 use super::facts::FactKind;
@@ -8,6 +10,7 @@ use super::points::{Footprint, is_redis, is_write, target};
 use super::trial::{A, B, Trial};
 use crate::check::Failure;
 use crate::check::race::{Pattern, Race};
+use crate::collect::{map_of, set_of};
 use crate::ids::CallId;
 use crate::pair::{Pair, PairKind, Start};
 use crate::protocol::CallClass;
@@ -27,8 +30,8 @@ pub(crate) fn failure(
         writes().position(|it| name.split('.').next() == Some(target(it))).unwrap_or(usize::MAX)
     };
     let difference = &mut difference.clone();
-    difference.subjects.sort_by_key(|it| rank(&it.1));
-    difference.contrasts.sort_by_key(|it| (it.subject != RESPONSES, rank(&it.subject)));
+    difference.subjects.shared_sort_by_key(|it| rank(&it.1));
+    difference.contrasts.shared_sort_by_key(|it| (it.subject != RESPONSES, rank(&it.subject)));
     let sentence = format!("{}, {}", situation(pair, names), effect(record, trial, difference));
     let race = race(record, pair, &names[A], trial, difference);
     let calls = difference.error.iter().filter_map(|it| it.call).collect();
@@ -81,7 +84,7 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         Some((_, name)) => {
             let others =
                 difference.subjects.iter().filter(|it| it.0 <= FactKind::Deleted && it.1 != *name);
-            match &Vec::from_iter(BTreeSet::from_iter(others.map(|it| &it.1)))[..] {
+            match &Vec::from_iter(set_of(others.map(|it| &it.1)))[..] {
                 [] => format!("the table {name} ends up with different rows"),
                 [other] => format!("the tables {name} and {other} end up with different rows"),
                 all => format!("{name} and {} other tables end up with different rows", all.len()),
@@ -92,8 +95,7 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
 
 fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Difference) -> Race {
     let worker = (pair.kind == PairKind::Background).then_some(B);
-    let mut sides =
-        BTreeMap::from_iter(trial.calls.iter().filter_map(|it| Some((it.0, it.1.or(worker)?))));
+    let mut sides = map_of(trial.calls.iter().filter_map(|it| Some((it.0, it.1.or(worker)?))));
     sides.extend(trial.requests.iter().copied());
     Race {
         at: at.into(),

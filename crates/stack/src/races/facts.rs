@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
+use splitbrain_core::SharedSort;
 
+use crate::collect::set_of;
 use crate::http::Message;
 use crate::record::bare;
 use crate::snapshot::words;
@@ -68,7 +70,7 @@ impl Ids {
         for (column, value) in row {
             self.flatten(value, (self.replace(column.clone()), String::new()), 0, &mut fields);
         }
-        fields.values_mut().for_each(|it| it.sort());
+        fields.values_mut().for_each(|it| it.shared_sort());
         fields
     }
 
@@ -148,7 +150,7 @@ impl Fact {
     /// The key and the changed fields of a row. Returns `None` if only times have changed.
     pub(crate) fn update(table: &str, key: &Row, rows: [&Row; 2], ids: &Ids) -> Option<Self> {
         let ([old, new], mut fields) = (rows.map(|it| ids.fields(it)), Fields::new());
-        for field @ (column, path) in BTreeSet::from_iter(old.keys().chain(new.keys())) {
+        for field @ (column, path) in set_of(old.keys().chain(new.keys())) {
             let [old, new] = [&old, &new].map(|it| it.get(field).map_or(&[][..], |it| it));
             if old == new {
                 continue;
@@ -207,6 +209,6 @@ pub(super) fn without<T: Ord + Clone>(all: &[T], others: &[T]) -> Vec<T> {
 /// The subjects of some facts, which say roughly what a request did.
 pub(crate) fn shape(facts: &[Fact]) -> Vec<&Subject> {
     let mut subjects = Vec::from_iter(facts.iter().map(|it| &it.subject));
-    subjects.sort();
+    subjects.shared_sort();
     subjects
 }

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_core::SharedSort;
+
 use super::facts::{CHANGE, Fact, FactKind, Field, Fields, ID_MARKS, MASKED, Subject};
 
 /// The sorted facts about each subject.
@@ -70,7 +72,7 @@ impl Mask {
             view.entry(subject.clone()).or_default().push(shown);
         }
         view.retain(|subject, _| !self.unstable.contains(subject));
-        view.values_mut().for_each(|it| it.sort());
+        view.values_mut().for_each(|it| it.shared_sort());
         view
     }
 }
@@ -96,6 +98,6 @@ fn hide(values: &[String]) -> String {
     let [open, close] = ID_MARKS;
     let ids = values.iter().flat_map(|it| it.split(open).skip(1));
     let mut ids = Vec::from_iter(ids.filter_map(|it| Some(it.split_once(close)?.0)));
-    ids.sort_unstable();
+    ids.shared_sort();
     ids.into_iter().fold(MASKED.into(), |text, id| format!("{text}{open}{id}{close}"))
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_core::SharedSort;
+
 use crate::ids::{CallId, Side};
 use crate::protocol::{CallClass, Flow, Resource};
 use crate::record::{Call, CallKind, Record};
@@ -86,7 +88,7 @@ pub(crate) fn holds(record: &Record, ids: &[CallId], other: Option<&Footprint>) 
     }));
     // A request that only reads may still put the result into a cache in its own memory.
     ranked.extend(conflicts.last().filter(|_| first_write.is_none()).map(|it| (0, *it)));
-    ranked.sort_unstable();
+    ranked.shared_sort();
     let point = |(_, at): (_, usize)| match calls.get(at + 1) {
         // Async services share one Redis connection, so holding its response would stop both sides.
         Some(next)

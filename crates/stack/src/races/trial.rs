@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use splitbrain_core::SharedSort;
+
 use super::facts::Fact;
 use super::points::{self, Footprint, Point};
 use crate::config::System;
@@ -216,7 +218,7 @@ impl Schedule {
             ranked.extend(holds.into_iter().map(|it| Self::Held(side, it)).enumerate());
         }
         // A hold is easier to read and to repeat, so the best two come before a simultaneous start.
-        ranked.sort_by_key(|(rank, it)| (*rank, *it == Self::Together));
+        ranked.shared_sort_by_key(|(rank, it)| (*rank, *it == Self::Together));
         ranked.into_iter().map(|it| it.1).collect()
     }
 }

@@ -1,6 +1,7 @@
 //! Changes one field of a request, so that two users or tabs do not send exactly the same thing.
 
 use serde_json::Value;
+use splitbrain_core::SharedSort;
 
 use crate::config::{GENERATED_IDS, Request};
 use crate::http::{Body, placeholders};
@@ -38,7 +39,7 @@ pub(crate) fn fields(request: &Request) -> Vec<(String, bool)> {
         });
     }
     fields.retain(|it| secrecy(&it.1) == Secrecy::None);
-    fields.sort();
+    fields.shared_sort();
     fields.into_iter().take(FIELDS_MAX).map(|(rank, field)| (field, rank == 0)).collect()
 }
 

@@ -16,6 +16,7 @@ use splitbrain_runner::COULD_NOT_RUN;
 
 use super::retest::Replay;
 use crate::backend::{Listing, list_files};
+use crate::collect::set_of;
 use crate::command::halted;
 use crate::config::System;
 use crate::run::Halt;
@@ -92,8 +93,7 @@ struct Watcher {
 
 impl Watcher {
     fn new(system: &System) -> Self {
-        let (mut directories, mut files) =
-            (BTreeSet::from([system.directory.clone()]), BTreeSet::new());
+        let (mut directories, mut files) = (set_of([system.directory.clone()]), BTreeSet::new());
         for program in system.programs.iter().filter(|it| it.preset.is_none()) {
             let directory = program.context.directory.as_ref().unwrap_or(&system.directory);
             directories.extend(directory.canonicalize());

@@ -13,6 +13,7 @@ use std::path::Path;
 
 use serde_json::Value;
 use splitbrain_check::show::visible::{shown, wrapped};
+use splitbrain_core::SharedSort;
 use splitbrain_runner::read_text;
 
 use super::code::Code;
@@ -107,7 +108,7 @@ fn key_events(formatter: &Formatter<'_>, failure: &Failure) -> Vec<Row> {
         listed.filter(|it| (*it == failed || calls[*it].parent == Some(failed)) && !is_shown(it));
     let extra = formatter.rows(related.take(FAILED_CALLS_MAX).map(Item::Call));
     rows.extend(extra);
-    rows.sort_by_key(|row| row.entry);
+    rows.shared_sort_by_key(|row| row.entry);
     rows
 }
 

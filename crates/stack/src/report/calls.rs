@@ -3,7 +3,7 @@
 //! The file includes the source lines that it refers to, so the viewer never has to open a path
 //! that a run names. Its field names are documented in docs/reference/run-files.md.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -16,6 +16,7 @@ use super::rows::{Formatter, Item, Row};
 use super::telemetry::{Span, Spans, micros};
 use super::verdict::Verdict;
 use crate::check::Failure;
+use crate::collect::set_of;
 use crate::config::Role;
 use crate::ids::CallId;
 use crate::protocol::CallClass;
@@ -122,9 +123,8 @@ fn calls<'a>(formatter: &Formatter<'a>, timeline: &[Row]) -> Vec<SavedCall<'a>> 
     let (spans, steps) = (Spans::new(system, record), record.steps(system));
     let race = formatter.result.failure.as_ref().and_then(|it| it.race.as_ref());
     let commits = commits(record);
-    let reported = BTreeSet::from_iter(timeline.iter().filter_map(|it| it.call));
-    let hit =
-        BTreeSet::from_iter((0..record.entries.len()).filter_map(|at| hit_call(formatter, at)));
+    let reported = set_of(timeline.iter().filter_map(|it| it.call));
+    let hit = set_of((0..record.entries.len()).filter_map(|at| hit_call(formatter, at)));
     let saved = formatter.entries.iter().filter_map(|(&id, &[sent, arrived, responded])| {
         let (call, in_report) = (&record.calls[id], reported.contains(&id));
         let matters = (Span::matters(call) || !call.is_served())
@@ -246,7 +246,7 @@ fn sources<'a>(
         files.entry(&frame.file).or_default().insert((frame.path.as_os_str(), frame.line), frame);
     }
     // Two versions of a package share their file names, and a wrong line is worse than none.
-    files.retain(|_, frames| BTreeSet::from_iter(frames.keys().map(|it| it.0)).len() == 1);
+    files.retain(|_, frames| set_of(frames.keys().map(|it| it.0)).len() == 1);
     let excerpt = |frame| formatter.sources.excerpt(frame, CONTEXT_LINES, CONTEXT_LINES);
     files
         .into_iter()

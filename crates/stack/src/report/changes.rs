@@ -1,6 +1,7 @@
 //! Describes the rows that a commit changed.
 
 use splitbrain_check::show::visible::shown;
+use splitbrain_core::SharedSort;
 
 use crate::record::{ChangeKind, ColumnChange, RowChange};
 
@@ -12,8 +13,8 @@ const ROWS_MAX: usize = 12;
 /// values are already in their statements.
 pub(super) fn summary(changes: &[RowChange], finding: &str) -> String {
     let mut changes = Vec::from_iter(changes);
-    changes.sort_by_key(|it| (!finding.contains(&it.table), it.kind != ChangeKind::Update));
-    changes.sort_by_key(|row| row.columns.iter().all(|it| it.old == it.new));
+    changes.shared_sort_by_key(|it| (!finding.contains(&it.table), it.kind != ChangeKind::Update));
+    changes.shared_sort_by_key(|row| row.columns.iter().all(|it| it.old == it.new));
     let more = (changes.len() > ROWS_MAX).then(|| "…".into());
     Vec::from_iter(changes.into_iter().take(ROWS_MAX).map(describe).chain(more)).join("; ")
 }

@@ -11,8 +11,10 @@ pub(super) use incident::Incident;
 pub(super) use leaders::Leaders;
 use partition::Partition;
 use serde_json::{Value, json};
+use splitbrain_core::SharedSort;
 
 use crate::cluster::Cluster;
+use crate::collect::set_of;
 use crate::config::System;
 use crate::ids::{CallId, HostId, OperationId};
 use crate::protocol::CallClass;
@@ -35,7 +37,7 @@ pub(super) struct ClusterReport<'a> {
 impl<'a> ClusterReport<'a> {
     pub(super) fn new(system: &'a System, result: &'a RunResult) -> Option<Self> {
         let record = &result.record;
-        let members = BTreeSet::from_iter(Cluster::find(system, record)?.members());
+        let members = set_of(Cluster::find(system, record)?.members());
         let incident = Incident::new(system, result, &members);
         let leaders = Leaders::new(system, record, &members, &incident);
         let partition = Partition::new(system, record, &members, &incident, &leaders);
@@ -107,7 +109,7 @@ impl<'a> ClusterReport<'a> {
     pub(super) fn json(&self) -> Value {
         let Record { begin, .. } = self.result.record;
         let mut quotes = Vec::from_iter(&self.leaders.quotes);
-        quotes.sort_by_key(|it| (it.line.at, it.line.entry));
+        quotes.shared_sort_by_key(|it| (it.line.at, it.line.entry));
         let elections = quotes.into_iter().map(|it| {
             json!({
                 "at_us": it.line.at.checked_sub(begin).map(|it| it / 1_000),

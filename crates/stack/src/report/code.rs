@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use splitbrain_check::show::visible::{plural, shown, width};
+use splitbrain_core::SharedSort;
 
 use super::rows::{Formatter, Row, RowKind};
 use super::timeline::timeline;
@@ -198,6 +199,6 @@ fn groups<'a>(formatter: &Formatter<'a>, stuck: Option<HostId>) -> Vec<Group<'a>
         all.entry(frame).or_insert(group).count += 1;
     }
     let mut groups = Vec::from_iter(all.into_values());
-    groups.sort_by_key(|it| Reverse(it.count));
+    groups.shared_sort_by_key(|it| Reverse(it.count));
     groups
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use splitbrain_check::show::visible::{shown, width};
 
 use super::rows::{Row, RowKind};
+use crate::collect::set_of;
 use crate::time::MS;
 
 const PARTIES_MAX: usize = 30;
@@ -24,7 +25,7 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
     };
     let times = column(rows, |row| has_times.then(|| time(row)));
     let tags = rows.iter().filter_map(Row::tag).map(|it| it.len() + 1).max().unwrap_or(0);
-    let files = BTreeSet::from_iter(rows.iter().flat_map(|it| &it.frame).map(|it| &*it.file));
+    let files = set_of(rows.iter().flat_map(|it| &it.frame).map(|it| &*it.file));
     let line = |(at, row): (usize, &Row)| {
         let parties = match row.kind {
             RowKind::Fault => "✗".into(),

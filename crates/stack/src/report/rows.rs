@@ -6,12 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_check::show::visible::{shown, width};
-use splitbrain_core::End;
+use splitbrain_core::{End, SharedSort};
 
 use super::cluster::ClusterReport;
 use super::shorten::shortened;
 use super::{changes, connections};
 use crate::check::race::Race;
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::fault::{FaultTarget, Trigger};
 use crate::ids::{CallId, ConnectionId, FaultId, HostId, OperationId};
@@ -113,7 +114,7 @@ impl<'a> Formatter<'a> {
                 Item::Election(at) => elections.extend(self.of_election(at)),
             }
         }
-        let listed = BTreeSet::from_iter(places.values().flatten().map(|it| it.0));
+        let listed = set_of(places.values().flatten().map(|it| it.0));
         let (mut rows, mut last) = (Vec::<Row>::new(), None);
         for (at, place) in places {
             match (place, rows.last_mut()) {
@@ -135,7 +136,7 @@ impl<'a> Formatter<'a> {
             self.add_labels(&mut rows);
         }
         rows.splice(0..0, elections);
-        rows.sort_by_key(|it| (it.entry, it.at));
+        rows.shared_sort_by_key(|it| (it.entry, it.at));
         rows
     }
 

@@ -9,11 +9,12 @@ mod cluster;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::End;
+use splitbrain_core::{End, SharedSort};
 use typed_index_collections::TiSlice;
 
 use super::rows::{Formatter, Item, Row};
 use crate::check::Failure;
+use crate::collect::set_of;
 use crate::config::Role;
 use crate::ids::CallId;
 use crate::job_trail::JobTrail;
@@ -78,7 +79,7 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
         scores.cluster(cluster, failure, &mentioned);
     }
     let mut items = Vec::from_iter(scores.all.into_iter().filter(|it| it.1 >= LEAST));
-    items.sort_by_key(|(item, score)| (std::cmp::Reverse(*score), *item));
+    items.shared_sort_by_key(|(item, score)| (std::cmp::Reverse(*score), *item));
     // During an outage, a program logs the same line over and over.
     let (result, mut lines) = (formatter.result, BTreeSet::new());
     items.retain(|(item, _)| {
@@ -156,7 +157,7 @@ impl Scores<'_> {
         }
         let record = &self.formatter.result.record;
         let own = failure.transactions.iter().flat_map(|it| &record.operations[it.0].calls);
-        let own = BTreeSet::from_iter(own.filter(|it| self.calls[**it].class > CallClass::Control));
+        let own = set_of(own.filter(|it| self.calls[**it].class > CallClass::Control));
         let ends = failure.transactions.iter().map(|it| record.operations[it.0].completed);
         let end = ends.map(|it| it.unwrap_or(u64::MAX)).max().unwrap_or(0);
         self.all.retain(|item, score| match item {
@@ -357,7 +358,7 @@ impl Scores<'_> {
         let [(request, score)] = Vec::from_iter(chosen)[..] else { return };
         let nearby = || calls.keys().skip(request.0.saturating_sub(NEARBY)).take(2 * NEARBY);
         let own = nearby().filter(|it| *it != request && record.root(*it) == request);
-        let targets = BTreeSet::from_iter(own.map(|it| &calls[it].resource));
+        let targets = set_of(own.map(|it| &calls[it].resource));
         let writes = nearby().filter(|it| {
             calls[*it].class > CallClass::Read && targets.contains(&calls[*it].resource)
         });
@@ -380,7 +381,7 @@ impl Scores<'_> {
             let [one, two] =
                 [call, other].map(|it| (it.parent, it.to, &it.kind.signature.resource));
             let mut classes = [call.class, other.class];
-            classes.sort();
+            classes.shared_sort();
             one == two
                 && matches!(
                     classes,
@@ -422,7 +423,7 @@ impl Scores<'_> {
         let own =
             record.entries.iter().enumerate().rev().filter(|it| Some(it.1.host) == failure.host);
         let own = own.filter(|it| matches!(it.1.kind, EntryKind::Log(..) | EntryKind::Exited(..)));
-        let own = BTreeSet::from_iter(own.take(4).map(|it| it.0));
+        let own = set_of(own.take(4).map(|it| it.0));
         let named = Vec::from_iter(failure.operations.iter().map(|it| record.operations[*it].host));
         for (at, entry) in record.entries.iter().enumerate() {
             let (is_meanwhile, program) =

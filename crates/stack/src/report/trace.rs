@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{
     Described, DropReason, Event, EventId, EventKind, Lane, LaneKind, MessageId, MessageText,
-    NodeId, OperationId, ProcessId, Time, Trace,
+    NodeId, OperationId, ProcessId, SharedSort, Time, Trace,
 };
 
 use super::rows::returned_value;
@@ -37,7 +37,7 @@ pub(super) fn trace(system: &System, record: &Record) -> (Trace, BTreeMap<usize,
     let is_used = |host: &HostId| record.entries.iter().any(|it| it.host == *host);
     // Services are drawn between their clients and their databases.
     let mut machines = Vec::from_iter(system.hosts_in(Role::Machine));
-    machines.sort_by_key(|host| !system.program(*host).is_service());
+    machines.shared_sort_by_key(|host| !system.program(*host).is_service());
     machines.extend(system.hosts_in(Role::Deploy).filter(is_used));
     let machines = machines.into_iter().map(|host| (host, LaneKind::Node));
     let clients =

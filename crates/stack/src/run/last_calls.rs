@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::{shown, width};
+use splitbrain_core::SharedSort;
 
 use super::world::World;
 use crate::ids::{HostId, Side};
@@ -67,6 +68,6 @@ fn exchanges<'a>(
         let server = world.network.hosts(id)[Side::Callee];
         all.push((opened, Exchange { server, request, response }));
     }
-    all.sort_by_key(|it| it.0);
+    all.shared_sort_by_key(|it| it.0);
     all.into_iter().map(|it| it.1)
 }

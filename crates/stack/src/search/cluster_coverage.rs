@@ -8,6 +8,7 @@ use super::cluster_points::split_seconds;
 use super::fault_points::Catalog;
 use super::point::{Class, ClusterFault, FaultPoint};
 use crate::cluster::{Cluster, Failover};
+use crate::collect::set_of;
 use crate::fault::FaultKind;
 use crate::time::{SECOND, duration};
 
@@ -34,7 +35,7 @@ impl ClusterCoverage {
                 _ => {}
             }
         }
-        let programs = BTreeSet::from_iter(cluster.members().map(|it| &system.program(it).name));
+        let programs = set_of(cluster.members().map(|it| &system.program(it).name));
         let (name, mut gaps) = (listed(&Vec::from_iter(programs)), Vec::new());
         if covered.is_empty() && missed.is_empty() {
             gaps.push(format!(

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_core::SharedSort;
+
 use super::fault_points::Catalog;
 use super::point::{Class, ClusterFault, FaultPoint};
 use crate::cluster::{Cluster, Failover};
@@ -113,7 +115,7 @@ impl Builder<'_> {
     fn split(&mut self, shape: ClusterFault, run: u8, mut sides: [&BTreeSet<HostId>; 2]) {
         let both_ways = shape != ClusterFault::OneWay;
         if both_ways {
-            sides.sort_by_key(|it| (it.len(), it.first().copied()));
+            sides.shared_sort_by_key(|it| (it.len(), it.first().copied()));
         }
         if sides.iter().all(|it| !it.is_empty()) {
             let [from, to] = sides.map(|it| self.names(it));

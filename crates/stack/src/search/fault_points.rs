@@ -4,7 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_core::SharedSort;
+
 use super::point::{Class, FaultPoint};
+use crate::collect::set_of;
 use crate::config::{Program, Role, System};
 use crate::fault::{Fault, FaultKind, FaultTarget, Trigger};
 use crate::options::Options;
@@ -79,7 +82,7 @@ fn ranked_calls<'r>(
     }
     let counted = examples.into_values().filter_map(|call| Some((call, *counts.get(&call.kind)?)));
     let mut counted = Vec::from_iter(counted.filter(|it| system.role(it.0.from) != Role::Check));
-    counted.sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
+    counted.shared_sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
     let rest = counted.split_off(counted.len().min(KINDS_MAX));
     let (control, skipped): (Vec<_>, _) =
         rest.into_iter().partition(|it| it.0.class == CallClass::Control);
@@ -157,7 +160,7 @@ impl Catalog<'_> {
     /// in between, so that kill goes before all others.
     fn prioritize_early_acks(self, points: &mut [FaultPoint], followed: &BTreeSet<&CallKind>) {
         let acks = followed.iter().filter(|it| it.signature.is_ack());
-        let acks = BTreeSet::from_iter(acks.map(|it| it.name(self.system)));
+        let acks = set_of(acks.map(|it| it.name(self.system)));
         for point in points.iter_mut().filter(|it| it.is_kill && !acks.is_empty()) {
             point.rank += u8::from(point.fault.call().is_none_or(|it| !acks.contains(it)));
         }

@@ -4,7 +4,7 @@
 //! lists, so no point repeats before the others in its list have been tried. Nothing here depends
 //! on measured time, and only follow-up runs depend on earlier runs.
 
-use splitbrain_core::Key;
+use splitbrain_core::{Key, SharedSort};
 use typed_index_collections::TiSlice;
 
 use super::point::{Class, FaultPoint};
@@ -193,7 +193,7 @@ fn take(
         if order.is_empty() || nth % size == 0 {
             order = list.to_vec();
             Key::new(key).derive(nth / size).rng().shuffle(&mut order);
-            order.sort_by_key(|it| rank(*it));
+            order.shared_sort_by_key(|it| rank(*it));
         }
         order.get(usize::try_from(nth % size).ok()?).copied()
     });

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::check::series::requests;
 use crate::check::{CHECK, Failure};
+use crate::collect::{map_of, set_of};
 use crate::config::{Role, System};
 use crate::fault::{Fault, FaultKind, FaultTarget, Recipe, Trigger};
 use crate::ids::{CallId, FaultId};
@@ -121,7 +122,7 @@ fn suspects(system: &System, result: &RunResult) -> Vec<(FaultId, usize)> {
         let end = if result.recipe.awaits_cluster { end.min(last.max(entry.at)) } else { end };
         Some((!is_named, entry.at > last, last.abs_diff(end), (fault, at)))
     });
-    BTreeSet::from_iter(hits).into_iter().map(|it| it.3).collect()
+    set_of(hits).into_iter().map(|it| it.3).collect()
 }
 
 fn target_first_call(fault: &mut Fault) {
@@ -172,7 +173,7 @@ impl Shrinker<'_> {
     /// The number of each client's requests that were sent until this time.
     fn calls_until(&self, time: u64) -> BTreeMap<String, u32> {
         let clients = self.system.hosts_in(Role::Client);
-        let mut counts = BTreeMap::from_iter(clients.map(|it| (it, 0)));
+        let mut counts = map_of(clients.map(|it| (it, 0)));
         for call in requests(self.system, &self.best().record).filter(|it| it.sent <= time) {
             *counts.entry(call.from).or_default() += 1;
         }
@@ -235,8 +236,7 @@ impl Shrinker<'_> {
     /// If a client retried a named request, returns the simplest cause: a lost response, provided
     /// that the test allows that fault.
     fn lost_response(&self) -> Option<Fault> {
-        let (calls, named) =
-            (&self.best().record.calls, BTreeSet::from_iter(named(self.system, self.best())));
+        let (calls, named) = (&self.best().record.calls, set_of(named(self.system, self.best())));
         let mut seen = BTreeSet::new();
         let mut writes =
             named.iter().map(|it| &calls[*it]).filter(|it| it.class == CallClass::Write);

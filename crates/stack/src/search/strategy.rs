@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
 use splitbrain_check::show::visible::plural;
-use splitbrain_core::{Key, Rng};
+use splitbrain_core::{Key, Rng, SharedSort};
 use typed_index_collections::TiVec;
 
 use super::cluster_coverage::ClusterCoverage;
@@ -16,6 +16,7 @@ use super::recovery_paths::RecoveryPaths;
 use super::topology::prolong_stalls;
 use crate::check::baseline;
 use crate::cluster::Cluster;
+use crate::collect::{map_of, set_of};
 use crate::config::System;
 use crate::fault::{Fault, FaultKind, FaultTarget, Recipe, Trigger};
 use crate::ids::PointId;
@@ -178,7 +179,7 @@ impl<'a> Sweep<'a> {
     }
 
     fn has_service_outside_cluster(&self) -> bool {
-        let members = BTreeSet::from_iter(self.cluster.iter().flat_map(Cluster::members));
+        let members = set_of(self.cluster.iter().flat_map(Cluster::members));
         let mut programs = self.catalog.system.programs.iter();
         programs.any(|it| it.is_service() && !members.contains(&it.hosts[0]))
     }
@@ -217,7 +218,7 @@ impl<'a> Sweep<'a> {
         };
         let old = cluster_points(self);
         self.list_points();
-        let new = BTreeMap::from_iter(old.into_iter().zip(cluster_points(self)));
+        let new = map_of(old.into_iter().zip(cluster_points(self)));
         self.covered = self.covered.iter().filter_map(|it| new.get(it).copied()).collect();
         self.attempts =
             self.attempts.iter().filter_map(|(id, count)| Some((*new.get(id)?, *count))).collect();
@@ -270,9 +271,7 @@ impl<'a> Sweep<'a> {
 
     /// The recovery paths that are not covered yet, and the points that missed their one chance.
     fn follow_ups(&self, rng: &mut Rng) -> Vec<PointId> {
-        let queued = BTreeSet::from_iter(
-            self.queue.iter().flat_map(|it| &it.faults).filter_map(|it| it.point),
-        );
+        let queued = set_of(self.queue.iter().flat_map(|it| &it.faults).filter_map(|it| it.point));
         let attempts = |id: &PointId| self.attempts.get(id).copied().unwrap_or(0);
         let mut open = Vec::from_iter(self.points.keys().filter(|id| {
             let is_recovery = self.points[*id].class == Class::Recovery;
@@ -280,7 +279,7 @@ impl<'a> Sweep<'a> {
             is_due && !self.covered.contains(id) && !queued.contains(id)
         }));
         rng.shuffle(&mut open);
-        open.sort_by_key(|it| (attempts(it), self.points[*it].rank));
+        open.shared_sort_by_key(|it| (attempts(it), self.points[*it].rank));
         let is_cheap =
             |it: &PointId| !self.points[*it].is_kill && self.points[*it].seconds.is_none();
         let (cheap, costly): (Vec<_>, Vec<_>) = open.into_iter().partition(is_cheap);

@@ -11,6 +11,7 @@ use splitbrain_machine::VARIABLES;
 use splitbrain_machine::inputs::FileInput;
 
 use crate::backend::file_version;
+use crate::collect::set_of;
 use crate::config::{Installed, Program, Role, System, Target};
 use crate::ids::ProgramId;
 use crate::run::programs_to_warm_up;
@@ -40,7 +41,7 @@ impl Stage {
     pub(super) fn programs(self, system: &System, installed: &Installed) -> BTreeSet<ProgramId> {
         let mut started = match self {
             Self::Steps => BTreeSet::new(),
-            _ => BTreeSet::from_iter(programs_to_warm_up(system, installed)),
+            _ => set_of(programs_to_warm_up(system, installed)),
         };
         // A program needs only those that are defined before it.
         for (id, program) in system.programs.iter_enumerated().rev() {

@@ -1,7 +1,8 @@
 //! The kinds of invariants: how each is evaluated on a snapshot, described and written in SQL.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use crate::collect::set_of;
 use crate::snapshot::{Column, ColumnType, Snapshot, Table, words};
 
 /// Decimals are stored as integers with this many fractional digits.
@@ -80,11 +81,11 @@ impl Invariant {
         let values = |column| Some(snapshot.get(column)?.iter().flatten());
         match self {
             Self::Unique(column) => {
-                values(column).is_none_or(|it| it.clone().count() == BTreeSet::from_iter(it).len())
+                values(column).is_none_or(|it| it.clone().count() == set_of(it).len())
             }
             Self::Matched(from, to) => values(from)
                 .zip(values(to))
-                .is_none_or(|(from, to)| BTreeSet::from_iter(from).is_subset(&to.collect())),
+                .is_none_or(|(from, to)| set_of(from).is_subset(&to.collect())),
             Self::Total(total) => total
                 .remainders(snapshot)
                 .is_none_or(|it| it.iter().all(|it| *it == total.constant)),

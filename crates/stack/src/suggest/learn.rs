@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_machine::wire::DEFAULT_DATE;
 
 use super::invariant::{Aggregate, Invariant, Total, numbers};
+use crate::collect::set_of;
 use crate::config::System;
 use crate::protocol::Resource;
 use crate::record::{CallKind, Record};
@@ -147,7 +148,7 @@ impl Learner<'_> {
     /// Whether the clients only stored times in a column, in any unit from seconds to nanoseconds.
     fn has_unix_times(&self, column: &Column) -> bool {
         let [old, all] = [self.before, self.concurrent]
-            .map(|it| BTreeSet::from_iter(it.get(column).into_iter().flatten().flatten()));
+            .map(|it| set_of(it.get(column).into_iter().flatten().flatten()));
         let new = all.difference(&old).filter_map(|it| it.split('.').next()?.parse::<u64>().ok());
         let mut new = new.filter(|it| *it != 0).peekable();
         let is_near = |seconds| self.date.abs_diff(seconds) < TIME_DISTANCE_MAX_SECONDS;
@@ -161,7 +162,7 @@ impl Learner<'_> {
     /// Whether the clients added rows whose values in this column look like identifiers.
     fn has_new_ids(&self, column: &Column) -> bool {
         let [old, all] = [self.before, self.concurrent]
-            .map(|it| BTreeSet::from_iter(it.get(column).into_iter().flatten().flatten()));
+            .map(|it| set_of(it.get(column).into_iter().flatten().flatten()));
         let is_id = |value: &&&String| {
             ends_with_any(column, &KEY_WORDS)
                 || column.kind != ColumnType::Number
@@ -177,8 +178,7 @@ impl Learner<'_> {
         let [old, new] = [self.before, self.serial].map(|snapshot| {
             Vec::from_iter(numbers(snapshot, counter).into_iter().flatten().filter(|it| *it != 0))
         });
-        (BTreeSet::from_iter(old) != BTreeSet::from_iter(new))
-            .then(|| self.fit(counter, None, None))?
+        (set_of(old) != set_of(new)).then(|| self.fit(counter, None, None))?
     }
 
     /// For each counter in a table, the best way in which it follows the rows of another table.
@@ -204,7 +204,7 @@ impl Learner<'_> {
                     Aggregate { table: other.clone(), amount, is_added: false, join: join.clone() };
                 let values =
                     [self.before, self.serial].into_iter().filter_map(|it| aggregate.values(it));
-                if BTreeSet::from_iter(values.flatten()).len() > 1 {
+                if set_of(values.flatten()).len() > 1 {
                     aggregates
                         .extend([Aggregate { is_added: true, ..aggregate.clone() }, aggregate]);
                 }

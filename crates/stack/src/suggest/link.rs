@@ -3,12 +3,13 @@
 //! A table is linked to a side effect if the value of one column appears in the same place of the
 //! same kind of call, for every row that a fault-free run added.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::invariant::check_name;
 use super::learn::ROWS_MIN;
 use super::source::Source;
 use crate::check::side_effects;
+use crate::collect::{map_of, set_of};
 use crate::config::System;
 use crate::ids::CallId;
 use crate::protocol::Resource;
@@ -123,7 +124,7 @@ fn places<'a>(system: &System, finder: &'a Finder, effects: &[SideEffect]) -> Pl
     let mut places = Places::new();
     for effect in effects {
         // A label may turn out to vary, so each place is also tried without labels.
-        let topics = BTreeSet::from([labels(effect), BTreeMap::new()]);
+        let topics = set_of([labels(effect), BTreeMap::new()]);
         for (field, text) in &effect.fields {
             for (start, value) in finder.find(text) {
                 let before = if is_small_number(value) { &text[..start] } else { "" };
@@ -224,7 +225,7 @@ impl Link {
         let Some(rows) = snapshot.get(&self.source.column).filter(|_| self.is_serial) else {
             return false;
         };
-        let keys = BTreeSet::from_iter(rows.iter().flatten().map(String::as_str));
+        let keys = set_of(rows.iter().flatten().map(String::as_str));
         let prefix = self.expected.prefix.to_ascii_lowercase();
         self.expected.texts(effects).any(|text| {
             let rest = text.split_once(&prefix).map_or("", |it| it.1);
@@ -259,8 +260,7 @@ impl Link {
     pub(super) fn to_toml(&self, system: &System) -> String {
         let Expectation { server, call, field, labels, .. } = &self.expected;
         let patterns = [(field.clone(), self.expected.pattern(PLACEHOLDER))];
-        let with =
-            toml::Value::from(BTreeMap::from_iter(labels.clone().into_iter().chain(patterns)));
+        let with = toml::Value::from(map_of(labels.clone().into_iter().chain(patterns)));
         let call = toml::Value::from(format!("{}: {call}", system.programs[*server].name));
         format!("followed-by = {call}\nwith = {with}\n")
     }

@@ -14,6 +14,7 @@ use super::sample::{Execute, Sample, with_one_client};
 use super::suggestion::{Suggestion, probe_fails, query_entry, smallest};
 use crate::check::series::requests;
 use crate::check::side_effects;
+use crate::collect::set_of;
 use crate::config::{Builtin, Role, Rule, System};
 use crate::fault::{Probe, Recipe};
 use crate::protocol::CallClass;
@@ -58,7 +59,7 @@ pub(super) fn suggest(
 /// A service that marks a row as `failed` or `cancelled` after a fault has dealt with the loss.
 fn exclude_failure_states(link: &mut Link, samples: &[Sample], normal: &Snapshot) {
     let Some(status) = &link.source.status else { return };
-    let usual = BTreeSet::from_iter(normal.get(status).into_iter().flatten().flatten());
+    let usual = set_of(normal.get(status).into_iter().flatten().flatten());
     for sample in samples {
         let states = sample.snapshot.get(status).into_iter().flatten().flatten();
         let unusual = states.filter(|it| !usual.contains(it) && !samples[0].states.contains(*it));

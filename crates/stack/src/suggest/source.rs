@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::invariant::equal;
 use super::learn::{KEY_WORDS, TIME_WORDS, ends_with_any, may_refer};
+use crate::collect::set_of;
 use crate::snapshot::{Column, ColumnType, Snapshot, Table};
 
 const STATES_MAX: usize = 4;
@@ -50,7 +51,7 @@ impl Source {
             }
         }
         let states = status.and_then(|it| snapshot.get(it)).into_iter().flatten().flatten();
-        let states = BTreeSet::from_iter(states.filter(|it| is_state(it)));
+        let states = set_of(states.filter(|it| is_state(it)));
         let states = [None].into_iter().chain(states.into_iter().take(STATES_MAX).map(Some));
         let sources = states.flat_map(|state| {
             origins.iter().map(move |(column, join)| Self {
@@ -90,7 +91,7 @@ impl Source {
             self.state.as_ref().is_none_or(|it| state == Some(it))
                 && state.is_none_or(|it| !self.excluded_states.contains(it))
         });
-        let mut values = BTreeSet::from_iter(own.map(|it| it.1));
+        let mut values = set_of(own.map(|it| it.1));
         if let Some([_, key]) = &self.join {
             let parents = rows(key).iter().zip(rows(&self.column));
             values = parents.filter(|it| values.contains(it.0)).map(|it| it.1).collect();

@@ -17,6 +17,7 @@ use super::scalars::Variant;
 use super::schema::Schema;
 use super::security::{BASIC, Session};
 use super::values::Overrides;
+use crate::collect::set_of;
 use crate::dotenv::Variables;
 use crate::http::escape;
 
@@ -181,7 +182,7 @@ fn identity(form: &Operation<'_>, account: &Overrides) -> Overrides {
 
 fn scopes(operations: &[Operation<'_>]) -> Option<String> {
     let requirements = operations.iter().flat_map(|it| &it.security).flatten();
-    let scopes = BTreeSet::from_iter(requirements.flat_map(|it| it.1).map(|it| escape(it)));
+    let scopes = set_of(requirements.flat_map(|it| it.1).map(|it| escape(it)));
     (!scopes.is_empty()).then(|| Vec::from_iter(scopes).join(" "))
 }
 

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use splitbrain_check::show::visible::shown;
+use splitbrain_core::SharedSort;
 
 use super::description::Description;
 use super::login;
@@ -20,6 +21,7 @@ use super::rows::{Row, sent_fields};
 use super::scalars::Variant;
 use super::security::Security;
 use super::values::{Generator, Overrides, UPLOAD};
+use crate::collect::{map_of, set_of};
 use crate::http::placeholders;
 use crate::init::client_draft::ClientDraft;
 use crate::init::document::Names;
@@ -72,7 +74,7 @@ pub(super) fn draft(description: &Description, machine: &str) -> Result<ClientDr
     let has_upload = requests
         .iter()
         .any(|it| it["file"] == UPLOAD || it["multipart"].to_string().contains(UPLOAD));
-    let uploads = BTreeMap::from_iter(has_upload.then(|| (UPLOAD.into(), IMAGE.into())));
+    let uploads = map_of(has_upload.then(|| (UPLOAD.into(), IMAGE.into())));
     let is_anonymous =
         login_length == 0 && note.is_none() && operations.iter().all(Operation::is_public);
     let note = note.or(is_anonymous.then(|| NO_AUTHENTICATION.into()));
@@ -84,11 +86,9 @@ impl<'a> Planner<'a> {
     /// The operations that create a row or act on one, starting with complete resources.
     fn creators(&mut self) -> Vec<&'a Operation<'a>> {
         let all = self.operations.iter();
-        let posted =
-            BTreeSet::from_iter(all.clone().filter(|it| it.method == "post").map(Operation::noun));
-        let with_items = BTreeSet::from_iter(
-            all.clone().filter(|it| it.is_on_item()).map(Operation::collection),
-        );
+        let posted = set_of(all.clone().filter(|it| it.method == "post").map(Operation::noun));
+        let with_items =
+            set_of(all.clone().filter(|it| it.is_on_item()).map(Operation::collection));
         let mut creators = Vec::new();
         for operation in all.filter(|it| !self.list.called.contains(&it.label())) {
             let creates = match operation.method {
@@ -118,8 +118,9 @@ impl<'a> Planner<'a> {
                 creators.push(operation);
             }
         }
-        creators
-            .sort_by_key(|it| (!with_items.contains(it.collection()), mentions(it.path, "admin")));
+        creators.shared_sort_by_key(|it| {
+            (!with_items.contains(it.collection()), mentions(it.path, "admin"))
+        });
         creators
     }
 
@@ -297,7 +298,7 @@ fn is_generated(value: &Value) -> bool {
 
 /// Returns the placeholders that the requests use.
 fn drop_unused_captures(requests: &mut [Value]) -> BTreeSet<String> {
-    let used = BTreeSet::from_iter(requests.iter().flat_map(|it| placeholders(&it.to_string())));
+    let used = set_of(requests.iter().flat_map(|it| placeholders(&it.to_string())));
     for request in requests.iter_mut().filter_map(Value::as_object_mut) {
         if let Some(Value::Object(mut captures)) = request.remove("capture") {
             captures.retain(|name, _| used.contains(name));

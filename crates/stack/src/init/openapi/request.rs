@@ -13,6 +13,7 @@ use super::rows::Rows;
 use super::scalars::Variant;
 use super::security::{Security, variable};
 use super::values::{Generator, Overrides, UPLOAD};
+use crate::collect::map_of;
 use crate::http::escape;
 use crate::init::project::regex;
 
@@ -96,8 +97,7 @@ impl<'a> List<'a> {
         generator: &mut Generator<'_>,
     ) -> Result<BTreeMap<(Location, String), String>> {
         let credentials = self.security.credentials(operation).into_iter();
-        let mut values =
-            BTreeMap::from_iter(credentials.map(|it| ((it.location, it.name), it.value)));
+        let mut values = map_of(credentials.map(|it| ((it.location, it.name), it.value)));
         for (key @ (location, name), input) in &operation.parameters {
             let is_set = values.keys().any(|it| it.1.eq_ignore_ascii_case(name));
             if is_set || [Location::Path, Location::Cookie].contains(location) {

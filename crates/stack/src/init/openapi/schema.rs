@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde_json::Value;
 
 use super::description::{Description, entries, items};
+use crate::collect::map_of;
 
 const PARTS_MAX: usize = 64;
 const FIELDS_MAX: usize = 200;
@@ -108,7 +109,7 @@ impl<'a> Schema<'a> {
     }
 
     pub(super) fn properties(&self) -> BTreeMap<&'a str, Self> {
-        let mut parts = BTreeMap::from_iter(self.required().into_iter().map(|it| (it, Vec::new())));
+        let mut parts = map_of(self.required().into_iter().map(|it| (it, Vec::new())));
         let declared = self.all("properties").flat_map(entries);
         for (name, part) in declared.take_while(|it| self.description.spend(it.0.len())) {
             parts.entry(name.as_str()).or_default().push(part);

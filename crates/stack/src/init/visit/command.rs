@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde_json::json;
+use splitbrain_core::SharedSort;
 use splitbrain_lab::{Session, write_out};
 
 use super::exchange::{REQUESTS_MAX, Visit};
@@ -125,7 +126,7 @@ impl Destination {
         };
         let mut machines =
             Vec::from_iter(services.iter().filter(|it| is_chosen(it)).map(|it| it.name.clone()));
-        machines.sort_by_key(|name| {
+        machines.shared_sort_by_key(|name| {
             !system.programs.iter().flat_map(requests).any(|it| it.machine == *name)
         });
         let names = Vec::from_iter(services.iter().map(|it| &*it.name)).join(", ");

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use super::values::{
     is_credential, is_password, is_reference, is_usually_unique, singular_credential,
 };
+use crate::collect::map_of;
 use crate::http::{Message, read_multipart, url_parts};
 use crate::init::project::regex;
 use crate::record::bare;
@@ -62,7 +63,7 @@ impl Credentials {
     }
 
     fn add_fields(&mut self, parent: &str, fields: &Map<String, Value>) {
-        let siblings = BTreeMap::from_iter(fields.iter().map(|it| (words(it.0).concat(), it.1)));
+        let siblings = map_of(fields.iter().map(|it| (words(it.0).concat(), it.1)));
         let (arguments, is_collection) =
             (graphql_arguments(fields), singular_credential(parent).is_some());
         for (key, value) in fields {

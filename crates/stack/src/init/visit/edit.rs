@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use splitbrain_core::SharedSort;
 use toml::de::{DeTable, DeValue};
 
 /// Removes a client, whether it is written inline or as tables.
@@ -12,7 +13,7 @@ pub(super) fn without_client(text: &str, client: &str) -> String {
     let found = clients.and_then(|it| it.get_ref().get(client));
     let (mut spans, mut kept) = (Vec::new(), String::new());
     found.into_iter().for_each(|it| collect_spans(it, &mut spans));
-    spans.sort_by_key(|it| std::cmp::Reverse(it.start));
+    spans.shared_sort_by_key(|it| std::cmp::Reverse(it.start));
     let (mut end, mut removed_until, mut comments) = (0, 0, String::new());
     let mut is_inside = false;
     for line in text.split_inclusive('\n') {

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use percent_encoding::percent_decode_str;
+use splitbrain_core::SharedSort;
 
 use super::exchange::Exchange;
 use super::values::{
@@ -193,7 +194,8 @@ impl<'a> Sources<'a> {
             _ => !is_fixed,
         }));
         // The response that creates a thing is better evidence than a field with a similar name.
-        matches.sort_by_key(|it| self.kind(it).is_some_and(|kind| kind != ElementKind::Link));
+        matches
+            .shared_sort_by_key(|it| self.kind(it).is_some_and(|kind| kind != ElementKind::Link));
         matches.into_iter().take(OCCURRENCES_MAX).find_map(|it| self.express(it, wanted))
     }
 

@@ -1,13 +1,12 @@
 //! What `init` prints while it records, and about the list that it has added.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 use splitbrain_check::show::visible::{listed, plural, shown};
 
 use super::exchange::{Exchange, Visit};
 use super::replay::{Difference, Replay, data_tables};
 use super::translate::Translation;
+use crate::collect::set_of;
 use crate::config::METHODS;
 use crate::http::action;
 use crate::init::client_draft::{ClientDraft, env_file};
@@ -100,7 +99,7 @@ fn row(label: &str, text: &str) -> String {
 }
 
 fn names(all: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    let all = BTreeSet::from_iter(all.into_iter().map(|it| shown(it.as_ref(), 50)));
+    let all = set_of(all.into_iter().map(|it| shown(it.as_ref(), 50)));
     let more = (all.len() > NAMES_MAX).then(|| format!("{} more", all.len() - NAMES_MAX));
     listed(&Vec::from_iter(all.into_iter().take(NAMES_MAX).chain(more)))
 }

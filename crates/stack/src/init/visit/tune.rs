@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_core::SharedSort;
+
 use super::replay::{Difference, Replay};
 use super::translate::{Translation, Typed};
+use crate::collect::set_of;
 use crate::init::client_draft::ClientDraft;
 use crate::run::Halt;
 
@@ -17,7 +20,7 @@ pub(super) fn tune(
     replay: &dyn Fn(&ClientDraft) -> Result<Replay, Halt>,
 ) -> (Translation, Result<Replay, Halt>) {
     let mut reversed = BTreeSet::new();
-    let (mut best, mut tried) = (translate(&reversed), BTreeSet::from([reversed.clone()]));
+    let (mut best, mut tried) = (translate(&reversed), set_of([reversed.clone()]));
     let mut result = replay(&best.draft);
     while let Ok(current @ Replay { difference: Some(difference), .. }) = &result
         && tried.len() < REPLAYS_MAX
@@ -45,8 +48,8 @@ fn changes(typed: &[Typed], difference: &Difference) -> Vec<BTreeSet<String>> {
     suspects.retain(|it| Some(it.request) == latest);
     let is_named =
         |it: &Typed| difference.error.as_ref().is_some_and(|text| text.contains(&it.name));
-    suspects.sort_by_key(|it| !is_named(it));
-    let mut changes = Vec::from_iter(suspects.iter().map(|it| BTreeSet::from([it.value.clone()])));
+    suspects.shared_sort_by_key(|it| !is_named(it));
+    let mut changes = Vec::from_iter(suspects.iter().map(|it| set_of([it.value.clone()])));
     changes.insert(changes.len().min(3), suspects.iter().map(|it| it.value.clone()).collect());
     changes.extend((difference.pass == 1).then_some(everything));
     changes

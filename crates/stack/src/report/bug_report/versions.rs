@@ -14,6 +14,7 @@ use serde_json::Value;
 use splitbrain_runner::read_text;
 
 use super::markdown::{block, details};
+use crate::collect::set_of;
 use crate::config::{Command, Installed, Program, Role, System};
 
 /// Executables that print their version when given `--version`.
@@ -123,7 +124,7 @@ impl Versions {
         let mut command = environment.command(&python);
         command.args(["-c", include_str!("versions.py"), &environment.python_path]);
         let names = imports.into_iter().chain(words.iter().map(|it| file_name(it.as_ref()).into()));
-        for name in BTreeSet::from_iter(names) {
+        for name in set_of(names) {
             command.args(name.split(',').filter_map(|it| it.trim().split(['.', ' ']).next()));
         }
         let lines = output(&mut command).unwrap_or_default();
@@ -254,7 +255,7 @@ fn source_files(root: &Path) -> Vec<PathBuf> {
     while next < paths.len() && paths.len() < ENTRIES_MAX {
         let entries =
             fs::read_dir(&paths[next]).into_iter().flatten().flatten().map(|it| it.path());
-        let entries = BTreeSet::from_iter(entries);
+        let entries = set_of(entries);
         let holds_packages = entries
             .iter()
             .map(|it| file_name(it))

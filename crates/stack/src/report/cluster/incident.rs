@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use crate::check::{Failure, LOST};
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::ids::HostId;
 use crate::record::{Effect, EntryKind, Record};
@@ -46,7 +47,7 @@ impl Incident {
         let operations = failure.operations.iter().map(|it| &record.operations[*it]);
         let times = operations.filter_map(|it| it.completed.or(it.invoked));
         let times = times.chain(failure.calls.iter().map(|it| record.calls[*it].sent));
-        let times = BTreeSet::from_iter(times.chain(complaint.map(|it| record.entries[it].at)));
+        let times = set_of(times.chain(complaint.map(|it| record.entries[it].at)));
         let during = |at: &u64| outages.iter().rfind(|it| it.period.contains(at));
         let after = |at: u64| outages.iter().find(|it| it.period.start > at);
         let outage = match times.last() {

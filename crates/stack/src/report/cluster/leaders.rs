@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_core::SharedSort;
 use splitbrain_machine::wire;
 
 use super::incident::Incident;
+use crate::collect::set_of;
 use crate::config::System;
 use crate::ids::HostId;
 use crate::logs::{ElectionEvent, ElectionLine};
@@ -73,7 +75,7 @@ fn all_quotes(system: &System, record: &Record, members: &BTreeSet<HostId>) -> V
             all.push(Quote { host, line });
         }
     }
-    all.sort_by_key(|it| (it.line.at, it.line.entry));
+    all.shared_sort_by_key(|it| (it.line.at, it.line.entry));
     all
 }
 
@@ -105,7 +107,7 @@ fn decisive<'a>(
     during: impl Iterator<Item = &'a Quote>,
     aftermath: u64,
 ) -> Vec<Quote> {
-    let mut leaders = BTreeSet::from_iter(first.map(|it| it.host));
+    let mut leaders = set_of(first.map(|it| it.host));
     let (mut former, mut chosen) = (BTreeSet::new(), Vec::<Quote>::new());
     for quote in during {
         let Quote { host, mut line } = quote.clone();
@@ -132,7 +134,7 @@ fn decisive<'a>(
     // The winner's own line says more than its peers' do. A monitor's announcement is still news.
     let program = |it: &Quote| system.hosts[it.host].program;
     let winners = chosen.iter().filter(|it| it.line.event == ElectionEvent::Elected);
-    let winners = BTreeSet::from_iter(winners.map(program));
+    let winners = set_of(winners.map(program));
     chosen
         .retain(|it| it.line.event != ElectionEvent::Announced || !winners.contains(&program(it)));
     // Repeated elections must not crowd out the other events.
@@ -141,6 +143,6 @@ fn decisive<'a>(
         ((repeats / 2, quote.line.event), quote)
     }));
     ranked.extend(first.map(|it| ((0, ElectionEvent::DiscardedData), it)));
-    ranked.sort_by_key(|it| it.0);
+    ranked.shared_sort_by_key(|it| it.0);
     ranked.into_iter().take(QUOTES_MAX).map(|it| it.1.clone()).collect()
 }

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use splitbrain_check::show::visible::{shown, width};
+use splitbrain_core::SharedSort;
 
 use super::incident::{Incident, Outage};
 use super::leaders::Leaders;
+use crate::collect::set_of;
 use crate::config::{Role, System};
 use crate::fault::FaultKind;
 use crate::ids::HostId;
@@ -44,7 +46,7 @@ impl Partition {
         let overlaps = |it: &&Outage| it.period.start < period.end && period.start < it.period.end;
         let all = incident.outages.iter().filter(overlaps);
         let all = all.filter_map(|it| sides_of(system, record, it));
-        let affected = BTreeSet::from_iter(all.flat_map(|it| it.0).flatten());
+        let affected = set_of(all.flat_map(|it| it.0).flatten());
         let name = |host: &HostId| system.name(*host).to_owned();
         Some(Self {
             start_us: (period.start - record.begin) / 1_000,
@@ -105,7 +107,7 @@ impl Partition {
             _ => " (leader)",
         };
         let mut names = Vec::from_iter(names.iter().map(|it| (it, role(it))));
-        names.sort_by_key(|it| it.1.is_empty());
+        names.shared_sort_by_key(|it| it.1.is_empty());
         let names = Vec::from_iter(names.iter().map(|(name, role)| format!("{name}{role}")));
         let first = |count: usize| match names.len() - count {
             0 => merged(&names),
@@ -143,7 +145,7 @@ fn sides_of(
     let Effect::Partitioned { links, .. } = &**effect else { return None };
     let [from, mut to] = links.groups.each_ref().map(|names| {
         let targets = names.iter().filter_map(|name| system.target(name));
-        BTreeSet::from_iter(targets.flat_map(|it| system.hosts_of(it)))
+        set_of(targets.flat_map(|it| system.hosts_of(it)))
     });
     if links.groups[1].is_empty() {
         let hosts = system.hosts_in(Role::Machine).chain(system.hosts_in(Role::Client));

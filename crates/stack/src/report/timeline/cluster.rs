@@ -6,6 +6,7 @@ use splitbrain_core::End;
 
 use super::{FAULT, HIT, NAMED, NEAR, Scores};
 use crate::check::{Failure, LOST};
+use crate::collect::set_of;
 use crate::ids::{CallId, OperationId};
 use crate::logs::ElectionEvent;
 use crate::record::EntryKind;
@@ -87,9 +88,7 @@ impl Scores<'_> {
         let named = failure.transactions.iter().map(|it| it.0);
         let last = named.chain(failure.operations.iter().rev().copied()).take(OPERATIONS_MAX);
         let is_overlap = !failure.transactions.is_empty() && cluster.incident.outage.is_none();
-        Some(BTreeSet::from_iter(last))
-            .filter(|it| !is_overlap && it.iter().all(is_direct))
-            .unwrap_or_default()
+        Some(set_of(last)).filter(|it| !is_overlap && it.iter().all(is_direct)).unwrap_or_default()
     }
 
     /// Scores the faults, and a client's complaint with the requests that led to it.

@@ -1,9 +1,8 @@
 //! Waits for a cluster to form, and measures how long it takes to fail over.
 
-use std::collections::BTreeSet;
-
 use crate::check::handover;
 use crate::cluster::Cluster;
+use crate::collect::set_of;
 use crate::config::Role;
 use crate::run::coordinator::{POLL_INTERVAL, Run};
 use crate::run::result::Halt;
@@ -65,7 +64,7 @@ fn wait_for_requests(run: &mut Run<'_>, cluster: &Cluster, timeout: u64) -> Resu
     let steady = run.recipe.expected.iter().filter(|(name, it)| {
         it.is_steady && it.machine.is_none() && !run.recipe.long_polls.contains(*name)
     });
-    let steady = BTreeSet::from_iter(steady.map(|it| it.0.clone()));
+    let steady = set_of(steady.map(|it| it.0.clone()));
     let (since, start) = (run.world.record.position(), run.world.now());
     run.set_pace(FULL_PACE, GAP);
     while run.world.now() - start < timeout && run.world.has_clients() {

@@ -1,6 +1,6 @@
 //! Runs the checks at the end of a run, and retries those that may just be early.
 
-use splitbrain_core::DiskLoss;
+use splitbrain_core::{DiskLoss, SharedSort};
 
 use crate::check::{self, CHECK, CheckResult, Failure, LOST};
 use crate::config::Rule;
@@ -43,7 +43,7 @@ pub(super) fn check_all(run: &mut Run<'_>, is_down: bool) -> Result<(), Halt> {
     let mut checks = Vec::from_iter(run.system.checks.iter_enumerated());
     checks.retain(|(at, _)| run.environment.mode.check.is_none_or(|only| only == *at));
     checks.retain(|(_, check)| run.deploy.allows(check));
-    checks.sort_by_key(|(_, check)| check.host.is_some());
+    checks.shared_sort_by_key(|(_, check)| check.host.is_some());
     let start = run.world.now();
     for (at, check) in checks {
         // Late work has had its time while an earlier check was retried.

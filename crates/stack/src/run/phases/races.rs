@@ -21,6 +21,7 @@ use splitbrain_check::show::visible::{listed, plural};
 
 use crate::check::CHECK;
 use crate::check::race::RACE_ERROR;
+use crate::collect::set_of;
 use crate::config::Role;
 use crate::ids::CallId;
 use crate::pair::{Pair, PairKind, RaceRun, Start, Suspect};
@@ -194,7 +195,7 @@ impl Explorer {
                     [call.kind.signature.to_string()].into()
                 }
                 _ if difference.id == RACE_ERROR => [RACE_ERROR.into()].into(),
-                _ => BTreeSet::from_iter(difference.subjects.into_iter().map(|it| it.1)),
+                _ => set_of(difference.subjects.into_iter().map(|it| it.1)),
             };
             let is_known = |(name, known): &(_, BTreeSet<_>)| {
                 requests.contains(name) && !known.is_disjoint(&subjects)
@@ -237,7 +238,7 @@ impl Explorer {
 /// Names the writes among these steps that no trial has reached.
 fn note_untried(driver: &mut Driver<'_, '_>, steps: &[usize]) {
     let untried = steps.iter().filter(|it| !driver.tried.contains(it)).map(|it| &driver.steps[*it]);
-    let names = BTreeSet::from_iter(untried.filter(|it| it.writes).map(|it| &it.name));
+    let names = set_of(untried.filter(|it| it.writes).map(|it| &it.name));
     if !names.is_empty() {
         driver.totals.not_tested.insert(format!("any race of {}", listed(&Vec::from_iter(names))));
     }

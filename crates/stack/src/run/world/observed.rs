@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use crate::collect::map_of;
 use crate::config::System;
 use crate::http::{Message, Reader, Route};
 use crate::ids::{CallId, ConnectionId, OperationId};
@@ -89,7 +90,7 @@ impl<'a> ObservedOperations<'a> {
 
     fn invoke(&mut self, record: &mut Record, request: &Message, call: CallId) {
         let matching = self.routes.iter().filter(|it| it.0.matches(request));
-        for (f, (route, field)) in BTreeMap::from_iter(matching.map(|it| (it.0.to_string(), it))) {
+        for (f, (route, field)) in map_of(matching.map(|it| (it.0.to_string(), it))) {
             let Some(value) = route.field(request, field).filter(|it| it != "") else {
                 self.without_id.insert(f, request.describe_missing(field));
                 continue;

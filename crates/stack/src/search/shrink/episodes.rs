@@ -1,5 +1,7 @@
 //! Isolates the episode that makes a long run fail.
 
+use splitbrain_core::SharedSort;
+
 use super::{Shrinker, named, suspects, target_first_call};
 use crate::fault::{Fault, Recipe};
 use crate::time::SECOND;
@@ -49,7 +51,7 @@ impl Shrinker<'_> {
         let (mut faults, mut episodes) =
             (suspects(self.system, self.best()), self.fired_episodes());
         if self.is_stuck() {
-            faults.sort_by_key(|it| std::cmp::Reverse(it.1));
+            faults.shared_sort_by_key(|it| std::cmp::Reverse(it.1));
         } else if named(self.system, self.best()).is_empty()
             && self.best().failure.as_ref().is_some_and(|it| it.check.is_some())
         {

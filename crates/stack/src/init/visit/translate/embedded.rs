@@ -1,5 +1,7 @@
 //! Replaces the values inside a longer string, such as a GraphQL query, XML, JSON or a URL.
 
+use splitbrain_core::SharedSort;
+
 use super::{Position, Translator};
 use crate::http::escape;
 use crate::init::project::regex;
@@ -17,7 +19,7 @@ impl Translator<'_> {
             let name = self.credentials.name_of(&value);
             secrets.extend(name.map(|it| (start + 1..start + literal.len() - 1, it.into())));
         }
-        secrets.sort_by_key(|it| it.0.start);
+        secrets.shared_sort_by_key(|it| it.0.start);
         let (mut template, mut end) = (String::new(), 0);
         for (range, name) in secrets {
             if range.start >= end

@@ -1,8 +1,7 @@
 //! The faults that block or slow down all traffic between groups of machines.
 
-use std::collections::BTreeSet;
-
 use super::{Hit, Undo};
+use crate::collect::set_of;
 use crate::fault::{Fault, FaultKind};
 use crate::ids::FaultId;
 use crate::record::{Effect, Links};
@@ -12,7 +11,7 @@ pub(super) fn hit(world: &mut World<'_>, id: FaultId, fault: &Fault, links: Link
     let (system, time) = (world.system, fault.duration());
     let [from, mut to] = links.groups.each_ref().map(|names| {
         let targets = names.iter().filter_map(|name| system.target(name));
-        BTreeSet::from_iter(targets.flat_map(|it| system.hosts_of(it)))
+        set_of(targets.flat_map(|it| system.hosts_of(it)))
     });
     if links.groups[1].is_empty() {
         let others = system.hosts.keys().filter(|it| !from.contains(it));
@@ -20,7 +19,7 @@ pub(super) fn hit(world: &mut World<'_>, id: FaultId, fault: &Fault, links: Link
     }
     let forward = from.iter().flat_map(|from| to.iter().map(|to| [*from, *to]));
     let back = forward.clone().filter(|_| links.both_ways).map(|[from, to]| [to, from]);
-    let pairs = BTreeSet::from_iter(forward.chain(back));
+    let pairs = set_of(forward.chain(back));
     let (effect, impairment) = match fault.kind {
         FaultKind::Partition => (Effect::Partitioned { links, time }, Impairment::Partition),
         FaultKind::Delay => (Effect::Slowed { links, time }, Impairment::ExtraLatency(time / 8)),

@@ -1,11 +1,12 @@
 //! The faults that hit a machine: its process, disk, clock or power.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use splitbrain_core::DiskLoss;
 
 use super::{Hit, Undo};
 use crate::backend::Signal;
+use crate::collect::set_of;
 use crate::config::Role;
 use crate::fault::{Fault, FaultKind, FaultTarget};
 use crate::ids::{FaultId, HostId};
@@ -19,7 +20,7 @@ const POWER_CUT_LOSSES: [DiskLoss; 4] =
 /// Hits those instances of the named machines that are running.
 pub(super) fn hit_all(world: &mut World<'_>, fault: &Fault, names: &[String]) -> Option<Hit> {
     let targets = names.iter().filter_map(|it| world.system.target(it));
-    let all = BTreeSet::from_iter(targets.flat_map(|it| world.system.hosts_of(world.resolve(it))));
+    let all = set_of(targets.flat_map(|it| world.system.hosts_of(world.resolve(it))));
     let (hosts, mut effects, steps): (Vec<_>, Vec<_>, Vec<_>) =
         all.into_iter().filter_map(|it| hit(world, fault, it, None)).collect();
     let (first, mut effect) = (*hosts.first()?, effects.pop()?);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_core::DiskLoss;
+use splitbrain_core::{DiskLoss, SharedSort};
 
 use super::redis::Keys;
 use crate::config::session_command;
@@ -173,7 +173,7 @@ impl Database {
         }
         for (index, table) in self.tables.iter_mut().enumerate().filter(|it| is_read(it.1)) {
             let mut rows = rows.remove(&*index.to_string()).unwrap_or_default();
-            rows.sort_unstable();
+            rows.shared_sort();
             (table.is_compared, table.rows) = (rows.len() <= ROWS_MAX, rows.into());
         }
         Ok(())

@@ -8,6 +8,7 @@ use super::activity::{Activity, BRIEF, service_calls};
 use super::database::Database;
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
+use crate::collect::map_of;
 use crate::config::{Builtin, Cookies, Request, Target};
 use crate::http::{Message, placeholders};
 use crate::ids::{ConnectionId, HostId, ProgramId};
@@ -165,7 +166,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         };
         request.keep_cookies(&response, &mut user.cookies);
         let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
-        let ids = BTreeMap::from_iter(uses.map(|it| (it.clone(), self.value(user, request, &it))));
+        let ids = map_of(uses.map(|it| (it.clone(), self.value(user, request, &it))));
         let lookup = |name: &str| ids.get(name).cloned().flatten().unwrap_or_default();
         let client = &self.run.system.programs[self.steps[step].client].builtin;
         let has_values = reply.is_success()

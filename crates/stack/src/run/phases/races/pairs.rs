@@ -7,6 +7,7 @@ use super::driver::Driver;
 use super::trial::{OVER_A_SECOND, REPEATS_MAX, TrialRun};
 use crate::check::Failure;
 use crate::check::race::RACE_ERROR;
+use crate::collect::map_of;
 use crate::config::Rule;
 use crate::ids::CheckId;
 use crate::pair::{Pair, PairKind, Start, Suspect};
@@ -99,7 +100,7 @@ impl PairTest {
         let trials = &self.references.trials;
         let replies =
             trials.iter().flat_map(|(_, it)| it.replies.iter().flatten().chain(it.reads.values()));
-        let mut all = BTreeMap::from([
+        let mut all = map_of([
             ("a server error".into(), replies.clone().filter(|it| it.is_error()).count()),
             (Suspect::REJECTION.into(), replies.filter(|it| !it.is_success()).count()),
         ]);

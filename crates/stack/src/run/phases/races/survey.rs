@@ -1,6 +1,6 @@
 //! Collects the clients' steps, and sends them for two users in turn to see what each one does.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use serde_json::Value;
 use splitbrain_check::show::visible::listed;
@@ -8,6 +8,7 @@ use splitbrain_core::DiskLoss;
 
 use super::activity::{BRIEF, service_calls};
 use super::driver::{Driver, User};
+use crate::collect::{map_of, set_of};
 use crate::config::{Builtin, Request, Role};
 use crate::http::{Message, Reader};
 use crate::ids::{CallId, HostId, ProgramId, Side};
@@ -80,7 +81,7 @@ fn record_program(run: &mut Run<'_>, host: HostId) -> Result<Vec<Request>, Halt>
     for (endpoint, bytes) in run.world.transcript.take().unwrap_or_default() {
         streams.entry(endpoint).or_default().extend(bytes);
     }
-    let mut messages = BTreeMap::from_iter(streams.into_iter().map(|(endpoint, bytes)| {
+    let mut messages = map_of(streams.into_iter().map(|(endpoint, bytes)| {
         let mut reader = if endpoint.1 == Side::Caller {
             Reader::default()
         } else {
@@ -197,7 +198,7 @@ fn describe(
 
 fn note_gaps(driver: &mut Driver<'_, '_>) {
     let Driver { run, steps, database, totals, .. } = driver;
-    let written = BTreeSet::from_iter(steps.iter().flat_map(|it| &it.footprint.written));
+    let written = set_of(steps.iter().flat_map(|it| &it.footprint.written));
     let skipped = database.tables.iter().filter(|it| {
         !it.is_compared && written.contains(&it.name) && !run.system.races.ignores(&it.name)
     });
@@ -221,7 +222,7 @@ fn note_gaps(driver: &mut Driver<'_, '_>) {
             && !database.tables.iter().any(|it| step.footprint.written.contains(&it.name))
             && !steps.iter().any(|it| it.returns_json && it.observes(step))
     });
-    let names = listed(&Vec::from_iter(BTreeSet::from_iter(unseen.map(|it| &it.name))));
+    let names = listed(&Vec::from_iter(set_of(unseen.map(|it| &it.name))));
     let gap = format!(
         "races in the data of {names}: it is not in PostgreSQL or MySQL, and no request reads it back as JSON"
     );

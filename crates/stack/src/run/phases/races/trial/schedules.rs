@@ -1,8 +1,7 @@
 //! Sends the two sides of a pair on each kind of schedule.
 
-use std::collections::BTreeSet;
-
 use super::{OVER_A_SECOND, TrialRun};
+use crate::collect::set_of;
 use crate::ids::{ConnectionId, FaultId, HostId, Side};
 use crate::pair::PairKind;
 use crate::races::points::Point;
@@ -176,8 +175,7 @@ impl TrialRun<'_, '_, '_> {
     fn lag(&mut self) -> Result<(), Halt> {
         let (system, world) = (self.driver.run.system, &mut self.driver.run.world);
         let replicas = system.replication.replicas.iter().filter(|it| !it.is_synchronous);
-        let links =
-            BTreeSet::from_iter(replicas.map(|it| [system.programs[it.primary].hosts[0], it.host]));
+        let links = set_of(replicas.map(|it| [system.programs[it.primary].hosts[0], it.host]));
         links.iter().for_each(|it| world.record.log(it[1], EntryKind::Trial(TrialEvent::Lag)));
         world.network.impair(FaultId(0), links, Impairment::Partition);
         for side in [A, B] {
