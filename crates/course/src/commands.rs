@@ -61,6 +61,7 @@ mod shop;
 mod shop_files;
 mod shop_texts;
 mod snapshot;
+mod solutions;
 mod starters;
 mod store_servers;
 mod swap;
@@ -357,7 +358,9 @@ fn give_hints(lab: &mut Lab, folder: &'static Folder, numbers: RangeInclusive<us
     let text = pages::hint(folder, tried, numbers, page_columns());
     // Without a record, the next call in another process shows the same hints again.
     let _ = lab.save();
-    Edition::in_lab(&lab.root, folder).translate(&text)
+    let code = lab.snapshot(folder);
+    let note = starters::note(folder, code.text(&places::source(folder)), &text);
+    Edition::of(&code, folder).translate(&text) + &note
 }
 
 /// The style of the texts on this terminal.

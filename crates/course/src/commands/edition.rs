@@ -171,7 +171,7 @@ pub(super) fn archive(file: &str) -> impl Iterator<Item = (&'static str, &'stati
     sections.filter_map(|section| section.split_once(" <==\n"))
 }
 
-fn is_separator(character: char) -> bool {
+pub(super) fn is_separator(character: char) -> bool {
     !character.is_alphanumeric() && character != '_'
 }
 

@@ -7,18 +7,20 @@ use anyhow::{Context, Result};
 use splitbrain_lab::write_err;
 
 use super::edition::Edition;
-use super::manifest;
 use super::places::{self, LIBRARY, OUR_TEXT, list_of_bugs, source};
 use super::texts::{readme, stage_text, wrong_ways};
+use super::{manifest, starters};
 use crate::folder::exercises;
 use crate::project::{STORE, project};
 
+/// Whether this version of splitbrain wrote the lab's files.
+pub(super) fn is_current(root: &Path) -> bool {
+    let library = root.join(LIBRARY).join("fingerprint");
+    fs::read_to_string(library).is_ok_and(|of| of == splitbrain_sources::fingerprint())
+}
+
 /// Updates a lab folder that another version of splitbrain has created.
 pub(super) fn refresh(root: &Path) -> Result<()> {
-    let library = root.join(LIBRARY).join("fingerprint");
-    if fs::read_to_string(library).is_ok_and(|of| of == splitbrain_sources::fingerprint()) {
-        return Ok(());
-    }
     write_files(root)?;
     write_err(&format!(
         "Updated this lab's library and instructions to splitbrain {}.\n",
@@ -49,11 +51,15 @@ pub(super) fn write_files(root: &Path) -> Result<()> {
     write(Path::new("NODE.md"), crate::NODE)?;
     for folder in exercises() {
         let source = source(folder);
-        write(&source.with_file_name("README.md"), &readme(folder))?;
+        write(&places::starter(folder), folder.skeleton)?;
         write(&list_of_bugs(folder), &wrong_ways(folder))?;
         if !root.join(&source).exists() {
             write(&source, folder.skeleton)?;
         }
+        let code = fs::read_to_string(root.join(&source)).unwrap_or_default();
+        let below_title = format!("\n{}", starters::note(folder, &code, folder.readme));
+        let text = readme(folder).replacen('\n', &below_title, 1);
+        write(&source.with_file_name("README.md"), &text)?;
     }
     super::shop_files::write_all(root)?;
     write_project(root)?;

@@ -6,7 +6,7 @@ use std::{env, fs};
 use anyhow::{Context, Result, bail};
 use splitbrain_lab::write_out;
 
-use super::files::write_files;
+use super::files::{is_current, write_files};
 use super::lab::{Lab, State};
 use super::paths::{GO_ON_CALL, paths};
 use crate::folder::exercises;
@@ -16,7 +16,10 @@ pub(super) fn init(folder: &Path) -> Result<u8> {
     if folder.join(".splitbrain/state.toml").exists() {
         let lab = Lab::open(folder)?;
         let new = exercises().iter().filter(|one| !folder.join(Lab::source(one)).exists()).count();
-        write_files(folder)?;
+        if is_current(folder) {
+            write_files(folder)?;
+        }
+        lab.upgrade()?;
         lab.save()?;
         write_out(&format!(
             "{} is already a lab directory. Updated it and added {new} new exercises.\n",
@@ -80,10 +83,12 @@ pub(super) fn make(folder: &Path) -> Result<Lab> {
 mod tests {
     use splitbrain_lab::grade::Medal;
 
+    use super::super::edition::Edition;
     use super::super::files::refresh;
     use super::super::lab;
-    use super::super::places::LIBRARY;
+    use super::super::places::{self, LIBRARY};
     use super::*;
+    use crate::project::project;
 
     /// The progress and the manifest, as release 0.1.0 wrote them.
     const STATE: &str = "\
@@ -118,6 +123,59 @@ hex = \"0.4\"
 name = \"echo\"
 path = \"exercises/echo/echo.rs\"
 ";
+
+    fn old_lab(name: &str) -> Lab {
+        let root = env::temp_dir().join(format!("splitbrain-{name}-{}", std::process::id()));
+        places::write(&root.join(".splitbrain/state.toml"), STATE).unwrap();
+        Lab::open(&root).unwrap()
+    }
+
+    #[test]
+    fn an_upgrade_refreshes_solutions_in_their_edition_and_keeps_the_previous_files() {
+        let (Lab { root, .. }, stage) = (old_lab("solutions"), &project().stages[0]);
+        let read = |file: &str| fs::read_to_string(root.join(file)).unwrap();
+        for (file, text) in Edition::First.solution(stage) {
+            for directory in ["store".into(), places::solution(&stage.steps[0])] {
+                places::write(&root.join(directory).join(&file), &text).unwrap();
+            }
+        }
+        let file = "solutions/shop/vanished/main.js";
+        for notes in ["first", "second"] {
+            places::write(&root.join(file), notes).unwrap();
+            places::write(&root.join(LIBRARY).join("fingerprint"), "old").unwrap();
+            init(&root).unwrap();
+            assert!(read(file).contains("do update"));
+        }
+        assert_eq!(read(&format!("kept/upgrade-1/{file}")), "first");
+        assert_eq!(read(&format!("kept/upgrade-2/{file}")), "second");
+        assert!(!root.join("kept/upgrade-1/solutions/store").exists());
+        assert!(!root.join("solutions/abd.rs").exists());
+        fs::remove_dir_all(root).unwrap();
+    }
+
+    #[test]
+    fn init_replaces_untouched_starter_code_and_points_out_renamed_items() {
+        let (mut lab, exercise) = (old_lab("renamed"), lab::find("view-change").unwrap());
+        let root = lab.root.clone();
+        let read = |file: &str| fs::read_to_string(root.join(file)).unwrap();
+        for (file, text) in Edition::First.skeleton() {
+            places::write(&root.join("store").join(file), text).unwrap();
+        }
+        let old = exercise.skeleton.replace("Silence", "Quiet");
+        places::write(&root.join(Lab::source(exercise)), old).unwrap();
+        let version = lab.version(exercise);
+        init(&root).unwrap();
+        assert_eq!(read("store/src/node.rs"), project().skeleton()["src/node.rs"]);
+        assert_eq!(lab.version(exercise), version);
+        let copy = ".splitbrain/starters/view_change.rs";
+        assert_eq!(read(copy), exercise.skeleton);
+        assert!(read("exercises/view-change/README.md").contains(copy));
+        assert!(!read("exercises/contracts/README.md").contains("starters/"));
+        let tried = lab.state.exercise.entry(exercise.name.into()).or_default();
+        tried.finding = Some("LIVE-NO-PROGRESS".into());
+        assert!(super::super::give_hints(&mut lab, exercise, 1..=3).contains(copy));
+        fs::remove_dir_all(root).unwrap();
+    }
 
     #[test]
     fn a_lab_folder_of_the_first_release_keeps_its_medals_and_goes_on() {

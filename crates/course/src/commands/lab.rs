@@ -14,14 +14,14 @@ use splitbrain_lab::grade::{Graded, Medal, Standing};
 use splitbrain_lab::write_err;
 use splitbrain_runner::nearest;
 
-use super::edition::Edition;
 use super::real::extensions::Extension;
 use super::snapshot::{Links, Snapshot, Version};
-use super::{files, places, starters};
+use super::swap::KEPT;
+use super::{files, places, solutions, starters};
 use crate::folder::{Folder, exercises};
 use crate::project::lessons;
 use crate::project::{STORE, Stage, project};
-use crate::shop::{self, Language, SHOP};
+use crate::shop::{self, SHOP};
 use crate::tracks::Track;
 
 /// The file that marks a lab folder.
@@ -144,9 +144,7 @@ impl Lab {
         match Self::find()? {
             Some(lab) => {
                 // A folder that cannot be written to is still good enough for a verdict.
-                let has_medal = |folder: &Folder| lab.has(folder, Medal::Correct);
-                let refreshed = files::refresh(&lab.root);
-                if let Err(why) = refreshed.and_then(|()| starters::update(&lab.root, &has_medal)) {
+                if let Err(why) = lab.upgrade() {
                     write_err(&format!("Failed to update this lab directory: {why:#}\n"))?;
                 }
                 lab.show_work_to_git();
@@ -154,6 +152,29 @@ impl Lab {
             }
             None => bail!(NO_LAB),
         }
+    }
+
+    /// Updates what another version of splitbrain has written.
+    pub(super) fn upgrade(&self) -> Result<()> {
+        if !files::is_current(&self.root) {
+            self.refresh_solutions()?;
+            files::refresh(&self.root)?;
+        }
+        starters::update(&self.root, &|folder| self.has(folder, Medal::Correct))
+    }
+
+    fn refresh_solutions(&self) -> Result<()> {
+        let mut names = (1..u32::MAX).map(|it| Path::new(KEPT).join(format!("upgrade-{it}")));
+        let backup = names.find(|it| !self.root.join(it).exists()).context("too many backups")?;
+        let mut has_changed = false;
+        for folder in lessons() {
+            has_changed |= solutions::refresh(&self.root, folder, &backup)?;
+        }
+        if has_changed {
+            let backup = backup.display();
+            write_err(&format!("Updated solutions/. The previous files are in {backup}.\n"))?;
+        }
+        Ok(())
     }
 
     /// The lab in this folder.
@@ -361,13 +382,7 @@ impl Lab {
         if place.exists() || !self.sees_solution(folder) {
             return Ok(());
         }
-        if folder.is_shop() {
-            let mut files = Language::ALL.into_iter().flat_map(|it| folder.shop_solution(it));
-            return files.try_for_each(|(file, text)| places::write(&place.join(file), text));
-        }
-        let Some(stage) = folder.stage() else { return places::write(&place, folder.solution) };
-        let solution = Edition::in_lab(&self.root, folder).solution(stage);
-        solution.iter().try_for_each(|(file, text)| places::write(&place.join(file), text))
+        solutions::write(&self.root, folder)
     }
 }
 

@@ -69,6 +69,12 @@ pub(super) fn solution(folder: &Folder) -> PathBuf {
     folder.stage().map_or_else(|| all.join(file_name(folder)), |it| all.join(STORE).join(&it.name))
 }
 
+/// A copy of an exercise's current starter code. Next to the learner's file, it would count as part
+/// of their program, and so invalidate its medals.
+pub(super) fn starter(folder: &Folder) -> PathBuf {
+    Path::new(".splitbrain/starters").join(file_name(folder))
+}
+
 /// Writes a file, and makes the folders above it.
 pub(super) fn write(file: &Path, content: impl AsRef<[u8]>) -> Result<()> {
     if let Some(parent) = file.parent() {

@@ -2,12 +2,14 @@
 //!
 //! Otherwise, it would disagree with the updated instructions and look like the learner's own work.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
 use splitbrain_core::Fingerprint;
 
+use super::edition::is_separator;
 use super::places;
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
@@ -36,6 +38,31 @@ pub(super) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result
         }
     }
     Ok(())
+}
+
+/// A paragraph that points to the current starter code, if `markdown` mentions a name from it that
+/// the learner's `code` lacks. Otherwise, it is empty.
+pub(super) fn note(folder: &Folder, code: &str, markdown: &str) -> String {
+    if folder.is_step() || folder.is_shop() || is_released(&places::source(folder), code) {
+        return String::new();
+    }
+    let (provided, own) = (names(folder.skeleton), names(code));
+    let mut mentioned = markdown.split('`').skip(1).step_by(2).flat_map(names);
+    let missing = mentioned.find(|name| provided.contains(name) && !own.contains(name));
+    missing.map_or_else(String::new, |name| {
+        format!(
+            "\nNames such as `{name}` refer to the current starter code.\n\
+             If you started from another version, you can keep your names. To compare,\n\
+             open `{}` in your lab directory.\n",
+            places::starter(folder).display()
+        )
+    })
+}
+
+fn names(code: &str) -> BTreeSet<&str> {
+    let lines = code.lines().filter_map(|line| line.split("//").next());
+    let words = lines.flat_map(|line| line.split(is_separator));
+    words.filter(|word| word.starts_with(char::is_alphabetic)).collect()
 }
 
 /// Whether an earlier release created this file in a lab with exactly these contents.

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use splitbrain_judges::show::visible::shown;
 
 use crate::commands::edition::Edition;
-use crate::commands::places;
 use crate::commands::snapshot::Snapshot;
+use crate::commands::{places, starters};
 use crate::folder::Folder;
 
 struct Todo<'a> {
@@ -44,6 +44,7 @@ pub(super) fn details(folder: &Folder, snapshot: &Snapshot) -> String {
     let section = sections.find_map(|it| it.strip_prefix(heading)?.strip_prefix('\n'));
     let section = section.unwrap_or(folder.readme).trim().replace("**", "");
     let section = Edition::of(snapshot, folder).translate(&section);
+    page += &starters::note(folder, snapshot.text(&places::source(folder)), &section);
     let page = format!("{page}\nFrom {}:\n\n{section}\n", instructions(folder).display());
     page.trim_start().into()
 }
