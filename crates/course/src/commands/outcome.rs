@@ -40,6 +40,8 @@ pub(super) enum Step {
     Exploring(u64, u64),
 }
 
+/// How the text of [`Outcome::Failed`] starts if a test ran, but was inconclusive.
+pub(super) const NO_VERDICT: &str = "the test has no verdict";
 pub(super) const ENDLESS: &str = "timed out after 15 minutes\n";
 
 impl Outcome {

@@ -4,16 +4,16 @@
 //!             on the library with which they are built, or on their requirements. There they are
 //!             confined, because they are programs of another person: see foreign.rs.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::{fmt, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_judges::show::visible::{plural, shown};
-use splitbrain_lab::grade::{Medal, Standing};
+use splitbrain_lab::grade::{Graded, Medal, Standing};
 use splitbrain_lab::{Session, write_err, write_out};
 
 use super::authorship::Share;
@@ -22,6 +22,7 @@ use super::{PAGE, analyses, exported, scaling, shifts, sources};
 use crate::commands::exam::Exam;
 use crate::commands::foreign::{self, Foreign, printable};
 use crate::commands::lab::{self, Lab};
+use crate::commands::outcome::{NO_VERDICT, Outcome};
 use crate::commands::real::extensions::Extension;
 use crate::commands::snapshot::{Links, Snapshot};
 use crate::commands::{Meter, extensions, overview, places, provided, real, text_and_status};
@@ -41,6 +42,38 @@ pub struct Verify {
 /// The folder for the clone of a repository, relative to the current folder.
 const PLACE: &str = ".splitbrain/verify";
 
+/// The error for a claim that its test could neither confirm nor refute.
+#[derive(Debug)]
+struct Inconclusive;
+
+impl fmt::Display for Inconclusive {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("not checked: its test was inconclusive")
+    }
+}
+
+/// The numbers of claims that were not confirmed.
+#[derive(Clone, Copy, Default)]
+struct Tally {
+    refuted: usize,
+    /// These need `--real`.
+    skipped: usize,
+    inconclusive: usize,
+}
+
+impl Tally {
+    /// Counts a claim that was not confirmed, and returns its line.
+    fn add(&mut self, name: &str, why: &anyhow::Error) -> String {
+        let (sign, count) = if why.is::<Inconclusive>() {
+            ('?', &mut self.inconclusive)
+        } else {
+            ('✗', &mut self.refuted)
+        };
+        *count += 1;
+        format!("{sign} {name:<20} {why:#}\n")
+    }
+}
+
 /// Runs the exercises of a report again, and says whether its claims are true.
 pub fn verify(options: &Verify) -> Result<u8> {
     let place = Path::new(PLACE);
@@ -54,12 +87,13 @@ pub fn verify(options: &Verify) -> Result<u8> {
     let claimed = claims.exercises.iter().map(|claim| claimed(&folder, claim));
     let claimed = claimed.collect::<Result<Vec<_>>>()?;
     let (stop, session) = (Interrupt::on_signals()?, Session::here(false));
-    let (mut refuted, mut skipped) =
+    let (refuted, skipped) =
         shifts::verify(&folder, &claims.shifts, same, options.real.then_some(place), stop.flag())?;
-    refuted += scaling::verify(&folder, &claims.designs, same)?;
+    let mut tally = Tally { refuted, skipped, ..Tally::default() };
+    tally.refuted += scaling::verify(&folder, &claims.designs, same)?;
     // Neither designs nor shifts use the sandbox, so there is no need to build it for them.
     if claims.count() == claims.designs.len() + claims.shifts.len() {
-        return conclude(options, &claims, same, (refuted, skipped));
+        return conclude(options, &claims, same, tally);
     }
     let foreign = Foreign::copy_of(&folder, &claimed, None)?;
     if !claimed.is_empty() {
@@ -84,32 +118,30 @@ pub fn verify(options: &Verify) -> Result<u8> {
             Err(_) if stop.flag().load(Ordering::Relaxed) => {
                 return Ok(splitbrain_runner::COULD_NOT_RUN);
             }
-            Err(why) => {
-                refuted += 1;
-                format!("✗ {:<20} {why:#}\n", claim.exercise)
-            }
+            Err(why) => tally.add(&claim.exercise, &why),
         };
         write_out(&said)?;
     }
     if options.real {
-        refuted += refuted_extensions(&claims, &claimed, &foreign, stop.flag())?;
+        tally.refuted += refuted_extensions(&claims, &claimed, &foreign, stop.flag())?;
     }
     let scratch = options.real.then_some(&*foreign.lab.root);
-    refuted += analyses::verify(&folder, &claims.analyses, scratch, stop.flag())?;
-    skipped += left_out.len()
+    tally.refuted += analyses::verify(&folder, &claims.analyses, scratch, stop.flag())?;
+    tally.skipped += left_out.len()
         + if options.real { 0 } else { skip_extensions(&claims)? + claims.analyses.len() };
     write_out(&authorship(&folder, &claimed))?;
-    conclude(options, &claims, same, (refuted, skipped))
+    conclude(options, &claims, same, tally)
 }
 
-fn conclude(options: &Verify, claims: &Claims, same: bool, counts: (usize, usize)) -> Result<u8> {
-    let (refuted, skipped) = counts;
+fn conclude(options: &Verify, claims: &Claims, same: bool, tally: Tally) -> Result<u8> {
+    let Tally { skipped, inconclusive, .. } = tally;
     // With --real, nothing is skipped on purpose.
-    let (status, verdict) = if options.real && refuted == 0 && skipped > 0 {
-        (2, format!("inconclusive: {skipped} of {} claims could not be checked\n", claims.count()))
+    let tally = if options.real {
+        Tally { skipped: 0, inconclusive: inconclusive + skipped, ..tally }
     } else {
-        summary(&options.from, claims.count(), refuted, skipped)
+        tally
     };
+    let (status, verdict) = summary(&options.from, claims.count(), tally);
     write_out(&format!("\n{verdict}"))?;
     if !same {
         write_out(&other_version(claims))?;
@@ -165,7 +197,8 @@ fn authorship(root: &Path, claimed: &[&Folder]) -> String {
 fn other_version(claims: &Claims) -> String {
     format!(
         "The report was generated by splitbrain {} ({}), but this is {} ({}), so only medals were \
-         compared, not runs.\n",
+         compared, not runs.\nThe tests may have become stricter, so a medal that was earned then can \
+         fail now.\n",
         shown(&claims.version, 40),
         shown(claims.splitbrain_commit.as_deref().unwrap_or("unknown"), 40),
         env!("CARGO_PKG_VERSION"),
@@ -174,10 +207,14 @@ fn other_version(claims: &Claims) -> String {
 }
 
 /// The exit status and the last line, for these numbers of claims.
-fn summary(from: &str, all: usize, refuted: usize, left_out: usize) -> (u8, String) {
+fn summary(from: &str, all: usize, tally: Tally) -> (u8, String) {
+    let (refuted, left_out) = (tally.refuted, tally.skipped + tally.inconclusive);
     let from = if from == "." { "the current directory" } else { from };
     match (refuted, left_out) {
         (0, 0) => (0, format!("confirmed in {from}\n")),
+        (0, _) if tally.inconclusive > 0 => {
+            (2, format!("inconclusive: {left_out} of {all} claims could not be checked\n"))
+        }
         (0, _) if left_out == all => (2, "no claim was checked\n".into()),
         (0, _) => {
             (0, format!("confirmed in {from}, but {left_out} of {all} claims were not checked\n"))
@@ -230,19 +267,12 @@ fn unchanged(from: &Path, claim: &Claim) -> Result<()> {
     claim.postmortem.iter().try_for_each(|it| it.ensure_unchanged(from, folder))
 }
 
-/// Checks a claim. Returns the result as text, or an error if the claim is false.
+/// Checks a claim. Returns the result as text, or an error if it is false or [`Inconclusive`].
 fn checked(exam: &mut Exam<'_>, lab: &Lab, claim: &Claim, same: bool) -> Result<String> {
     let folder = lab::find(&claim.exercise)?;
     let last = claim.medals.iter().copied().max().unwrap_or(Medal::Correct);
     let outcome = exam.grade(lab, folder, last)?.outcome;
-    let Some(graded) = outcome.grades() else {
-        bail!("{}", printable(&text_and_status(&outcome).0))
-    };
-    let is_won = |medal: &&Medal| graded.standing(**medal) == Standing::Won;
-    if let Some(medal) = claim.medals.iter().find(|medal| !is_won(medal)) {
-        let why = shown(graded.problem().as_deref().unwrap_or("a limit is exceeded"), 40);
-        bail!("{medal} is claimed but not earned: {why}");
-    }
+    let graded = earned(&outcome, claim.medals.iter().copied())?;
     if same && !folder.is_unconfined() {
         ensure!(graded.digest == claim.digest, "its runs differ from those in the report");
         ensure!(graded.readings == claim.readings, "its costs differ from those in the report");
@@ -263,4 +293,61 @@ fn checked(exam: &mut Exam<'_>, lab: &Lab, claim: &Claim, same: bool) -> Result<
         (false, digest) => digest,
     };
     Ok(format!("{}; {trials}, {runs}{suffix}", medals.join(", ")))
+}
+
+/// Returns the grades if they include all of these medals.
+fn earned(outcome: &Outcome, medals: impl IntoIterator<Item = Medal>) -> Result<&Graded> {
+    let graded = match outcome {
+        Outcome::Graded(graded) => graded,
+        Outcome::Failed(why) if why.starts_with(NO_VERDICT) => bail!(Inconclusive),
+        _ => bail!("{}", printable(&text_and_status(outcome).0)),
+    };
+    if let Some(medal) = medals.into_iter().find(|it| graded.standing(*it) != Standing::Won) {
+        ensure!(graded.lost().is_some() || graded.finding.is_some(), Inconclusive);
+        let why = shown(graded.problem().as_deref().unwrap_or("a limit is exceeded"), 40);
+        bail!("{medal} is claimed but not earned: {why}");
+    }
+    Ok(graded)
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_lab::grade::{Attempts, Grader, Learner};
+
+    use super::*;
+
+    /// Passes the drills, and ends its search with this result.
+    struct Search(Standing);
+
+    impl Attempts for Search {
+        type Error = ();
+
+        fn first(&mut self, graded: &mut Graded) -> Result<Standing, ()> {
+            graded.readings.clear();
+            Ok(Standing::Won)
+        }
+
+        fn proof(&mut self, at: usize, _: &mut Graded) -> Result<Option<(Standing, String)>, ()> {
+            Ok((at == 0).then(|| (self.0, String::new())))
+        }
+    }
+
+    #[test]
+    fn an_inconclusive_test_neither_confirms_nor_refutes_a_claim() {
+        let exercise = &lab::find("shop-billed").unwrap().exercise;
+        let learner = &Learner { columns: 80, medals: [].into() };
+        let style = Session::here(false).style;
+        let grader = Grader { exercise, learner, prove: true, threads: 1, shrink: 0, style };
+        let graded = |last| Outcome::Graded(grader.award(&mut Search(last)).unwrap().into());
+        for (outcome, status, words) in [
+            (graded(Standing::Open), 2, "not checked"),
+            (Outcome::Failed(format!("{NO_VERDICT}: why")), 2, "not checked"),
+            (graded(Standing::Missed), 1, "not earned"),
+        ] {
+            let mut tally = Tally::default();
+            let line = tally.add("shop-billed", &earned(&outcome, Medal::ALL).unwrap_err());
+            assert!(line.contains(words), "{line}");
+            assert_eq!(summary(".", 2, tally).0, status, "{line}");
+        }
+    }
 }

@@ -55,7 +55,11 @@ impl Shift {
             grades.push(lasting_fix::grade(&Self::at(scratch, self.seed), workspace, code)?);
         }
         for grade in &mut grades {
-            grade.reason.insert_str(0, "a medal was not earned here: ");
+            let prefix = match grade.validity {
+                Validity::Unknown => "not checked: ",
+                Validity::Valid | Validity::Invalid => "a medal was not earned here: ",
+            };
+            grade.reason.insert_str(0, prefix);
         }
         if is_same_version {
             grades.extend(compare_harm(claim, &comparison));

@@ -81,9 +81,10 @@ fn search(workspace: &Workspace<'_>, code: &Code) -> Result<Grade> {
         return Ok(Grade::inconclusive(&why));
     }
     Ok(match result {
-        SearchResult::Passed => {
-            Grade::new(true, "passed the drills, and a search for other ways to fail".into())
-        }
+        SearchResult::Passed(notes) => Grade {
+            details: notes.into_iter().map(|note| note + "\n").collect(),
+            ..Grade::new(true, "passed the drills, and the checks in a sampled search".into())
+        },
         SearchResult::Failed(failure) => Grade {
             details: describe(&failure),
             ..Grade::new(false, "passed the drills, but the search found a failure".into())

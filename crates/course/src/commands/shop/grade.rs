@@ -17,7 +17,7 @@ use super::test::{Calm, Found, Runs, Test, Told};
 use crate::commands::columns;
 use crate::commands::foreign::printable;
 use crate::commands::judge::Job;
-use crate::commands::outcome::{Outcome, Step};
+use crate::commands::outcome::{NO_VERDICT, Outcome, Step};
 use crate::commands::shop_texts::NO_FAILURE;
 
 /// The finding of a check that has none of its own. The name of the check says more.
@@ -142,7 +142,7 @@ impl Grading<'_> {
             Some((NO_FAILURE.into(), format!("{sentence}: {}", first_failure.as_ref()?)))
         });
         if problem.is_none() && !told.undecided.is_empty() {
-            bail!("the test has no verdict: {}", told.undecided.join("; "));
+            bail!("{NO_VERDICT}: {}", told.undecided.join("; "));
         }
         Ok(self.record(told, problem, graded))
     }

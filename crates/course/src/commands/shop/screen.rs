@@ -18,7 +18,7 @@ const GAPS: &str = "other kinds of faults; rare combinations";
 pub(super) struct Screen<'a> {
     pub(super) grader: &'a Grader<'a>,
     pub(super) graded: &'a Graded,
-    /// The finding's message, or why the last medal is inconclusive.
+    /// The finding's message, why the last medal is inconclusive, or the notes on its search.
     pub(super) sentence: &'a str,
     /// Facts that point to the cause, such as a SQL error or an exception.
     pub(super) notes: &'a [String],
@@ -100,6 +100,8 @@ impl Screen<'_> {
             (None, true) => self.row("tested", Standing::Won, "already earned; not retested"),
             (None, false) => self.row("tested", Standing::Open, "not tried yet: more runs"),
         };
+        let notes = self.sentence.lines().flat_map(|line| wrapped(line, COLUMNS - 16, 4));
+        text.extend(notes.map(|line| format!("{:16}{line}\n", "")));
         let latency = if self.is_real { "; latency" } else { "" };
         text + &self.ink(DIM, &format!("  not tested    {GAPS}{latency}")) + "\n"
     }

@@ -22,7 +22,8 @@ pub(in crate::commands) struct Search<'a> {
 
 #[derive(PartialEq, Eq, Debug)]
 pub(in crate::commands) enum SearchResult {
-    Passed,
+    /// No check failed. The notes name the tolerated races and the overlaps that were not tried.
+    Passed(Vec<String>),
     Failed(Failure),
     Inconclusive(String),
 }
@@ -44,14 +45,18 @@ impl Search<'_> {
         stages: &[String],
         on_stage: &dyn Fn(u64),
     ) -> Result<SearchResult> {
+        let mut notes = Vec::new();
         for (index, arguments) in (0..).zip(stages) {
             on_stage(index);
-            let result = self.run_stage(arguments)?;
-            if result != SearchResult::Passed {
-                return Ok(result);
+            match self.run_stage(arguments)? {
+                SearchResult::Passed(mut more) => {
+                    more.retain(|note| !notes.contains(note));
+                    notes.append(&mut more);
+                }
+                result => return Ok(result),
             }
         }
-        Ok(SearchResult::Passed)
+        Ok(SearchResult::Passed(notes))
     }
 
     fn run_stage(&self, arguments: &str) -> Result<SearchResult> {
@@ -72,7 +77,16 @@ fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult 
     let text = |value: &Value| value.as_str().map(printable);
     let lines = |key: &str| report[key].as_array().into_iter().flatten().filter_map(text);
     match (status, report["findings"].as_array().map(Vec::as_slice)) {
-        (Some(0), Some([])) => SearchResult::Passed,
+        (Some(0), Some([])) => {
+            let races = report["races"].as_array().into_iter().flatten();
+            let races = races.filter_map(|race| text(&race["message"]));
+            let races = races.map(|it| format!("Found a race that this medal allows: {it}"));
+            // The advice after the semicolon is about settings that the learner can't change.
+            let gaps =
+                lines("not_tested").filter(|it| it.contains("overlap") || it.contains("race"));
+            let gaps = gaps.filter_map(|it| Some(format!("Not tested: {}", it.split(';').next()?)));
+            SearchResult::Passed(races.chain(gaps).collect())
+        }
         (Some(1), Some([finding, ..])) => SearchResult::Failed(Failure {
             name: text(&report["check"]).or_else(|| text(&finding["id"])).unwrap_or_default(),
             message: text(&finding["sentence"]).unwrap_or_default(),
@@ -94,11 +108,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_pass_mentions_races_and_unfinished_pairs() {
+        let report = json!({
+            "findings": [],
+            "races": [{ "finding": "RACE-DATA", "message": "rows differ", "fails": false }],
+            "not_tested": ["reset", "some or all overlaps of 3 pairs; raise max-requests"],
+        });
+        let notes = [
+            "Found a race that this medal allows: rows differ",
+            "Not tested: some or all overlaps of 3 pairs",
+        ];
+        assert_eq!(interpret(Some(0), &report, ""), Passed(notes.map(String::from).into()));
+    }
+
+    #[test]
     fn only_a_search_that_reports_a_pass_earns_the_medal() {
         let clean = json!({ "findings": [] });
         let failed = json!({ "findings": [{ "id": "ONCE-LOST" }], "check": "kept" });
         for (status, report, expected) in [
-            (Some(0), &clean, Passed),
+            (Some(0), &clean, Passed(Vec::new())),
             (Some(1), &failed, Failed(Failure { name: "kept".into(), ..Failure::default() })),
             (Some(2), &clean, Inconclusive("why".into())),
             (None, &clean, Inconclusive("why".into())),

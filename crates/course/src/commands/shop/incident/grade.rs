@@ -96,7 +96,7 @@ impl Attempts for Grading<'_> {
         if standing != Standing::Won || self.is_real {
             return Ok(Some((standing, summary)));
         }
-        Ok(Some((self.search(graded)?, summary + " and a fault and race search")))
+        Ok(Some((self.search(graded)?, summary + " and the checks in a sampled search")))
     }
 }
 
@@ -130,7 +130,10 @@ impl Grading<'_> {
         let on_stage = &|index| (self.tell)(Step::Running(done + index, done + stages));
         let result = Search { root, system, stop }.run(&incident.search, on_stage)?;
         Ok(match result {
-            SearchResult::Passed => Standing::Won,
+            SearchResult::Passed(notes) => {
+                self.search_message = notes.join("\n");
+                Standing::Won
+            }
             SearchResult::Failed(failure) => {
                 (graded.verdict, graded.finding) = (Validity::Invalid, Some(failure.name));
                 (graded.story, graded.run) = (failure.timeline, failure.run);
