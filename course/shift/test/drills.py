@@ -97,6 +97,12 @@ def stale_worker(plan: Plan) -> None:
 
 
 def long_courier_outage(plan: Plan) -> None:
+    def check_payments() -> None:
+        charged = {it["order_id"] for it in partner("GET /internal/records")["charges"]}
+        for buyer in plan.arrivals(Buyer, 4, 74):
+            if buyer.has_valid_card() and buyer.order not in charged:
+                plan.problems.append(f"the payment for {buyer.order} wasn't taken in the outage")
+
     plan.seconds, plan.must_ship = 108, True
     plan.set_partner(1, edition_sizes={plan.featured: 0})
     [out_of_stock] = add_buyers(plan, [2], product=plan.featured, shipping="express")
@@ -107,7 +113,9 @@ def long_courier_outage(plan: Plan) -> None:
     plan.set_partner(4, is_courier_down=True, courier_limit=12)
     plan.set_partner(14, is_courier_down=False, is_courier_busy=True)
     plan.set_partner(74, is_courier_busy=False, flaky_postcodes=["10106"])
+    # The outage excuses late parcels and missing estimates, but not rejected checkouts.
     plan.excuse(Customer, 0, 92)
+    plan.at(73, check_payments)
 
 
 def failing_invoices(plan: Plan) -> None:
