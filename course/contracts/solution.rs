@@ -254,7 +254,7 @@ fn charge_gas(gas: &mut u64, gas_cost: u64) -> Result<(), Halt> {
 }
 //>
 //| /// Charges for the next step. TODO 1: this charges the same amount for every step.
-//| fn charge_gas(gas: &mut u64, _price: u64) -> Result<(), Halt> {
+//| fn charge_gas(gas: &mut u64, _gas_cost: u64) -> Result<(), Halt> {
 //|     *gas = gas.checked_sub(1).ok_or(Halt::OutOfGas)?;
 //|     Ok(())
 //| }

@@ -216,7 +216,7 @@ fn a_first_edition_store_runs_every_scenario_and_compiles_with_the_current_serve
     }
     assert!(files["src/node/raft/message.rs"].contains("is_trial"));
     let mut steps = in_steps("first-edition", &files, last);
-    // This saves a compilation in a plain `cargo test`.
+    // This saves a compilation in a plain `cargo test`. In CI, each `store/*` job chooses its step.
     steps.retain(|_| is_slow() || chosen().is_some());
     check_each(steps, |tested| {
         let results = tested.scenarios()?;
