@@ -81,9 +81,10 @@ fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult 
             let races = report["races"].as_array().into_iter().flatten();
             let races = races.filter_map(|race| text(&race["message"]));
             let races = races.map(|it| format!("Found a race that this medal allows: {it}"));
-            // The advice after the semicolon is about settings that the learner can't change.
             let gaps =
                 lines("not_tested").filter(|it| it.contains("overlap") || it.contains("race"));
+            // Only one stage runs the race trials, and the learner can't follow advice on settings.
+            let gaps = gaps.filter(|it| !it.starts_with("race trials:"));
             let gaps = gaps.filter_map(|it| Some(format!("Not tested: {}", it.split(';').next()?)));
             SearchResult::Passed(races.chain(gaps).collect())
         }
@@ -112,7 +113,11 @@ mod tests {
         let report = json!({
             "findings": [],
             "races": [{ "finding": "RACE-DATA", "message": "rows differ", "fails": false }],
-            "not_tested": ["reset", "some or all overlaps of 3 pairs; raise max-requests"],
+            "not_tested": [
+                "reset",
+                "race trials: run them with 'splitbrain sim --only-races'",
+                "some or all overlaps of 3 pairs; raise max-requests",
+            ],
         });
         let notes = [
             "Found a race that this medal allows: rows differ",
