@@ -208,7 +208,8 @@ mod tests {
             let [first, current] = Edition::ALL.map(|edition| {
                 let code: String = edition.solution(stage).into_values().collect();
                 let lines = code.lines().filter_map(|line| line.split("//").next());
-                let names = lines.flat_map(|line| line.split(is_separator));
+                let outside_strings = lines.flat_map(|line| line.split('"').step_by(2));
+                let names = outside_strings.flat_map(|code| code.split(is_separator));
                 BTreeSet::from_iter(names.map(String::from))
             });
             let steps = stage.steps.iter().map(|step| format!("steps/{}.toml", step.name));

@@ -90,9 +90,9 @@ fn leak_runs_target_the_login_and_the_statement_of_a_connect_hook() {
 
 #[test]
 fn kinds_of_calls_beyond_the_limit_are_reported() {
-    let system = parse("machines.app = 'x'\nclients.c = 'x {app}'").unwrap();
+    let system = parse("machines.app = 'x'\nclients.c = 'x {app}'\ntest.time = '30s'").unwrap();
     let gap = |kinds: usize| {
-        let paths = ('g'..='z').flat_map(|a| ('g'..='z').map(move |b| format!("POST /{a}{b}")));
+        let paths = ('g'..='q').flat_map(|a| ('g'..='p').map(move |b| format!("POST /{a}/{b}")));
         let mut paths = paths.take(kinds);
         let script: Script = Box::new(move |io, name, input| match (name, input) {
             (_, Input::Request(connection, _)) => io.respond(connection, 200),
