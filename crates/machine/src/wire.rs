@@ -142,9 +142,10 @@ pub enum What {
 pub enum Input {
     Boot {
         seed: u64,
+        #[serde(with = "serde_bytes")]
         stdin: Vec<u8>,
     },
-    Stdin(Vec<u8>),
+    Stdin(#[serde(with = "serde_bytes")] Vec<u8>),
     CloseStdin,
     /// Send SIGTERM to all processes.
     Stop,
@@ -175,8 +176,8 @@ pub struct Report {
 
 #[derive(Serialize, Deserialize)]
 pub enum Effect {
-    Stdout(Vec<u8>),
-    Stderr(Vec<u8>),
+    Stdout(#[serde(with = "serde_bytes")] Vec<u8>),
+    Stderr(#[serde(with = "serde_bytes")] Vec<u8>),
     Segment {
         to: u16,
         segment: Segment,
@@ -247,7 +248,7 @@ pub enum Kind {
         client_port: u16,
     },
     SynAck,
-    Data(Vec<u8>),
+    Data(#[serde(with = "serde_bytes")] Vec<u8>),
     /// The receiver has room for this many more bytes.
     Window(usize),
     Fin,
@@ -329,7 +330,8 @@ pub fn address(machine: u16) -> Ipv4Addr {
 }
 
 pub fn write(to: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
-    let mut bytes = postcard::to_extend(value, vec![0; 8]).map_err(io::Error::other)?;
+    // The first eight bytes are a placeholder for the length.
+    let mut bytes = postcard::to_allocvec(&([0_u8; 8], value)).map_err(io::Error::other)?;
     let length = (bytes.len() - 8) as u64;
     bytes[..8].copy_from_slice(&length.to_le_bytes());
     to.write_all(&bytes)?;
