@@ -15,7 +15,7 @@ from collections.abc import Callable
 # In the scripted run, the customer follows a fixed script, and splitbrain injects no faults.
 IS_SCRIPTED = "SCRIPTED" in os.environ
 TIMEOUT_SECONDS = 4.0 if IS_SCRIPTED else 1.0
-# After this time, the customer slows down, so that a long fault costs few requests.
+# After this time, the customer slows down to limit the number of requests during a long fault.
 BUSY_SECONDS = 2.5
 
 rng = random.Random(sys.argv[1])

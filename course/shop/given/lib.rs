@@ -1,6 +1,6 @@
 //! Shared code for the shop exercises: database clients, the HTTP server and error handling.
 
-#[rustfmt::skip] // these two come from the demo
+#[rustfmt::skip] // splitbrain copies db.rs and redis.rs here when it sets up a lab
 mod db;
 #[rustfmt::skip]
 mod redis;
@@ -56,7 +56,7 @@ pub async fn serve(routes: Router) -> anyhow::Result<()> {
     Ok(axum::serve(listener, routes.layer(middleware::from_fn(run_to_completion))).await?)
 }
 
-/// Without its own task, a handler is dropped when its client hangs up, even while it has a lock.
+/// Spawns the handler, so that a client disconnect cannot cancel it while it holds a lock.
 async fn run_to_completion(request: Request, next: Next) -> Response {
     let handler = tokio::spawn(next.run(request));
     handler.await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())

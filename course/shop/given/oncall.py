@@ -1,4 +1,4 @@
-"""Shared code for the scripts that play the customers in an incident and audit the shop.
+"""Shared code for the scripts that simulate customers during an incident and audit the shop.
 
 A script's arguments are a seed and the shop's URLs. It reports to the grader by printing lines.
 """
@@ -94,7 +94,7 @@ def query(statement: str) -> dict[str, str]:
 
 
 def log(line: str) -> None:
-    # A single write keeps the lines of different threads apart.
+    # Use a single write, so that output from different threads is not interleaved.
     os.write(1, f"{line}\n".encode())
 
 

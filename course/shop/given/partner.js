@@ -1,4 +1,4 @@
-// A client for the JSON APIs of other companies.
+// A client for third-party JSON APIs.
 
 import http from "node:http";
 import { json } from "node:stream/consumers";

@@ -1,4 +1,4 @@
-//! A client for the JSON APIs of other companies.
+//! A client for third-party JSON APIs.
 //!
 //! It speaks just enough HTTP for the course's servers, which keeps the first build short. Use a
 //! library such as reqwest in production.

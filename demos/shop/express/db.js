@@ -1,4 +1,4 @@
-// PostgreSQL. Each wait has a limit, and a connection that has seen an error is not used again.
+// A PostgreSQL pool. Every call has a timeout, and a connection is discarded after an error.
 
 import pg from "pg";
 
@@ -11,12 +11,12 @@ export function pool(url) {
     max: 4,
     connectionTimeoutMillis: 3000,
     query_timeout: 3000,
-    // The server's own limits free the row locks of a copy that has vanished.
+    // These server-side timeouts release an instance's row locks if it stops responding.
     statement_timeout: 2000,
     idle_in_transaction_session_timeout: 2000,
   });
-  // An error event without a listener ends the process. The pool listens only to idle connections,
-  // and repeats their errors.
+  // An unhandled error event would crash the process. The pool only listens to idle connections, so
+  // each one needs its own listener. The pool's error events are duplicates, and can be ignored.
   connections.on("connect", (client) => {
     client.on("error", (error) => console.error(`postgres: ${error.message}`));
   });
@@ -24,7 +24,7 @@ export function pool(url) {
 }
 
 /**
- * Runs `work` in a transaction. After an error, it may or may not have been committed.
+ * Runs `work` in a transaction. If the commit throws, it may still have taken effect.
  * @template T
  * @param {(tx: pg.PoolClient) => Promise<T>} work
  * @param {pg.Pool} where
@@ -38,7 +38,7 @@ export async function transaction(work, where = db) {
     tx.release();
     return result;
   } catch (error) {
-    // Closing the connection rolls back, and does not wait for a server that may be gone.
+    // Closing the connection rolls back without waiting for a server that may be down.
     tx.release(true);
     throw error;
   }

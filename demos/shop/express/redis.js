@@ -1,4 +1,4 @@
-// Redis. A connection that is broken or silent fails its commands, and is replaced.
+// A Redis client. If the connection breaks or times out, pending commands fail and it reconnects.
 
 import { Redis } from "ioredis";
 

@@ -1,4 +1,4 @@
-/** An error that is the client's, with its HTTP status. A retry would not help. */
+/** A client error with its HTTP status. Retrying the request would not help. */
 export class Refusal extends Error {
   /**
    * @param {number} status

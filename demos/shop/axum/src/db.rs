@@ -1,4 +1,4 @@
-//! PostgreSQL. Each wait has a limit, and a connection that has seen an error is not used again.
+//! A PostgreSQL pool. Every call has a timeout, and a connection is discarded after an error.
 
 use std::time::Duration;
 
@@ -14,19 +14,19 @@ type Parameters<'a> = &'a [&'a (dyn ToSql + Sync)];
 
 pub struct Db(Pool);
 
-/// A connection that is closed when it is dropped, unless its work has succeeded. Closing rolls a
-/// transaction back, and does not wait for a server that may be gone.
+/// A connection that returns to the pool on success, and is otherwise closed when dropped. Closing
+/// it rolls back the transaction without waiting for a server that may be down.
 pub struct Connection(Option<Object>);
 
 impl Db {
     pub fn new(url: &str) -> Result<Self> {
         let mut config: Config = url.parse()?;
-        // The server's own limits free the row locks of a copy that has vanished.
+        // These server-side timeouts release an instance's row locks if it stops responding.
         config.options("-c statement_timeout=2s -c idle_in_transaction_session_timeout=2s");
         Ok(Self(Pool::builder(Manager::new(config, NoTls)).max_size(4).build()?))
     }
 
-    /// Runs one statement, as a transaction of its own.
+    /// Runs a single statement in its own transaction.
     pub async fn query(&self, sql: &str, parameters: Parameters<'_>) -> Result<Vec<Row>> {
         let connection = self.connect().await?;
         let rows = connection.query(sql, parameters).await?;
@@ -52,7 +52,7 @@ impl Connection {
         timeout(TIMEOUT, query).await.context("postgres")?.context("postgres")
     }
 
-    /// After an error, the transaction may or may not have been committed.
+    /// If this returns an error, the transaction may still have been committed.
     pub async fn commit(self) -> Result<()> {
         self.query("commit", &[]).await?;
         self.release();

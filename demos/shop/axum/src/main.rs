@@ -81,7 +81,7 @@ async fn main() -> anyhow::Result<()> {
     Ok(axum::serve(listener, app).with_graceful_shutdown(stop).await?)
 }
 
-/// Without its own task, a handler is dropped when its client hangs up, even while it has a lock.
+/// Spawns the handler, so that a client disconnect cannot cancel it while it holds a lock.
 async fn run_to_the_end(request: Request, next: Next) -> Response {
     let handler = tokio::spawn(next.run(request));
     handler.await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())

@@ -1,4 +1,4 @@
-//! Errors, and the answers that they become.
+//! Error types and their HTTP responses.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
-/// An error that is the client's. A retry would not help.
+/// A client error. Retrying the request would not help.
 #[derive(Debug)]
 pub enum Refusal {
     NoKey,
@@ -16,7 +16,7 @@ pub enum Refusal {
     OutOfStock,
 }
 
-/// Any error of a handler. Status 503 means that the request may or may not have had its effect.
+/// Any error from a handler. Status 503 means that the request may or may not have taken effect.
 pub struct Failure(anyhow::Error);
 
 impl fmt::Display for Refusal {
