@@ -31,7 +31,7 @@ type Outcome = Result<Response, ErrorCode>;
 struct Server {
     /// The latest term that this node has seen, and the candidate that it voted for in that term.
     term: u64,
-    vote: Option<NodeId>,
+    voted_for: Option<NodeId>,
     role: Role,
     /// The last known leader.
     leader: Option<NodeId>,
@@ -54,9 +54,9 @@ enum Role {
 struct Leader {
     /// The requests in progress, each with the node that forwarded it.
     waiting: BTreeMap<RequestId, NodeId>,
-    followers: BTreeMap<NodeId, Follower>,
+    followers: BTreeMap<NodeId, Progress>,
     //<
-    /// The heartbeat round, which is sent in every `Append` and incremented for each read.
+    /// The heartbeat round, which is sent in every `AppendEntries` and incremented for each read.
     round: u64,
     /// The pending reads, keyed by the first round that started after they arrived.
     reads: BTreeMap<u64, (RequestId, Request)>,
@@ -65,7 +65,7 @@ struct Leader {
 
 /// The leader's record of a follower's replication progress.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-struct Follower {
+struct Progress {
     /// The number of entries known to match the leader's log (`matchIndex`).
     matched: usize,
     /// The zero-based index of the next entry to send (`nextIndex`). It starts as a guess.
@@ -90,7 +90,7 @@ struct Machine {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Saved {
     term: u64,
-    vote: Option<NodeId>,
+    voted_for: Option<NodeId>,
     snapshot: Snapshot, //<
 }
 
@@ -98,7 +98,7 @@ struct Saved {
 /// The state machine after applying the entries up to `last`. The log continues from there.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 struct Snapshot {
-    last: Mark,
+    last: LogPosition,
     machine: Machine,
 }
 
@@ -106,7 +106,7 @@ struct Snapshot {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Entry {
     /// The entry's zero-based log index, and the term of the leader that created it.
-    place: usize,
+    index: usize,
     term: u64,
     /// The client's command, or `None` for a no-op entry.
     command: Option<(RequestId, Request)>,
@@ -117,7 +117,7 @@ struct Entry {
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
-struct Mark {
+struct LogPosition {
     term: u64,
     length: usize,
 }
@@ -126,33 +126,40 @@ struct Mark {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     /// Forwards a client request to the leader.
-    Ask { id: RequestId, request: Request },
+    ClientRequest { id: RequestId, request: Request },
     /// Returns the outcome to the node that forwarded the request.
-    Answer { id: RequestId, outcome: Outcome },
-    /// Raft's `RequestVote`. `log` is the end of the candidate's log.
-    Elect { term: u64, log: Mark },
+    ClientResponse { id: RequestId, outcome: Outcome },
+    /// Sent by a candidate to ask for a vote. `log` is the end of the candidate's log.
+    RequestVote { term: u64, log: LogPosition },
     /// Grants the sender's vote to the candidate.
     Vote { term: u64 },
-    /// Raft's `AppendEntries`. It carries the entries that follow position `after`, and the
-    /// leader's commit index.
-    Append { term: u64, round: u64, after: Mark, entries: Vec<Entry>, committed: usize }, //<
-    //| Append { term: u64, after: Mark, entries: Vec<Entry>, committed: usize },
-    /// Accepts an `Append`: the follower's first `length` entries match the leader's.
-    Have { term: u64, round: u64, length: usize }, //<
-    //| Have { term: u64, length: usize },
-    /// Rejects an `Append` that failed the consistency check. The leader retries from `length`.
+    /// Carries the entries that follow position `prev`, and the leader's commit index.
     //<
-    Lack { term: u64, round: u64, length: usize },
-    /// Raft's `InstallSnapshot`, sent when the leader has discarded entries that a follower needs.
-    Install { term: u64, snapshot: Snapshot },
+    AppendEntries {
+        term: u64,
+        round: u64,
+        prev: LogPosition,
+        entries: Vec<Entry>,
+        committed: usize,
+    },
     //>
-    //| Lack { term: u64, length: usize },
+    //| AppendEntries { term: u64, prev: LogPosition, entries: Vec<Entry>, committed: usize },
+    /// Acknowledges that the follower's first `length` entries match the leader's.
+    AppendOk { term: u64, round: u64, length: usize }, //<
+    //| AppendOk { term: u64, length: usize },
+    /// Reports that the follower has no entry matching `prev`. The leader retries from `length`.
+    //<
+    AppendRejected { term: u64, round: u64, length: usize },
+    /// Sent when the leader has discarded entries that a follower needs.
+    InstallSnapshot { term: u64, snapshot: Snapshot },
+    //>
+    //| AppendRejected { term: u64, length: usize },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
     /// The election timeout has elapsed without a heartbeat.
-    Silence,
+    Election,
     /// The next heartbeat is due.
     Heartbeat,
     /// It is time to forward this request again.
@@ -168,15 +175,15 @@ impl Node for Server {
     fn start(cx: &mut Context<Self>) -> Self {
         //<
         compact_log(cx); // a crash may have interrupted `save_snapshot` between its two writes
-        let Saved { term, vote, snapshot } = cx.disk.get().clone();
+        let Saved { term, voted_for, snapshot } = cx.disk.get().clone();
         let (committed, machine) = (snapshot.last.length, snapshot.machine);
         //>
         //| // TODO 2: restore the state from the snapshot.
-        //| let Saved { term, vote } = cx.disk.get().clone();
+        //| let Saved { term, voted_for } = cx.disk.get().clone();
         //| let (committed, machine) = (0, Machine::default());
-        cx.set_timer(Timer::Silence, ELECTION_TIMEOUT);
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         let (role, open) = (Role::Follower, BTreeMap::new());
-        Self { term, vote, role, leader: None, committed, machine, open }
+        Self { term, voted_for, role, leader: None, committed, machine, open }
     }
 
     fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
@@ -194,36 +201,38 @@ impl Node for Server {
             self.become_follower(cx);
         }
         match message {
-            Message::Ask { id, request } => self.on_forwarded(cx, from, id, request),
-            Message::Answer { id, outcome } => self.on_outcome(cx, id, outcome),
-            Message::Elect { log, .. } => self.on_request_vote(cx, from, log),
+            Message::ClientRequest { id, request } => self.on_forwarded(cx, from, id, request),
+            Message::ClientResponse { id, outcome } => self.on_outcome(cx, id, outcome),
+            Message::RequestVote { log, .. } => self.on_request_vote(cx, from, log),
             Message::Vote { .. } => self.on_vote(cx, from),
-            //| Message::Append { after, entries, committed, .. } => {
+            //| Message::AppendEntries { prev, entries, committed, .. } => {
             //|     self.accept_leader(cx, from);
-            //|     match self.on_append_entries(cx, after, entries, committed) {
-            //|         Ok(length) => cx.send(from, Message::Have { term, length }),
-            //|         Err(length) => cx.send(from, Message::Lack { term, length }),
+            //|     match self.on_append_entries(cx, prev, entries, committed) {
+            //|         Ok(length) => cx.send(from, Message::AppendOk { term, length }),
+            //|         Err(length) => cx.send(from, Message::AppendRejected { term, length }),
             //|     }
             //| }
-            //| Message::Have { length, .. } => self.on_append_ok(cx, from, length),
-            //| Message::Lack { length, .. } => self.on_append_rejected(cx, from, length),
+            //| Message::AppendOk { length, .. } => self.on_append_ok(cx, from, length),
+            //| Message::AppendRejected { length, .. } => self.on_append_rejected(cx, from, length),
             //<
-            Message::Append { round, after, entries, committed, .. } => {
+            Message::AppendEntries { round, prev, entries, committed, .. } => {
                 self.accept_leader(cx, from);
-                match self.on_append_entries(cx, after, entries, committed) {
-                    Ok(length) => cx.send(from, Message::Have { term, round, length }),
-                    Err(length) => cx.send(from, Message::Lack { term, round, length }),
+                match self.on_append_entries(cx, prev, entries, committed) {
+                    Ok(length) => cx.send(from, Message::AppendOk { term, round, length }),
+                    Err(length) => cx.send(from, Message::AppendRejected { term, round, length }),
                 }
             }
-            Message::Have { round, length, .. } => {
+            Message::AppendOk { round, length, .. } => {
                 self.on_append_ok(cx, from, length);
                 self.on_round(cx, from, round);
             }
-            Message::Lack { round, length, .. } => {
+            Message::AppendRejected { round, length, .. } => {
                 self.on_append_rejected(cx, from, length);
                 self.on_round(cx, from, round);
             }
-            Message::Install { snapshot, .. } => self.on_install_snapshot(cx, from, snapshot),
+            Message::InstallSnapshot { snapshot, .. } => {
+                self.on_install_snapshot(cx, from, snapshot);
+            }
             //>
         }
         cx.always(
@@ -234,7 +243,7 @@ impl Node for Server {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Silence => self.start_election(cx),
+            Timer::Election => self.start_election(cx),
             Timer::Heartbeat => self.broadcast_entries(cx),
             Timer::Forward(id) => self.forward(cx, id),
         }
@@ -243,7 +252,7 @@ impl Node for Server {
     fn show_shapes(&self, disk: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("term", self.term);
         shapes.value("snapshot", disk.get().snapshot.last.length); //<
-        let first = disk.log().first().map_or(self.committed, |entry| entry.place);
+        let first = disk.log().first().map_or(self.committed, |entry| entry.index);
         let entries = disk.log().iter().map(|entry| (entry.term, entry.describe()));
         shapes.log("log", first as u64 + 1, entries, self.committed as u64);
         shapes
@@ -260,7 +269,7 @@ impl Server {
         };
         self.open.insert(id, (request.clone(), tries + 1));
         if let Some(leader) = self.leader {
-            cx.send(leader, Message::Ask { id, request });
+            cx.send(leader, Message::ClientRequest { id, request });
         }
         cx.set_timer(Timer::Forward(id), RETRY_INTERVAL);
     }
@@ -300,7 +309,7 @@ impl Server {
     fn serve_reads(&mut self, cx: &mut Context<Self>) {
         let Role::Leader(leader) = &mut self.role else { return };
         // A new leader's commit index may be stale until it commits an entry from its own term.
-        if mark_at(cx, self.committed).term != self.term {
+        if position_at(cx, self.committed).term != self.term {
             return;
         }
         let confirmed =
@@ -326,7 +335,7 @@ impl Server {
 /// Log replication.
 impl Server {
     fn propose(&mut self, cx: &mut Context<Self>, command: Option<(RequestId, Request)>) {
-        cx.disk.append(Entry { place: log_end(cx).length, term: self.term, command });
+        cx.disk.append(Entry { index: log_end(cx).length, term: self.term, command });
         cx.sync(); // the leader's own log counts towards the majority
         self.broadcast_entries(cx);
         self.advance_commit(cx);
@@ -347,37 +356,39 @@ impl Server {
         // Don't send the snapshot yet, because the follower may be down or only slightly behind.
         let next = leader.followers[&to].next.max(base(cx).length);
         //>
-        let (after, entries) = (mark_at(cx, next), entries_from(cx, next).to_vec());
+        let (prev, entries) = (position_at(cx, next), entries_from(cx, next).to_vec());
         let (term, committed) = (self.term, self.committed);
-        //| cx.send(to, Message::Append { term, after, entries, committed });
-        cx.send(to, Message::Append { term, round: leader.round, after, entries, committed }); //<
+        //| cx.send(to, Message::AppendEntries { term, prev, entries, committed });
+        //<
+        cx.send(to, Message::AppendEntries { term, round: leader.round, prev, entries, committed });
+        //>
     }
 
     /// Returns `Ok` with the length to acknowledge, or `Err` with the index to retry from.
     fn on_append_entries(
         &mut self,
         cx: &mut Context<Self>,
-        after: Mark,
+        prev: LogPosition,
         entries: Vec<Entry>,
         committed: usize,
     ) -> Result<usize, usize> {
         let (first, log_len) = (base(cx).length, log_end(cx).length);
         //| // TODO 2: the message may begin with entries that this node has discarded.
-        //| if after.length > log_len || after != mark_at(cx, after.length) {
-        //|     return Err(log_len.min(after.length - 1));
+        //| if prev.length > log_len || prev != position_at(cx, prev.length) {
+        //|     return Err(log_len.min(prev.length - 1));
         //| }
         //<
         // The entries in the snapshot are committed, so the leader has the same ones.
-        if after.length > log_len || (after.length > first && after != mark_at(cx, after.length)) {
-            return Err(log_len.min(after.length - 1));
+        if prev.length > log_len || (prev.length > first && prev != position_at(cx, prev.length)) {
+            return Err(log_len.min(prev.length - 1));
         }
         //>
-        let length = after.length + entries.len();
-        let entries = entries.into_iter().filter(|entry| entry.place >= first); //<
+        let length = prev.length + entries.len();
+        let entries = entries.into_iter().filter(|entry| entry.index >= first); //<
         for entry in entries {
             // Truncate only on a conflict, because a delayed message may end before this log does.
-            if entries_from(cx, entry.place).first().is_none_or(|local| local.term != entry.term) {
-                cx.disk.truncate(entry.place - first);
+            if entries_from(cx, entry.index).first().is_none_or(|local| local.term != entry.term) {
+                cx.disk.truncate(entry.index - first);
                 cx.disk.append(entry);
             }
         }
@@ -402,7 +413,7 @@ impl Server {
         //<
         if (follower.matched..base(cx).length).contains(&length) {
             let snapshot = cx.disk.get().snapshot.clone();
-            return cx.send(from, Message::Install { term: self.term, snapshot });
+            return cx.send(from, Message::InstallSnapshot { term: self.term, snapshot });
         }
         //>
         // Ignore stale and duplicate rejections.
@@ -421,7 +432,7 @@ impl Server {
             (self.committed, self.machine) = (length, snapshot.machine.clone());
             self.save_snapshot(cx, snapshot);
         }
-        cx.send(from, Message::Have { term: self.term, round: 0, length });
+        cx.send(from, Message::AppendOk { term: self.term, round: 0, length });
     }
 
     //>
@@ -430,7 +441,7 @@ impl Server {
         let Role::Leader(leader) = &self.role else { return };
         let length =
             quorum_value(cx, log_end(cx).length, leader.followers.values().map(|it| it.matched));
-        if length > self.committed && mark_at(cx, length).term == self.term {
+        if length > self.committed && position_at(cx, length).term == self.term {
             self.commit(cx, length);
         }
     }
@@ -450,14 +461,14 @@ impl Server {
             }
             // These assertions catch divergence long before a client could notice it.
             let (index, sum) = (self.committed as u64, self.machine.checksum());
-            cx.agree("one command in each place: entry {subject} has term {value}", index, term);
+            cx.agree("one command per index: entry {subject} has term {value}", index, term);
             cx.agree("equal stores: after entry {subject}, the sum is {value}", index, sum);
         }
         //| // TODO 2: the log grows without bound.
         //<
         if (self.committed - base(cx).length) as u64 >= cx.parameter("entries", SNAPSHOT_THRESHOLD)
         {
-            let (last, machine) = (mark_at(cx, self.committed), self.machine.clone());
+            let (last, machine) = (position_at(cx, self.committed), self.machine.clone());
             self.save_snapshot(cx, Snapshot { last, machine });
         }
         //>
@@ -466,7 +477,7 @@ impl Server {
 
     /// Writes the snapshot before compacting the log, so that a crash in between loses nothing.
     fn save_snapshot(&self, cx: &mut Context<Self>, snapshot: Snapshot) {
-        cx.disk.set(Saved { term: self.term, vote: self.vote, snapshot });
+        cx.disk.set(Saved { term: self.term, voted_for: self.voted_for, snapshot });
         compact_log(cx);
         cx.sync();
     }
@@ -479,23 +490,23 @@ impl Server {
         self.role = Role::Candidate(BTreeSet::new());
         cx.role("candidate");
         self.save_vote(cx, self.term + 1, Some(cx.id()));
-        cx.broadcast(Message::Elect { term: self.term, log: log_end(cx) });
-        cx.set_timer(Timer::Silence, ELECTION_TIMEOUT);
+        cx.broadcast(Message::RequestVote { term: self.term, log: log_end(cx) });
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         self.on_vote(cx, cx.id());
     }
 
-    fn on_request_vote(&mut self, cx: &mut Context<Self>, candidate: NodeId, log: Mark) {
-        if log >= log_end(cx) && self.vote.is_none_or(|chosen| chosen == candidate) {
+    fn on_request_vote(&mut self, cx: &mut Context<Self>, candidate: NodeId, log: LogPosition) {
+        if log >= log_end(cx) && self.voted_for.is_none_or(|chosen| chosen == candidate) {
             self.save_vote(cx, self.term, Some(candidate));
             cx.send(candidate, Message::Vote { term: self.term });
-            cx.set_timer(Timer::Silence, ELECTION_TIMEOUT);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
 
-    fn save_vote(&mut self, cx: &mut Context<Self>, term: u64, vote: Option<NodeId>) {
-        (self.term, self.vote) = (term, vote);
+    fn save_vote(&mut self, cx: &mut Context<Self>, term: u64, voted_for: Option<NodeId>) {
+        (self.term, self.voted_for) = (term, voted_for);
         let mut saved = cx.disk.get().clone();
-        (saved.term, saved.vote) = (term, vote);
+        (saved.term, saved.voted_for) = (term, voted_for);
         cx.disk.set(saved);
         cx.sync();
     }
@@ -510,14 +521,14 @@ impl Server {
     }
 
     fn become_leader(&mut self, cx: &mut Context<Self>) {
-        let initial = Follower { next: log_end(cx).length, ..Follower::default() };
+        let initial = Progress { next: log_end(cx).length, ..Progress::default() };
         let followers = cx.peers().map(|peer| (peer, initial)).collect();
         self.role = Role::Leader(Leader { followers, ..Leader::default() });
         self.leader = Some(cx.id());
         cx.role("leader");
         let me = u64::from(cx.id().0) + 1;
         cx.agree("one leader per term: n{value} leads in term {subject}", self.term, me);
-        cx.cancel_timer(Timer::Silence);
+        cx.cancel_timer(Timer::Election);
         //| self.broadcast_entries(cx);
         self.propose(cx, None); // commit a no-op, so reads need not wait for a write //<
     }
@@ -525,7 +536,7 @@ impl Server {
     fn accept_leader(&mut self, cx: &mut Context<Self>, leader: NodeId) {
         self.become_follower(cx);
         self.leader = Some(leader);
-        cx.set_timer(Timer::Silence, ELECTION_TIMEOUT);
+        cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
     }
 
     /// Steps down. A deposed leader drops its pending requests, which will be forwarded again.
@@ -534,7 +545,7 @@ impl Server {
             self.role = Role::Follower;
             cx.role("follower");
             cx.cancel_timer(Timer::Heartbeat);
-            cx.set_timer(Timer::Silence, ELECTION_TIMEOUT);
+            cx.set_timer(Timer::Election, ELECTION_TIMEOUT);
         }
     }
 }
@@ -542,7 +553,7 @@ impl Server {
 impl Leader {
     fn respond(&mut self, cx: &mut Context<Server>, id: RequestId, outcome: Outcome) {
         if let Some(node) = self.waiting.remove(&id) {
-            cx.send(node, Message::Answer { id, outcome });
+            cx.send(node, Message::ClientResponse { id, outcome });
         }
     }
 }
@@ -588,13 +599,13 @@ impl Machine {
 impl Message {
     const fn term(&self) -> Option<u64> {
         match self {
-            Self::Ask { .. } | Self::Answer { .. } => None,
-            Self::Elect { term, .. }
+            Self::ClientRequest { .. } | Self::ClientResponse { .. } => None,
+            Self::RequestVote { term, .. }
             | Self::Vote { term }
-            | Self::Append { term, .. }
-            | Self::Install { term, .. } //<
-            | Self::Have { term, .. }
-            | Self::Lack { term, .. } => Some(*term),
+            | Self::AppendEntries { term, .. }
+            | Self::InstallSnapshot { term, .. } //<
+            | Self::AppendOk { term, .. }
+            | Self::AppendRejected { term, .. } => Some(*term),
         }
     }
 }
@@ -616,7 +627,7 @@ impl Entry {
 /// snapshot.
 fn compact_log(cx: &mut Context<Server>) {
     let last = base(cx);
-    let replaced = cx.disk.log().partition_point(|entry| entry.place < last.length);
+    let replaced = cx.disk.log().partition_point(|entry| entry.index < last.length);
     if cx.disk.log()[..replaced].last().is_some_and(|entry| entry.term != last.term) {
         cx.disk.truncate(0);
     } else {
@@ -626,32 +637,32 @@ fn compact_log(cx: &mut Context<Server>) {
 
 //>
 /// Returns the position at which the log starts. Earlier entries have been discarded.
-//| const fn base(_cx: &Context<Server>) -> Mark {
-//|     Mark { term: 0, length: 0 } // TODO 2
+//| const fn base(_cx: &Context<Server>) -> LogPosition {
+//|     LogPosition { term: 0, length: 0 } // TODO 2
 //| }
 //<
-const fn base(cx: &Context<Server>) -> Mark {
+const fn base(cx: &Context<Server>) -> LogPosition {
     cx.disk.get().snapshot.last
 }
 //>
 
 /// Returns the position at the end of this node's log.
-fn log_end(cx: &Context<Server>) -> Mark {
-    mark_at(cx, base(cx).length + cx.disk.log().len())
+fn log_end(cx: &Context<Server>) -> LogPosition {
+    position_at(cx, base(cx).length + cx.disk.log().len())
 }
 
 /// Returns the position after the first `length` entries.
-fn mark_at(cx: &Context<Server>, length: usize) -> Mark {
+fn position_at(cx: &Context<Server>, length: usize) -> LogPosition {
     if length == base(cx).length {
         return base(cx);
     }
-    Mark { term: entries_from(cx, length - 1)[0].term, length }
+    LogPosition { term: entries_from(cx, length - 1)[0].term, length }
 }
 
-/// Returns the entries from index `place` onwards.
-fn entries_from(cx: &Context<Server>, place: usize) -> &[Entry] {
-    assert!(place >= base(cx).length, "the entry in place {place} was discarded");
-    &cx.disk.log()[place - base(cx).length..]
+/// Returns the entries from `index` onwards.
+fn entries_from(cx: &Context<Server>, index: usize) -> &[Entry] {
+    assert!(index >= base(cx).length, "the entry at index {index} was discarded");
+    &cx.disk.log()[index - base(cx).length..]
 }
 
 /// Returns the highest value that a majority of nodes has reached.

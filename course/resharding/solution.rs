@@ -47,9 +47,9 @@ struct Shard {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum PeerMessage {
     /// Forwards a client request to the server that owns its key.
-    Ask { id: RequestId, request: Request },
+    ClientRequest { id: RequestId, request: Request },
     /// Returns the result to the server that forwarded the request.
-    Answer { id: RequestId, result: Result<Response, ErrorCode> },
+    ClientResponse { id: RequestId, result: Result<Response, ErrorCode> },
     //<
     /// Hands a shard to its owner in configuration `number`.
     Move { number: u64, shard: usize, data: Shard },
@@ -102,8 +102,12 @@ impl Node for Server {
                 }
                 self.advance(cx);
             }
-            Message::Own(PeerMessage::Ask { id, request }) => self.on_ask(cx, from, id, &request),
-            Message::Own(PeerMessage::Answer { id, result }) => self.on_answer(cx, id, result),
+            Message::Own(PeerMessage::ClientRequest { id, request }) => {
+                self.on_forwarded(cx, from, id, &request);
+            }
+            Message::Own(PeerMessage::ClientResponse { id, result }) => {
+                self.on_outcome(cx, id, result);
+            }
             //<
             Message::Own(PeerMessage::Move { number, shard, data }) => {
                 self.on_move(cx, from, number, shard, data);
@@ -232,13 +236,19 @@ impl Server {
         let newest = self.later.values().next_back().unwrap_or(&self.saved.configuration);
         let owner = newest.owners[newest.shard_of(request.key())];
         self.open.insert(id, (request.clone(), tries + 1));
-        cx.send(owner, Message::Own(PeerMessage::Ask { id, request }));
+        cx.send(owner, Message::Own(PeerMessage::ClientRequest { id, request }));
         cx.set_timer(Timer::Forward(id), RETRY_INTERVAL);
     }
 
     /// Executes a request if this server has its shard, without applying any update twice.
     /// Otherwise it ignores the request, and the sender retries here or at another server.
-    fn on_ask(&mut self, cx: &mut Context<Self>, from: NodeId, id: RequestId, request: &Request) {
+    fn on_forwarded(
+        &mut self,
+        cx: &mut Context<Self>,
+        from: NodeId,
+        id: RequestId,
+        request: &Request,
+    ) {
         let shard = self.saved.configuration.shard_of(request.key());
         let Some(data) = self.saved.shards.get_mut(&shard) else { return };
         let result = match data.executed.get(&id.client) {
@@ -252,10 +262,10 @@ impl Server {
                 result
             }
         };
-        cx.send(from, Message::Own(PeerMessage::Answer { id, result }));
+        cx.send(from, Message::Own(PeerMessage::ClientResponse { id, result }));
     }
 
-    fn on_answer(
+    fn on_outcome(
         &mut self,
         cx: &mut Context<Self>,
         id: RequestId,

@@ -42,12 +42,12 @@ type Updates = Vec<(NodeId, Claim)>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// Checks whether the receiver is up, on behalf of `asker`.
-    Ping { asker: NodeId, news: Updates },
-    /// Tells `asker` that `target` is up, either directly or through a relay.
-    Ack { target: NodeId, asker: NodeId, news: Updates },
-    /// Asks the receiver to ping `target` for the sender. The paper calls this `ping-req`.
-    Probe { target: NodeId, news: Updates },
+    /// Checks whether the receiver is up, on behalf of `origin`.
+    Ping { origin: NodeId, updates: Updates },
+    /// Tells `origin` that `target` is up, either directly or through a relay.
+    Ack { target: NodeId, origin: NodeId, updates: Updates },
+    /// Asks the receiver to ping `target` on behalf of the sender.
+    PingReq { target: NodeId, updates: Updates },
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -55,7 +55,7 @@ pub enum Timer {
     Period,
     //<
     /// The deadline for the ack to a direct ping.
-    Patience,
+    ProbeTimeout,
     /// The deadline for a node to refute the suspicion about the given incarnation.
     Suspicion(NodeId, u32),
     //>
@@ -67,11 +67,11 @@ pub struct Member {
     claims: BTreeMap<NodeId, Claim>,
     //<
     /// The nodes whose claims are still being gossiped, and how many times each has been sent.
-    told: BTreeMap<NodeId, u32>,
+    send_counts: BTreeMap<NodeId, u32>,
     /// All peers, in round-robin probe order.
-    turns: VecDeque<NodeId>,
+    probe_order: VecDeque<NodeId>,
     /// The target of this period's probe, until its ack arrives.
-    silent: Option<NodeId>,
+    unacked: Option<NodeId>,
     //>
 }
 
@@ -85,9 +85,14 @@ impl Node for Member {
         cx.set_timer(Timer::Period, PERIOD);
         let claims = cx.peers().chain([cx.id()]).map(|node| (node, INITIAL_CLAIM)).collect();
         //<
-        let mut turns: Vec<NodeId> = cx.peers().collect();
-        cx.shuffle(&mut turns);
-        Self { claims, told: BTreeMap::new(), turns: turns.into(), silent: None }
+        let mut probe_order: Vec<NodeId> = cx.peers().collect();
+        cx.shuffle(&mut probe_order);
+        Self {
+            claims,
+            send_counts: BTreeMap::new(),
+            probe_order: probe_order.into(),
+            unacked: None,
+        }
         //>
         //| Self { claims }
     }
@@ -101,21 +106,24 @@ impl Node for Member {
     //| }
     //<
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (Message::Ping { news, .. } | Message::Ack { news, .. } | Message::Probe { news, .. }) =
-            &message;
-        for &(node, claim) in news {
+        let (Message::Ping { updates, .. }
+        | Message::Ack { updates, .. }
+        | Message::PingReq { updates, .. }) = &message;
+        for &(node, claim) in updates {
             self.apply_claim(cx, node, claim);
         }
         let me = cx.id();
         match message {
-            Message::Ping { asker, .. } => {
-                cx.send(from, Message::Ack { target: me, asker, news: self.gossip(me, from) });
+            Message::Ping { origin, .. } => {
+                cx.send(from, Message::Ack { target: me, origin, updates: self.gossip(me, from) });
             }
-            Message::Probe { target, .. } => self.ping(cx, target, from),
-            Message::Ack { target, asker, .. } if asker != me => {
-                cx.send(asker, Message::Ack { target, asker, news: self.gossip(me, asker) });
+            Message::PingReq { target, .. } => self.ping(cx, target, from),
+            Message::Ack { target, origin, .. } if origin != me => {
+                cx.send(origin, Message::Ack { target, origin, updates: self.gossip(me, origin) });
             }
-            Message::Ack { target, .. } => self.silent = self.silent.filter(|node| *node != target),
+            Message::Ack { target, .. } => {
+                self.unacked = self.unacked.filter(|node| *node != target);
+            }
         }
     }
     //>
@@ -123,7 +131,7 @@ impl Node for Member {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             //<
-            Timer::Patience => self.probe_indirectly(cx),
+            Timer::ProbeTimeout => self.probe_indirectly(cx),
             // This has no effect if the node has since moved to a higher incarnation.
             Timer::Suspicion(node, incarnation) => {
                 self.apply_claim(cx, node, Claim { incarnation, state: State::Dead });
@@ -161,35 +169,35 @@ impl Member {
 
     /// Pings the next peer, even if it is considered dead, since it may only be partitioned.
     fn probe(&mut self, cx: &mut Context<Self>) {
-        let Some(target) = self.turns.pop_front() else { return };
-        self.turns.push_back(target);
+        let Some(target) = self.probe_order.pop_front() else { return };
+        self.probe_order.push_back(target);
         self.ping(cx, target, cx.id());
         if self.claims[&target].state != State::Dead {
-            self.silent = Some(target);
-            cx.set_timer(Timer::Patience, PROBE_TIMEOUT);
+            self.unacked = Some(target);
+            cx.set_timer(Timer::ProbeTimeout, PROBE_TIMEOUT);
         }
     }
 
     fn probe_indirectly(&mut self, cx: &mut Context<Self>) {
-        let Some(target) = self.silent else { return };
+        let Some(target) = self.unacked else { return };
         let mut relays = self.members();
         relays.retain(|node| ![cx.id(), target].contains(node));
         cx.shuffle(&mut relays);
         for relay in relays.into_iter().take(INDIRECT_PROBES) {
-            cx.send(relay, Message::Probe { target, news: self.gossip(cx.id(), relay) });
+            cx.send(relay, Message::PingReq { target, updates: self.gossip(cx.id(), relay) });
         }
     }
 
     fn suspect(&mut self, cx: &mut Context<Self>) {
-        let Some(node) = self.silent.take() else { return };
+        let Some(node) = self.unacked.take() else { return };
         self.apply_claim(cx, node, Claim { state: State::Suspected, ..self.claims[&node] });
         // Tell the suspect directly, because gossip would take several periods to reach it.
         self.ping(cx, node, cx.id());
     }
 
     #[track_caller]
-    fn ping(&mut self, cx: &mut Context<Self>, to: NodeId, asker: NodeId) {
-        cx.send(to, Message::Ping { asker, news: self.gossip(cx.id(), to) });
+    fn ping(&mut self, cx: &mut Context<Self>, to: NodeId, origin: NodeId) {
+        cx.send(to, Message::Ping { origin, updates: self.gossip(cx.id(), to) });
     }
 
     /// Records a claim and starts gossiping it, if it overrides the current one.
@@ -205,20 +213,20 @@ impl Member {
             cx.set_timer(Timer::Suspicion(node, claim.incarnation), SUSPICION_TIMEOUT);
         }
         self.claims.insert(node, claim);
-        self.told.insert(node, 0);
+        self.send_counts.insert(node, 0);
     }
 
     /// Picks the claims to piggyback on a message: the ones sent least often so far, plus any about
     /// its sender and receiver.
     fn gossip(&mut self, me: NodeId, to: NodeId) -> Updates {
-        let mut nodes: Vec<NodeId> = self.told.keys().copied().collect();
-        nodes.sort_by_key(|node| self.told[node]);
+        let mut nodes: Vec<NodeId> = self.send_counts.keys().copied().collect();
+        nodes.sort_by_key(|node| self.send_counts[node]);
         nodes.truncate(MAX_PIGGYBACKED);
         for node in &nodes {
-            *self.told.entry(*node).or_default() += 1;
+            *self.send_counts.entry(*node).or_default() += 1;
         }
         let retransmit_limit = 3 * self.claims.len().ilog2();
-        self.told.retain(|_, count| *count < retransmit_limit);
+        self.send_counts.retain(|_, count| *count < retransmit_limit);
         for endpoint in [me, to] {
             if self.claims[&endpoint] != INITIAL_CLAIM && !nodes.contains(&endpoint) {
                 nodes.push(endpoint);

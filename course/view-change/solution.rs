@@ -93,7 +93,7 @@ enum Timer {
     /// Fires every `TICK` on every node.
     Tick,
     /// Fires when this node has not heard from a primary for `VIEW_TIMEOUT`.
-    Silence,
+    ViewTimeout,
 }
 
 impl Node for Replica {
@@ -182,8 +182,8 @@ impl Node for Replica {
                 //>
             }
             //| // TODO 1: start a view change.
-            //| Timer::Silence => {}
-            Timer::Silence => self.start_view_change(cx, self.view + 1), //<
+            //| Timer::ViewTimeout => {}
+            Timer::ViewTimeout => self.start_view_change(cx, self.view + 1), //<
         }
     }
 
@@ -223,7 +223,7 @@ impl Replica {
         self.reports.clear();
         cx.role("candidate");
         // The next primary may be down, too.
-        cx.set_timer(Timer::Silence, VIEW_TIMEOUT);
+        cx.set_timer(Timer::ViewTimeout, VIEW_TIMEOUT);
         self.broadcast(cx, Message::StartViewChange { view });
         self.send(cx, primary(cx, view), Message::DoViewChange { view, report: self.report() });
     }
@@ -296,10 +296,10 @@ impl Replica {
         self.waiting.clear();
         if self.is_primary(cx) {
             cx.role("primary");
-            cx.cancel_timer(Timer::Silence);
+            cx.cancel_timer(Timer::ViewTimeout);
         } else {
             cx.role("backup");
-            cx.set_timer(Timer::Silence, VIEW_TIMEOUT);
+            cx.set_timer(Timer::ViewTimeout, VIEW_TIMEOUT);
         }
     }
 
@@ -322,7 +322,7 @@ impl Replica {
     /// Acknowledges this backup's log to the primary, and resets the view change timer.
     #[track_caller]
     fn acknowledge(&self, cx: &mut Context<Self>) {
-        cx.set_timer(Timer::Silence, VIEW_TIMEOUT);
+        cx.set_timer(Timer::ViewTimeout, VIEW_TIMEOUT);
         let (view, length) = (self.view, self.log.len());
         self.send(cx, primary(cx, view), Message::PrepareOk { view, length });
     }

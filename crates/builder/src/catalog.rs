@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::exercise;
 use crate::patch::{BUG_LINES_MAX, Patch};
+use crate::released_names::ReleasedNames;
 
 /// A built-in node, or a copy of one with a patch.
 #[derive(Clone, Debug)]
@@ -29,6 +30,7 @@ pub struct Node {
     pub patch: Option<Patch>,
     /// The exercise whose solution it is, if there is one.
     pub exercise: Option<String>,
+    pub(crate) released_names: ReleasedNames,
     /// The name of its original in earlier releases, if another node has that name now.
     formerly: Option<String>,
     /// Whether its original is only a model for the explorer.
@@ -81,6 +83,8 @@ struct Description {
     #[serde(default)]
     breaks: Vec<String>,
     exercise: Option<String>,
+    #[serde(default)]
+    released_names: ReleasedNames,
     formerly: Option<String>,
     #[serde(flatten)]
     settings: toml::Table,
@@ -249,9 +253,14 @@ impl Node {
             source,
             breaks,
             exercise,
+            released_names,
             formerly,
             mut settings,
         } = keys.try_into()?;
+        ensure!(
+            exercise.is_some() || released_names.is_empty(),
+            "`released_names` requires `exercise`"
+        );
         settings.remove("concordance"); // for `cargo xtask concordance`
         let mut function = |key: &str| {
             let path = settings.get_mut("explore")?.as_table_mut()?.remove(key)?;
@@ -269,6 +278,7 @@ impl Node {
             original: name.into(),
             patch: None,
             exercise,
+            released_names,
             formerly,
             is_model: kind == Kind::Model,
             order,
@@ -353,6 +363,13 @@ mod tests {
         assert_eq!((copy.paths.sketch.as_deref(), &*copy.summary), (Some("b::show"), "m"));
         assert!(copy.is_simulated() && copy.is_found_by("explore"));
         assert!(!patched("# engine: scenario\n").unwrap().is_simulated());
+    }
+
+    #[test]
+    fn released_names_require_an_exercise() {
+        let text = format!("{DESCRIPTION}[released_names]\nNew = \"Old\"\n");
+        let error = Node::described("a", &text).unwrap_err();
+        assert_eq!(error.to_string(), "`released_names` requires `exercise`");
     }
 
     #[test]

@@ -18,6 +18,7 @@ mod exercise;
 mod marks;
 mod patch;
 mod plant;
+mod released_names;
 mod sources;
 #[doc(hidden)] // for the course and the site
 pub mod topics;

@@ -161,7 +161,7 @@ path = \"exercises/echo/echo.rs\"
         for (file, text) in Edition::First.skeleton() {
             places::write(&root.join("store").join(file), text).unwrap();
         }
-        let old = exercise.skeleton.replace("Silence", "Quiet");
+        let old = exercise.skeleton.replace("ViewTimeout", "Silence");
         places::write(&root.join(Lab::source(exercise)), old).unwrap();
         let version = lab.version(exercise);
         init(&root).unwrap();

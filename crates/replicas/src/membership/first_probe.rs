@@ -25,7 +25,7 @@ fn first_probes(seed: u64) -> Vec<u128> {
     let mut first = BTreeMap::new();
     for event in &trace.events {
         if let EventKind::Send { to, message, .. } = event.kind
-            && trace.messages[message.index()].label.starts_with("Ping")
+            && trace.messages[message.index()].label == "Ping"
         {
             first.entry(to).or_insert(u128::from(event.at.as_nanos()) / PERIOD.as_nanos());
         }
