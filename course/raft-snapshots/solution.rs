@@ -201,8 +201,6 @@ impl Node for Server {
             self.become_follower(cx);
         }
         match message {
-            Message::ClientRequest { id, request } => self.on_forwarded(cx, from, id, request),
-            Message::ClientResponse { id, outcome } => self.on_outcome(cx, id, outcome),
             Message::RequestVote { log, .. } => self.on_request_vote(cx, from, log),
             Message::Vote { .. } => self.on_vote(cx, from),
             //| Message::AppendEntries { prev, entries, committed, .. } => {
@@ -234,6 +232,8 @@ impl Node for Server {
                 self.on_install_snapshot(cx, from, snapshot);
             }
             //>
+            Message::ClientRequest { id, request } => self.on_forwarded(cx, from, id, request),
+            Message::ClientResponse { id, outcome } => self.on_outcome(cx, id, outcome),
         }
         cx.always(
             log_end(cx).term >= base(cx).term,
