@@ -197,6 +197,8 @@ def failing_jobs(plan: Plan) -> None:
     add_buyers(plan, [31, 44], shipping="express")
     fill_redis(plan, 32, 43)
     plan.set_partner(43, warehouse_seconds=0)
+    # It fills up again for longer than the deadline, so that it also hits a postponed job's retry.
+    fill_redis(plan, 70, 102)
     plan.set_partner(124, is_warehouse_down=False)
     plan.excuse(Buyer, 30, plan.seconds)
 
