@@ -91,8 +91,11 @@ fn each_cause_rewards_its_answers_and_rejects_mistakes() {
             let (status, text) = told(Command::new(SPLITBRAIN).current_dir(shift).arg("check"));
             assert!(status == 1 && !text.contains("syntax error"), "{}: {text}", wrong.display());
         }
-        apply(&cause.join("fix.patch"), shift);
-        check(lab, "check shift", 0, &["✓ fixed", "splitbrain report"]);
+        let designs = Some(cause.join("second")).filter(|it| it.exists());
+        for fix in designs.into_iter().flat_map(entries).chain([cause.join("fix.patch")]) {
+            apply(&fix, shift);
+            check(lab, "check shift", 0, &["✓ fixed", "splitbrain report"]);
+        }
         check(lab, "progress", 0, &[&format!("*** shift {seed} attempt 2, no hints")]);
     }
 }
@@ -139,6 +142,10 @@ fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
     play(lab, seed, &input, &["no such route", "No such file", "✓ mitigated"]);
     write(lab, "shifts/6/POSTMORTEM.md", "## Cause\nA slow export.\n## Fix\nComing soon.");
     check(lab, "report", 0, &["1 on-call shift", "still needs text under Fix"]);
+    let result = read(lab.join("shifts/6/result.json"));
+    write(lab, "shifts/6/result.json", &result.replace(r#""fixed": false"#, r#""fixed": true"#));
+    check(lab, "report", 0, &["Grading shift 6"]);
+    assert_eq!(read(lab.join("shifts/6/result.json")), result);
     let page = read(lab.join("report.html"));
     for part in ["if nobody acts", "note &lt;b&gt;locks", "A slow export.", "is a draft"] {
         assert!(page.contains(part) && !page.contains("Coming soon"), "{part}: {page}");
@@ -149,7 +156,7 @@ fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
     verify.current_dir(lab).args(["verify", "--real", "clone"]).env("PATH", lab);
     let (status, text) = told(&mut verify);
     assert!(status == 2 && text.contains("? shift 6") && text.contains("nodejs"), "{text}");
-    check(lab, "verify --real clone", 0, &["✓ shift 6", "mitigated"]);
+    check(lab, "verify --real clone", 0, &["✓ shift 6", "mitigated", "harmed here"]);
     write(lab, "clone/report.html", &page.replace("action&quot;: ", "action&quot;: 9"));
     check(lab, "verify --real clone", 1, &["the harm differs"]);
     sh(lab, "echo // >> clone/shifts/6/server.js");

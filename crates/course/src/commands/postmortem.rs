@@ -33,6 +33,10 @@ that, and which suspects did you rule out? -->
 <!-- What can still go wrong? Which alert or test would have caught this earlier? -->
 ";
 
+pub(super) fn shift_template() -> String {
+    TEMPLATE.replace("the runs before and after your fix", "your actions and medals")
+}
+
 /// Its path, relative to the lab directory.
 pub(super) fn file(folder: &Folder) -> PathBuf {
     places::home(folder).join(FILE)

@@ -37,12 +37,12 @@ const INTERVIEW: &str = "\
     it.\n\n\
     1. Pick a random number, such as any six digits. This seed, `N`, selects the cause \
     and its details. Don't tell me until we start.\n\
-    2. [Install splitbrain](#reproduce-the-results), and run `splitbrain hint shift \
+    2. With [splitbrain](#reproduce-the-results) installed, run `splitbrain hint shift \
     --seed N --answers`. Your answer sheet has the cause, how to find it, and which \
     actions help or harm.\n\
     3. I share my screen, run `splitbrain watch shift --seed N`, and think aloud.\n\
-    4. I run `splitbrain check shift --seed N`, which grades the harm to customers, the \
-    data repair and the lasting fix.\n\n\
+    4. After 30 minutes, I type `end`, which grades the harm to customers and the data \
+    repair. Then I explain how I would fix the code.\n\n\
     The shop has a limited set of causes, and I may have practised yours, so ask me for \
     the evidence behind each step.";
 
@@ -434,7 +434,8 @@ impl<'a> Portfolio<'a> {
         let shifts = if self.claims.shifts.is_empty() {
             ""
         } else {
-            "\n\nReplaying a shift needs Linux, Node.js, Python, PostgreSQL, Redis and curl."
+            "\n\nReplaying a shift needs Linux, Node.js, Python, PostgreSQL, Redis and curl. Their \
+             versions affect the timing, so the number of harmed customers can differ."
         };
         format!(
             "In a clone of this repository, with splitbrain {}:\n\n{}This builds the code, repeats \

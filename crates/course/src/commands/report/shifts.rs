@@ -42,7 +42,7 @@ pub(super) fn claims(root: &Path, stop: &AtomicBool) -> Result<Vec<ShiftResult>>
             write_err(&format!("Grading shift {seed}...\n"))?;
             shift.grade(stop)
         };
-        match shift.graded().map_or_else(grade, Ok) {
+        match shift.graded().filter(|it| !shift.is_edited(it)).map_or_else(grade, Ok) {
             Ok(result) => claims.push(result),
             Err(why) if stop.load(Ordering::Relaxed) => return Err(why),
             Err(why) => write_err(&format!("warning: left out shift {seed}: {why:#}\n"))?,
@@ -135,7 +135,7 @@ pub(super) fn verify(
         refuted += usize::from(validity == Validity::Invalid);
         undecided += usize::from(validity == Validity::Unknown);
         write_out(&printable(&match validity {
-            Validity::Valid => format!("✓ {name:<20} {}\n", medals(claim)),
+            Validity::Valid => format!("✓ {name:<20} {}; {why}\n", medals(claim)),
             Validity::Invalid => format!("✗ {name:<20} {why}\n"),
             Validity::Unknown if scratch.is_none() => real::not_repeated(&name),
             Validity::Unknown => format!("? {name:<20} {why}\n"),

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result};
 use splitbrain_core::{Fingerprint, Validity};
+use splitbrain_judges::show::visible::plural;
 
 use super::audit::{Audit, Comparison, Grade};
 use super::cause::embedded_files;
@@ -30,6 +31,13 @@ const BASELINE: &str = "Running the same outage with nobody on call";
 const TOLERANCE_PERCENT: u64 = 10;
 
 impl Shift {
+    /// Whether a result differs from the one that this computer gave the same files.
+    pub(in crate::commands) fn is_edited(&self, result: &ShiftResult) -> bool {
+        let copy = consent::cache(self).ok().and_then(|it| fs::read(it.join(RESULT)).ok());
+        let copy = copy.and_then(|it| serde_json::from_slice::<ShiftResult>(&it).ok());
+        copy.is_some_and(|it| it.files == result.files && it != *result)
+    }
+
     /// Grades all three medals, and saves the result.
     pub(in crate::commands) fn grade(&self, stop: &AtomicBool) -> Result<ShiftResult> {
         Ok(self.check(stop)?.0)
@@ -66,7 +74,10 @@ impl Shift {
         }
         let failures = grades.into_iter().filter(|it| !it.is_won());
         let worst = failures.min_by_key(|it| it.validity != Validity::Invalid);
-        Ok(worst.map_or((Validity::Valid, String::new()), |it| (it.validity, it.reason)))
+        // A claim passes within a tolerance, so the reader also gets the measured number.
+        let harm = comparison.own.harmed().map(|it| plural(it, "customer") + " harmed here");
+        let harm = harm.unwrap_or_else(|| "harm not measured".into());
+        Ok(worst.map_or((Validity::Valid, harm), |it| (it.validity, it.reason)))
     }
 
     pub(super) fn check(&self, stop: &AtomicBool) -> Result<(ShiftResult, [Grade; 3])> {
@@ -100,7 +111,9 @@ impl Shift {
             fixed: fix.is_won(),
             assistance,
         };
-        places::write(&self.directory.join(RESULT), serde_json::to_string_pretty(&result)? + "\n")?;
+        let json = serde_json::to_string_pretty(&result)? + "\n";
+        places::write(&consent::cache(self)?.join(RESULT), &json)?;
+        places::write(&self.directory.join(RESULT), json)?;
         Ok((result, [mitigation, repair, fix]))
     }
 
@@ -136,7 +149,7 @@ impl Shift {
         History::update(&self.root, |it| it.record(self.seed).ended = true)?;
         let timeline = screens::timeline_file(self, journal, &comparison);
         places::write(&self.directory.join(TIMELINE), timeline)?;
-        self.write_new(postmortem::FILE, postmortem::TEMPLATE).map(|()| comparison)
+        self.write_new(postmortem::FILE, &postmortem::shift_template()).map(|()| comparison)
     }
 
     pub(super) fn save_run(

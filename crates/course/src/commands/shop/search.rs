@@ -116,12 +116,12 @@ mod tests {
             "not_tested": [
                 "reset",
                 "race trials: run them with 'splitbrain sim --only-races'",
-                "some or all overlaps of 3 pairs; raise max-requests",
+                "some or all overlaps of 3 request pairs; raise max-requests",
             ],
         });
         let notes = [
             "Found a race that this medal allows: rows differ",
-            "Not tested: some or all overlaps of 3 pairs",
+            "Not tested: some or all overlaps of 3 request pairs",
         ];
         assert_eq!(interpret(Some(0), &report, ""), Passed(notes.map(String::from).into()));
     }

@@ -126,7 +126,7 @@ impl Explorer {
         } else {
             "raise max-requests under [races]"
         };
-        let gap = format!("some or all overlaps of {}; {remedy}", plural(count, "pair"));
+        let gap = format!("some or all overlaps of {}; {remedy}", plural(count, "request pair"));
         driver.totals.not_tested.extend((count > 0).then_some(gap));
         let waiting = driver.overlapped.iter().filter(|it| !it.1);
         let waiting = Vec::from_iter(waiting.map(|it| &driver.run.system.programs[*it.0].name));
