@@ -217,7 +217,8 @@ def troubled_sales(plan: Plan) -> None:
     editions: dict[str, int] = {}
     sale(4, 2, 2, 2, 2)
     sale(3, *[4] * 6, 7)
-    sale(1, 6, 8)[0].form["card"] = "visa-0000"
+    # Two buyers arrive while the first still holds the copy, which then goes back on sale.
+    sale(1, 6, 6.15, 6.15, 8)[0].form["card"] = "visa-0000"
     impatient = sale(2, 9, 11)[0]
     for seconds in (9, 10, 12):
         plan.at(seconds, partial(repeat, impatient))

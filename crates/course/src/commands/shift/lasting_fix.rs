@@ -1,5 +1,6 @@
 //! Tests the learner's code: the trigger recurs in drills, and then `sim` searches for failures.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -59,7 +60,8 @@ fn run_drill(
     };
     monitor.dashboard().save(&shift.directory.join(EVIDENCE))?;
     _ = writeln!(grade.details, "The drill: {}", drill.description);
-    for problem in audit.problems.iter().take(PROBLEMS_SHOWN) {
+    let mut seen = BTreeSet::new();
+    for problem in audit.problems.iter().filter(|it| seen.insert(*it)).take(PROBLEMS_SHOWN) {
         _ = writeln!(grade.details, "  {problem}");
     }
     _ = writeln!(grade.details, "Logs and traces: {}/", shift.home().join(EVIDENCE).display());
