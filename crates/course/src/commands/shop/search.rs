@@ -85,7 +85,8 @@ fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult 
                 lines("not_tested").filter(|it| it.contains("overlap") || it.contains("race"));
             // Only one stage runs the race trials, and the learner can't follow advice on settings.
             let gaps = gaps.filter(|it| !it.starts_with("race trials:"));
-            let gaps = gaps.filter_map(|it| Some(format!("Not tested: {}", it.split(';').next()?)));
+            let gaps =
+                gaps.filter_map(|it| Some(format!("The search skipped {}", it.split(';').next()?)));
             SearchResult::Passed(races.chain(gaps).collect())
         }
         (Some(1), Some([finding, ..])) => SearchResult::Failed(Failure {
@@ -121,7 +122,7 @@ mod tests {
         });
         let notes = [
             "Found a race that this medal allows: rows differ",
-            "Not tested: some or all overlaps of 3 request pairs",
+            "The search skipped some or all overlaps of 3 request pairs",
         ];
         assert_eq!(interpret(Some(0), &report, ""), Passed(notes.map(String::from).into()));
     }
