@@ -1,7 +1,8 @@
 """The drills that go beyond repeating a trigger. Each one starts from an empty plan.
 
 A drill only tests what the requirement in its cause.toml asks for, and its times go together with
-those of the faults in that file.
+those of the faults in that file. A failure must also hit a fix's own retries, whatever their
+period, so it either waits for the next one or lasts longer than the requirement's deadline.
 """
 
 from collections.abc import Iterable
@@ -9,7 +10,16 @@ from contextlib import suppress
 from functools import partial
 
 from customers import Buyer, Customer, DeliveryVisitor, PageVisitor, partner
-from failures import DISCONNECT, FAIL, evict_keys, fill_redis, on_write, run_sql
+from failures import (
+    DISCONNECT,
+    FAIL,
+    crash_during_next,
+    delay_migration,
+    evict_keys,
+    fill_redis,
+    on_write,
+    run_sql,
+)
 from oncall import describe, request, sleep_until
 from plan import ISSUERS, Plan
 from postgres import Connection
@@ -36,13 +46,9 @@ def limit_rows(plan: Plan, seconds: float, source: str, limit: int, problem: str
 def late_export(plan: Plan) -> None:
     plan.seconds, plan.report_seconds = 89, 75
     # This delay lets the export start after any check for other sessions, but before the lock.
-    delay = """create function plan_ddl() returns event_trigger language plpgsql as
-        'begin perform pg_sleep(0.4); end';
-    create event trigger plan_ddl on ddl_command_start execute function plan_ddl()"""
-    run_sql(plan, 4, delay)
+    delay_migration(plan, 4, 6)
     plan.at(5, plan.migrate)
     plan.at(5.25, partial(plan.run_report, "tax-export"))
-    run_sql(plan, 6, "drop event trigger plan_ddl")
     for buyer in add_buyers(plan, [5.1, 5.6, 6.1, *range(14, 82, 2)]):
         buyer.max_wait_seconds = 2
     limit_rows(plan, 79, SHOP_SESSIONS, 20, "the shop had more than 20 database sessions")
@@ -51,13 +57,18 @@ def late_export(plan: Plan) -> None:
 
 def interrupted_checkouts(plan: Plan) -> None:
     plan.seconds, plan.must_ship = 136, True
-    add_buyers(plan, [2, 5, 8], card="visa-4242")
-    on_write(plan, 2.2, 4, "insert on invoices", FAIL)
+    first = add_buyers(plan, [2, 5, 8, 88], card="visa-4242")[0]
+    fail_first = f"if new.order_id = '{first.order}' then {FAIL}; end if"
+    on_write(plan, 2.2, 50, "insert on invoices", fail_first)
     fill_redis(plan, 5.2, 7)
     on_write(plan, 8.2, 10, "update on orders", FAIL)
     plan.set_partner(11, slow_issuers={"amex": 12}, failing_issuers=ISSUERS[1:])
     add_buyers(plan, [12], card="amex-0000")
     add_buyers(plan, [13, 14], card="mastercard-4242")
+    # A response triggers only one fault, and there are two instances to crash.
+    for _ in range(2):
+        crash_during_next(plan, 19, "/charges")
+    fill_redis(plan, 88.2, 120)
     run_sql(plan, 100, "update orders set created_at = created_at - interval '2 days'")
     plan.set_partner(134, slow_issuers={}, failing_issuers=[])
     plan.excuse(Customer, 0, plan.seconds)
@@ -108,10 +119,14 @@ def long_courier_outage(plan: Plan) -> None:
     [out_of_stock] = add_buyers(plan, [2], product=plan.featured, shipping="express")
     plan.is_audited = lambda buyer: buyer is not out_of_stock
     add_buyers(plan, [5, 11, 17, 96], shipping="express")
-    add_buyers(plan, [9, 15, 30])
+    add_buyers(plan, [9, 15, 30, 52])
     plan.customers += [DeliveryVisitor(it + 0.7, str(10000 + it)) for it in range(2, 108)]
     plan.set_partner(4, is_courier_down=True, courier_limit=12)
     plan.set_partner(14, is_courier_down=False, is_courier_busy=True)
+    crash_during_next(plan, 20, "/parcels")
+    # A circuit breaker's trial request times out too, instead of getting an error status.
+    plan.set_partner(36, courier_seconds=5)
+    plan.set_partner(56, courier_seconds=0)
     plan.set_partner(74, is_courier_busy=False, flaky_postcodes=["10106"])
     # The outage excuses late parcels and missing estimates, but not rejected checkouts.
     plan.excuse(Customer, 0, 92)
@@ -128,6 +143,10 @@ def failing_invoices(plan: Plan) -> None:
 
     plan.seconds = 26
     stuck = f"{SHOP_SESSIONS} and state ~ 'in transaction' and now() - state_change > '0.4s'"
+    # The first lookups of a tax rate fail, which must neither mean "tax-free" nor be cached.
+    run_sql(plan, 0.9, "alter table tax_rates rename to unreadable")
+    add_buyers(plan, [1.1, 1.1], country="NL")
+    run_sql(plan, 1.9, "alter table unreadable rename to tax_rates")
     # Eight buyers are enough to empty both pools if each of them leaks a connection.
     for start, count, country, event, action, timing in [
         (2, 2, "DE", "update", FAIL, "immediate"),
@@ -146,6 +165,17 @@ def failing_invoices(plan: Plan) -> None:
 
 
 def interrupted_rebuilds(plan: Plan) -> None:
+    def watch_recovery() -> None:
+        session = Connection("monitoring")
+        scans = f"""select from pg_stat_activity where now() - query_start > '1s'
+            and pid in (select pid from {RATING_SCANS})"""
+        # A query outlives the instance that started it, so skip the seconds after the crash.
+        for seconds in [*range(27, 42, 2), *range(50, 61, 2)]:
+            sleep_until(seconds)
+            if len(session.select(scans)) > 1:
+                problem = f"at {seconds} s, several queries were retrying one rating"
+                return plan.problems.append(problem)
+
     plan.seconds = 61
     run_sql(plan, 2, f"update review_counts set reviews = 56000 where product = '{plan.featured}'")
     for index in range(14, 152):
@@ -164,6 +194,7 @@ def interrupted_rebuilds(plan: Plan) -> None:
     for seconds in (17.5, 18.9):
         limit_rows(plan, seconds, RATING_SCANS, 1, "several queries were computing one rating")
     run_sql(plan, 25.3, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
+    plan.at(26, watch_recovery)
 
 
 def failing_jobs(plan: Plan) -> None:
@@ -187,7 +218,6 @@ def failing_jobs(plan: Plan) -> None:
         add_buyers(plan, [2], note=note)
     poisoned = add_buyers(plan, [3] * 6)
     plan.set_partner(1, unprintable_orders=[it.order for it in poisoned])
-    plan.is_audited = lambda buyer: buyer not in poisoned
     plan.excuse(Buyer, 3, 4)
     add_buyers(plan, [4, 7])
     plan.set_partner(16, unprintable_orders=[])
@@ -197,8 +227,12 @@ def failing_jobs(plan: Plan) -> None:
     add_buyers(plan, [31, 44], shipping="express")
     fill_redis(plan, 32, 43)
     plan.set_partner(43, warehouse_seconds=0)
-    # It fills up again for longer than the deadline, so that it also hits a postponed job's retry.
-    fill_redis(plan, 70, 102)
+    crash_during_next(plan, 50, "/parcels")
+    # A good job is postponed behind jobs that never succeed.
+    hopeless = add_buyers(plan, [119] * 5)
+    plan.set_partner(118, unprintable_orders=[it.order for it in hopeless])
+    add_buyers(plan, [120])
+    plan.is_audited = lambda buyer: buyer not in poisoned + hopeless
     plan.set_partner(124, is_warehouse_down=False)
     plan.excuse(Buyer, 30, plan.seconds)
 
@@ -213,7 +247,11 @@ def troubled_sales(plan: Plan) -> None:
         if (status := request("POST /orders", buyer.form)[0]) != 200:
             plan.problems.append(f"repeating the checkout of {buyer.order} {describe(status)}")
 
-    plan.seconds = 26
+    def buy_spare_copy(rival: Buyer) -> None:
+        if request("POST /orders", {**rival.form, "id": "order-9999"})[0] == 409:
+            plan.problems.append("order-9999 got a 409 during a stall, although a copy was left")
+
+    plan.seconds = 30
     editions: dict[str, int] = {}
     sale(4, 2, 2, 2, 2)
     sale(3, *[4] * 6, 7)
@@ -222,6 +260,11 @@ def troubled_sales(plan: Plan) -> None:
     impatient = sale(2, 9, 11)[0]
     for seconds in (9, 10, 12):
         plan.at(seconds, partial(repeat, impatient))
+    # The first copy is freed after the second was taken, and a repeat must not free another.
+    declined = sale(2, 10, 10.15, 11.5, 12)[0]
+    declined.form["card"] = "visa-0000"
+    for arrival in (10.1, 10.8):
+        plan.at(arrival, partial(request, "POST /orders", declined.form))
     sale(1, 13, 15)
     on_write(plan, 12.9, 13.5, "insert on orders", FAIL)
     sale(2, 16, 23, 23)
@@ -229,6 +272,11 @@ def troubled_sales(plan: Plan) -> None:
     on_write(plan, 17.9, 18.3, "insert on orders", "perform pg_sleep(3.2)")
     evict_keys(plan, 18.4)
     plan.excuse(Buyer, 18, 19)
+    plan.at(24.9, partial(buy_spare_copy, sale(2, 24.5)[0]))
+    on_write(plan, 24.4, 24.8, "insert on orders", "perform pg_sleep(3.2)")
+    plan.excuse(Buyer, 24, 25)
+    sale(1, 29.5)
+    on_write(plan, 29.4, 29.9, "insert on orders", FAIL, "deferred")
     plan.add_editions(editions)
 
 

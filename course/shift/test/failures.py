@@ -1,8 +1,9 @@
-"""Failures inside PostgreSQL and Redis, which hit a fix whatever statements it uses."""
+"""Failures that hit a fix whatever statements and timers it uses."""
 
 import socket
+from contextlib import suppress
 
-from oncall import now
+from oncall import now, receive, send
 from plan import Plan
 from postgres import Connection
 
@@ -34,7 +35,34 @@ def on_write(
 
 
 def run_sql(plan: Plan, seconds: float, statement: str) -> None:
-    plan.at(seconds, lambda: Connection("provider").execute(statement))
+    def run() -> None:
+        session = Connection("provider")
+        # A statement that has to wait for the fix's locks still runs once they are released.
+        with suppress(TimeoutError):
+            session.execute(statement)
+
+    plan.at(seconds, run)
+
+
+def delay_migration(plan: Plan, start: float, end: float) -> None:
+    """Each schema change waits for 0.4 seconds before it asks for its lock."""
+    delay = """create function plan_ddl() returns event_trigger language plpgsql as
+        'begin perform pg_sleep(0.4); end';
+    create event trigger plan_ddl on ddl_command_start execute function plan_ddl()"""
+    run_sql(plan, start, delay)
+    run_sql(plan, end, "drop event trigger plan_ddl")
+
+
+def crash_during_next(plan: Plan, seconds: float, path: str) -> None:
+    """The partner responds when the shop next calls `path`, which triggers the drill's crash."""
+
+    def wait() -> None:
+        with socket.socket() as connection:
+            connection.connect(("partner", 8080))
+            send(connection, f"GET /internal/next{path} HTTP/1.1\r\nHost: partner", None)
+            receive(connection)
+
+    plan.at(seconds, wait)
 
 
 def fill_redis(plan: Plan, start: float, end: float) -> None:

@@ -21,6 +21,8 @@ TRUSTED = {socket.gethostbyname(name) for name in os.environ.get("TRUSTED_HOSTS"
 WINDOW_SECONDS = 5
 # An account is suspended while it sends this many times its limit.
 SUSPENSION_FACTOR = 4
+# A fix that waits longer than this between retries would miss its deadline.
+MAX_RETRY_SECONDS = 30
 
 Reply = tuple[int, Json | str]
 
@@ -45,6 +47,8 @@ charges: list[Json] = []
 parcels: list[Json] = []
 by_key: dict[tuple[str, str], Json] = {}
 courier_requests: deque[float] = deque()
+# The paths on which a drill is waiting for the next request.
+awaited: dict[str, threading.Event] = {}
 lock = threading.Lock()
 
 
@@ -171,12 +175,31 @@ def route(method: str, path: str, body: Json, key: str) -> Reply:
         case ["POST", "handover"]:
             conditions["is_handed_over"] = True
             return 200, {}
+        case ["GET", "internal", "next", _]:
+            return 200, {}
         case ["GET", "internal", "records"]:
             return 200, {"charges": charges, "parcels": parcels, "stock": stock()}
         case ["GET" | "PUT", "internal", "conditions"]:
             conditions.update(body)
             return 200, conditions
     return error(404, "no such route")
+
+
+def delay(path: str, body: Json, key: str) -> None:
+    if path.startswith("/internal/next/"):
+        event = awaited.setdefault(path.removeprefix("/internal/next"), threading.Event())
+        event.wait(MAX_RETRY_SECONDS)
+    if arrival := awaited.pop(path, None):
+        arrival.set()
+        # Keep the caller waiting until the drill has crashed it.
+        time.sleep(0.5)
+    if path == "/charges" and ("charge", key) not in by_key:
+        time.sleep(conditions["slow_issuers"].get(issuer(body), CHARGE_SECONDS))
+    if path == "/parcels" and conditions["warehouse_seconds"]:
+        time.sleep(conditions["warehouse_seconds"])
+    is_express = path == "/parcels" and body.get("shipping") == "express"
+    if (is_express or path.startswith("/estimates/")) and conditions.get("courier_seconds"):
+        time.sleep(conditions["courier_seconds"])
 
 
 def serve(connection: socket.socket) -> None:
@@ -186,10 +209,7 @@ def serve(connection: socket.socket) -> None:
             path = "/"
         key = headers.get("idempotency-key", "")
         # The work goes on even if the caller hangs up in the meantime.
-        if path == "/charges" and ("charge", key) not in by_key:
-            time.sleep(conditions["slow_issuers"].get(issuer(body), CHARGE_SECONDS))
-        if path == "/parcels" and conditions["warehouse_seconds"]:
-            time.sleep(conditions["warehouse_seconds"])
+        delay(path, body, key)
         with lock:
             status, reply = route(method, path, body, key)
         head = f"HTTP/1.1 {status} {'OK' if status == 200 else 'Error'}"

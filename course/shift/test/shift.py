@@ -2,6 +2,7 @@
 
 import os
 import time
+from itertools import chain, zip_longest
 
 from audit import audit
 from customers import Buyer, Customer, harmed, partner, prices
@@ -73,8 +74,11 @@ def main() -> None:
     damage = find_damage(plan)
     if plan.drill:
         complaints = [it.complaint for it in harmed if not it.is_excused]
-        for problem in [*damage.values(), *complaints, *plan.problems]:
-            log(f"problem: {problem}")
+        # Only the first few are shown, and damage is often a result of the other two kinds.
+        kinds = (dict.fromkeys(it) for it in (plan.problems, complaints, damage.values()))
+        for problem in chain.from_iterable(zip_longest(*kinds)):
+            if problem:
+                log(f"problem: {problem}")
     for buyer, description in damage.items():
         buyer.harm(description)
         log(f"damage: {description}")

@@ -6,6 +6,7 @@ The times here go together with those of the faults in each cause.toml.
 from contextlib import suppress
 
 from customers import Buyer, Customer, DeliveryVisitor, PageVisitor
+from failures import delay_migration, fill_redis
 from oncall import rng, sleep_until
 from plan import ISSUERS, SHIFT_SECONDS, Plan
 from postgres import Connection
@@ -16,6 +17,9 @@ def lock_queue(plan: Plan) -> None:
     if plan.drill:
         plan.seconds, plan.report_seconds = 26, 14
         plan.at(25.5, plan.check_migration)
+        # The crash interrupts the first attempt, however short its lock timeout is.
+        delay_migration(plan, 4, 6)
+        plan.leave_out(Customer, 4.9, 8)
         for buyer in plan.arrivals(Buyer):
             buyer.max_wait_seconds = 2
 
@@ -107,13 +111,15 @@ def poison_message(plan: Plan) -> None:
         buyer.form["note"] = greeting + rng.choice("🎂🎉🎁") + " See you soon"
     express[1].form["note"] = "Enjoy! 🎁"
     if plan.drill:
-        plan.seconds = 62
+        plan.seconds = 68
         unprintable = express[3]
         unprintable.is_excused = True
         plan.set_partner(0, unprintable_orders=[unprintable.order])
         plan.is_audited = lambda it: it is not unprintable
         plan.set_partner(30, is_warehouse_down=True)
-        plan.set_partner(60, is_warehouse_down=False)
+        # This hits the retries. In the longer drill, it would keep a backoff from growing.
+        fill_redis(plan, 35, 66)
+        plan.set_partner(66, is_warehouse_down=False)
         plan.excuse(Buyer, 26, 34)
         plan.leave_out(Customer, 34, SHIFT_SECONDS)
 
