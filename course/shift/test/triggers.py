@@ -20,6 +20,7 @@ def lock_queue(plan: Plan) -> None:
         # The crash interrupts the first attempt, however short its lock timeout is.
         delay_migration(plan, 4, 6)
         plan.leave_out(Customer, 4.9, 8)
+        plan.events.remove((6.1, plan.cut_price))
         for buyer in plan.arrivals(Buyer):
             buyer.max_wait_seconds = 2
 
@@ -117,7 +118,7 @@ def poison_message(plan: Plan) -> None:
         plan.set_partner(0, unprintable_orders=[unprintable.order])
         plan.is_audited = lambda it: it is not unprintable
         plan.set_partner(30, is_warehouse_down=True)
-        # This hits the retries. In the longer drill, it would keep a backoff from growing.
+        # Redis rejects writes during retries. In drill 2, that would hide an unbounded backoff.
         fill_redis(plan, 35, 66)
         plan.set_partner(66, is_warehouse_down=False)
         plan.excuse(Buyer, 26, 34)

@@ -85,8 +85,10 @@ fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult 
                 lines("not_tested").filter(|it| it.contains("overlap") || it.contains("race"));
             // Only one stage runs the race trials, and the learner can't follow advice on settings.
             let gaps = gaps.filter(|it| !it.starts_with("race trials:"));
-            let gaps =
-                gaps.filter_map(|it| Some(format!("The search skipped {}", it.split(';').next()?)));
+            let gaps = gaps.filter_map(|it| {
+                let verb = if it.starts_with("a possible race") { "saw" } else { "skipped" };
+                Some(format!("The search {verb} {}", it.split(';').next()?))
+            });
             SearchResult::Passed(races.chain(gaps).collect())
         }
         (Some(1), Some([finding, ..])) => SearchResult::Failed(Failure {
