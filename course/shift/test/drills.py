@@ -119,7 +119,7 @@ def long_courier_outage(plan: Plan) -> None:
     [out_of_stock] = add_buyers(plan, [2], product=plan.featured, shipping="express")
     plan.is_audited = lambda buyer: buyer is not out_of_stock
     add_buyers(plan, [5, 11, 17, 96], shipping="express")
-    add_buyers(plan, [9, 15, 19, 52])
+    add_buyers(plan, [9, 15, 30, *range(52, 72, 3)])
     plan.customers += [DeliveryVisitor(it + 0.7, str(10000 + it)) for it in range(2, 108)]
     plan.set_partner(4, is_courier_down=True, courier_limit=12)
     plan.set_partner(14, is_courier_down=False, is_courier_busy=True)
