@@ -20,7 +20,7 @@ from failures import (
     on_write,
     run_sql,
 )
-from oncall import describe, request, sleep_until
+from oncall import describe, now, request, sleep_until
 from plan import ISSUERS, Plan
 from postgres import Connection
 
@@ -77,14 +77,23 @@ def interrupted_checkouts(plan: Plan) -> None:
 def restarted_primary(plan: Plan) -> None:
     def look_for_orders() -> None:
         saved = {row["id"] for row in Connection("audit").select("select id from orders")}
-        for buyer in plan.arrivals(Buyer):
-            if buyer.told and buyer.order not in saved:
-                plan.problems.append(f"{buyer.order} got a 200, but isn't in the database")
+        for order in accepted + [it.order for it in plan.arrivals(Buyer) if it.told]:
+            if order not in saved:
+                plan.problems.append(f"{order} got a 200, but isn't in the database")
 
+    def keep_repeating(buyer: Buyer) -> None:
+        while now() < 14:
+            if request("POST /orders", buyer.form)[0] == 200:
+                return accepted.append(buyer.order)
+            sleep_until(now() + 0.1)
+
+    accepted: list[str] = []
     plan.seconds, plan.is_audited = 142, Buyer.is_confirmed
     # After the restart, these orders are visible although the standby never received them.
     for buyer in add_buyers(plan, [5, 6]):
         buyer.retry_seconds = 8
+    # This one is repeated as soon as the primary is back, before background work can lock it.
+    plan.at(11.3, partial(keep_repeating, add_buyers(plan, [10.7])[0]))
     # Each stalled commit occupies a server process, so steady traffic would use them all up.
     add_buyers(plan, [2, *range(20, 130, 10), 130, 131, 132])
     plan.excuse(Customer, 0, plan.seconds)
@@ -170,21 +179,21 @@ def interrupted_rebuilds(plan: Plan) -> None:
         scans = f"""select from pg_stat_activity where now() - query_start > '1s'
             and pid in (select pid from {RATING_SCANS})"""
         # A query outlives the instance that started it, so skip the seconds after the crash.
-        for seconds in [*range(27, 42, 2), *range(50, 61, 2)]:
+        for seconds in [*range(27, 60, 2), *range(68, 79, 2)]:
             sleep_until(seconds)
             if len(session.select(scans)) > 1:
                 problem = f"at {seconds} s, several queries were retrying one rating"
                 return plan.problems.append(problem)
 
-    plan.seconds = 61
+    plan.seconds = 79
     run_sql(plan, 2, f"update review_counts set reviews = 56000 where product = '{plan.featured}'")
-    for index in range(14, 152):
+    for index in range(14, 197):
         plan.customers.append(fan := PageVisitor(index * 0.4 + 0.25, plan.featured))
         fan.needs_rating = True
     plan.at(6.1, plan.cut_price)
     plan.at(7.6, plan.cut_price)
     plan.excuse(PageVisitor, 6.1, 13.6)
-    for start, allowed in [(16.1, 6), (24.1, 16.2), (42.1, 16.7)]:
+    for start, allowed in [(16.1, 6), (24.1, 16.2), (42.1, 16.2), (60.1, 16.7)]:
         evict_keys(plan, start)
         plan.excuse(PageVisitor, start, start + allowed)
     # A burst finds a lock that isn't taken atomically, and waiters that hold a connection.
@@ -193,7 +202,9 @@ def interrupted_rebuilds(plan: Plan) -> None:
     add_buyers(plan, [16.5])[0].max_wait_seconds = 2
     for seconds in (17.5, 18.9):
         limit_rows(plan, seconds, RATING_SCANS, 1, "several queries were computing one rating")
-    run_sql(plan, 25.3, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
+    # If a failed query leaves an instance stuck, the other one hides that until its own fails.
+    for seconds in (25.3, 43.3):
+        run_sql(plan, seconds, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
     plan.at(26, watch_recovery)
 
 
@@ -254,6 +265,9 @@ def troubled_sales(plan: Plan) -> None:
     plan.seconds = 30
     editions: dict[str, int] = {}
     sale(4, 2, 2, 2, 2)
+    # A double click on the last copy arrives before the first click's order is committed.
+    plan.at(3.1, partial(repeat, sale(1, 3)[0]))
+    on_write(plan, 2.95, 3.3, "insert on orders", "perform pg_sleep(0.3)")
     sale(3, *[4] * 6, 7)
     # Two buyers arrive while the first still holds the copy, which then goes back on sale.
     sale(1, 6, 6.15, 6.15, 8)[0].form["card"] = "visa-0000"
