@@ -316,6 +316,8 @@ for (const [at, [chapter, device]] of visits.entries()) {
     await page.send('Network.clearBrowserCache');
     site.bytes = 0;
     await open(chapter);
+    // Until a widget has loaded, its placeholder looks like that of a figure.
+    await page.until(`!document.querySelector('main img[src^="figures/widgets/"]')`);
     assert.equal(await page.run(`${STAGES}.length`), all.length);
     await load(0);
     const bytes = site.bytes + moduleBytes(all[0]);
