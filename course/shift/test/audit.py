@@ -5,7 +5,6 @@ from oncall import Json
 from postgres import Connection
 
 TAX_PERCENT = {"DE": 19, "FR": 20, "NL": 21}
-UNSETTLED = "was paid for, but neither shipped nor refunded"
 ORDERS = """select o.id, o.status, o.product, o.country, o.amount, i.total, i.tax
 from orders o left join invoices i on i.order_id = o.id"""
 
@@ -68,7 +67,7 @@ def check_unshipped(buyer: Buyer, row: Json | None, paid: list[int], is_owed: bo
     if buyer.is_confirmed() and not row:
         return "was confirmed, but isn't in the database"
     if paid:
-        return UNSETTLED
+        return "was paid for, but neither shipped nor refunded"
     if is_owed:
         return "was accepted, but never shipped"
     if row and row["status"] != "cancelled":

@@ -90,10 +90,11 @@ def restarted_primary(plan: Plan) -> None:
     accepted: list[str] = []
     plan.seconds, plan.is_audited = 142, Buyer.is_confirmed
     # After the restart, these orders are visible although the standby never received them.
-    for buyer in add_buyers(plan, [5, 6]):
+    buyers = add_buyers(plan, [5, 6, 10.7])
+    for buyer in buyers:
         buyer.retry_seconds = 8
-    # This one is repeated as soon as the primary is back, before background work can lock it.
-    plan.at(11.3, partial(keep_repeating, add_buyers(plan, [10.7])[0]))
+    # The last is repeated as soon as the primary is back, before background work can lock it.
+    plan.at(11.3, partial(keep_repeating, buyers[-1]))
     # Each stalled commit occupies a server process, so steady traffic would use them all up.
     add_buyers(plan, [2, *range(20, 130, 10), 130, 131, 132])
     plan.excuse(Customer, 0, plan.seconds)
@@ -128,7 +129,7 @@ def long_courier_outage(plan: Plan) -> None:
     [out_of_stock] = add_buyers(plan, [2], product=plan.featured, shipping="express")
     plan.is_audited = lambda buyer: buyer is not out_of_stock
     add_buyers(plan, [5, 11, 17, 96], shipping="express")
-    add_buyers(plan, [9, 15, 30, *range(52, 72, 3)])
+    add_buyers(plan, [9, 15, 19, *range(52, 72, 3)])
     plan.customers += [DeliveryVisitor(it + 0.7, str(10000 + it)) for it in range(2, 108)]
     plan.set_partner(4, is_courier_down=True, courier_limit=12)
     plan.set_partner(14, is_courier_down=False, is_courier_busy=True)
@@ -202,7 +203,7 @@ def interrupted_rebuilds(plan: Plan) -> None:
     add_buyers(plan, [16.5])[0].max_wait_seconds = 2
     for seconds in (17.5, 18.9):
         limit_rows(plan, seconds, RATING_SCANS, 1, "several queries were computing one rating")
-    # If a failed query leaves an instance stuck, the other one hides that until its own fails.
+    # Fail two queries, because a healthy instance can hide one that is stuck.
     for seconds in (25.3, 43.3):
         run_sql(plan, seconds, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
     plan.at(26, watch_recovery)
@@ -255,7 +256,10 @@ def troubled_sales(plan: Plan) -> None:
         return add_buyers(plan, arrivals, product=product)
 
     def repeat(buyer: Buyer) -> None:
-        if (status := request("POST /orders", buyer.form)[0]) != 200:
+        if (status := request("POST /orders", buyer.form)[0]) >= 500:
+            sleep_until(now() + buyer.retry_seconds)
+            status = request("POST /orders", buyer.form)[0]
+        if status != 200:
             plan.problems.append(f"repeating the checkout of {buyer.order} {describe(status)}")
 
     def buy_spare_copy(rival: Buyer) -> None:
@@ -266,8 +270,10 @@ def troubled_sales(plan: Plan) -> None:
     editions: dict[str, int] = {}
     sale(4, 2, 2, 2, 2)
     # A double click on the last copy arrives before the first click's order is committed.
-    plan.at(3.1, partial(repeat, sale(1, 3)[0]))
-    on_write(plan, 2.95, 3.3, "insert on orders", "perform pg_sleep(0.3)")
+    [clicker] = sale(1, 3)
+    plan.at(3.1, partial(repeat, clicker))
+    stall = f"perform pg_sleep(0.3) where new.id = '{clicker.order}'"
+    on_write(plan, 2.95, 3.3, "insert on orders", stall)
     sale(3, *[4] * 6, 7)
     # Two buyers arrive while the first still holds the copy, which then goes back on sale.
     sale(1, 6, 6.15, 6.15, 8)[0].form["card"] = "visa-0000"

@@ -4,7 +4,7 @@ import os
 import time
 from itertools import chain, zip_longest
 
-from audit import UNSETTLED, audit
+from audit import audit
 from customers import Buyer, Customer, harmed, partner, prices
 from drills import DRILLS
 from oncall import finish, join_all, log, now, request, sleep_until, spawn
@@ -74,10 +74,10 @@ def main() -> None:
     damage = find_damage(plan)
     if plan.drill:
         complaints = [it.complaint for it in harmed if not it.is_excused]
-        deadline = f" (checked {now() - plan.seconds:.0f} seconds after the drill)"
-        unsettled = [it + deadline if it.endswith(UNSETTLED) else it for it in damage.values()]
+        waited = now() - plan.seconds
+        orders = [f"{it} ({waited:.0f} s after the drill)" for it in damage.values()]
         # Only the first few are shown, and damage is often a result of the other two kinds.
-        kinds = (dict.fromkeys(it) for it in (plan.problems, complaints, unsettled))
+        kinds = (dict.fromkeys(it) for it in (plan.problems, complaints, orders))
         for problem in chain.from_iterable(zip_longest(*kinds)):
             if problem:
                 log(f"problem: {problem}")
