@@ -19,6 +19,7 @@ for (const name of readdirSync(folder).filter(it => it.endsWith('.html'))) {
   await page.send('Network.clearBrowserCache');
   site.bytes = site.module = 0;
   await open(name);
+  await page.until(`!document.querySelector('main img[src^="figures/widgets/"]')`);
   await page.run('document.querySelector(".offer, .stage:not(.recorded)").scrollIntoView()');
   await page.until('document.querySelector(".stage canvas")');
   console.log(`${name}\t${Math.round((site.bytes + site.module) / 1000)} KB`);
