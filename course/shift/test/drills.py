@@ -255,8 +255,8 @@ def troubled_sales(plan: Plan) -> None:
         editions[product] = copies
         return add_buyers(plan, arrivals, product=product)
 
-    def repeat(buyer: Buyer) -> None:
-        if (status := request("POST /orders", buyer.form)[0]) >= 500:
+    def repeat(buyer: Buyer, may_retry: bool = False) -> None:
+        if (status := request("POST /orders", buyer.form)[0]) >= 500 and may_retry:
             sleep_until(now() + buyer.retry_seconds)
             status = request("POST /orders", buyer.form)[0]
         if status != 200:
@@ -271,7 +271,7 @@ def troubled_sales(plan: Plan) -> None:
     sale(4, 2, 2, 2, 2)
     # A double click on the last copy arrives before the first click's order is committed.
     [clicker] = sale(1, 3)
-    plan.at(3.1, partial(repeat, clicker))
+    plan.at(3.1, partial(repeat, clicker, may_retry=True))
     stall = f"perform pg_sleep(0.3) where new.id = '{clicker.order}'"
     on_write(plan, 2.95, 3.3, "insert on orders", stall)
     sale(3, *[4] * 6, 7)
