@@ -153,6 +153,12 @@ pub(crate) fn chosen() -> Option<Vec<String>> {
     Some(names)
 }
 
+/// Whether any program of this exercise or step can be among the chosen ones.
+pub(crate) fn may_be_chosen(folder: &Folder) -> bool {
+    let is_named = |name: &str| [folder.name, home(folder)].contains(&name);
+    chosen().is_none_or(|all| all.iter().filter_map(|it| it.split('/').next()).any(is_named))
+}
+
 /// Whether the gate's sample has this exercise or step, if it has a sample.
 pub(crate) fn is_in_sample(folder: &Folder) -> bool {
     let is_named = |name: &str| [folder.name, home(folder)].contains(&name);

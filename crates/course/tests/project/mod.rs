@@ -13,7 +13,9 @@ use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
 use splitbrain_lab::grade::{Medal, Standing};
 
-use crate::built::{COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow};
+use crate::built::{
+    COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow, may_be_chosen,
+};
 use crate::exercises::{ONE_THREAD, TWO_THREADS, lacks_in_text, salted, salts};
 
 const LINES_MAX: usize = 100;
@@ -191,6 +193,8 @@ fn with_the_interface_each_step_is_lost_before_its_lines_and_won_with_them() {
         let middle = step.stage().map(|stage| stage.steps[stage.steps.len() / 2].name);
         is_slow() || chosen().is_some_and(|it| it != [STORE]) || middle == Some(step.name)
     });
+    // Assembling a version is slow, so skip the steps that `check_each` would ignore.
+    let steps = steps.filter(|(_, step)| may_be_chosen(step));
     let versions = steps.flat_map(|(at, step)| {
         [("before", at), ("after", at + 1)].map(|(when, solved)| {
             Tested::of_store(step, &format!("{when}-{}", step.name), &with_interface(step, solved))
