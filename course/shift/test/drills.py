@@ -111,9 +111,16 @@ def stale_worker(plan: Plan) -> None:
                 "where application_name like 'app%'"
             )
 
-    plan.seconds, plan.is_audited = 30, Buyer.is_confirmed
+    def check_parcels() -> None:
+        shipped = {it["order_id"] for it in partner("GET /internal/records")["parcels"]}
+        for buyer in plan.arrivals(Buyer, 0, 10):
+            if buyer.is_confirmed() and buyer.order not in shipped:
+                plan.problems.append(f"{buyer.order} hadn't shipped 30 s after the failover")
+
+    plan.seconds, plan.is_audited = 39, Buyer.is_confirmed
     add_buyers(plan, [5.9, 8, 8.5, 9, 28, 29])
     plan.at(4, reconnect_app)
+    plan.at(38, check_parcels)
     plan.excuse(Customer, 0, 28)
 
 
@@ -270,10 +277,12 @@ def troubled_sales(plan: Plan) -> None:
     editions: dict[str, int] = {}
     sale(4, 2, 2, 2, 2)
     # A double click on the last copy arrives before the first click's order is committed.
-    [clicker] = sale(1, 3)
-    plan.at(3.1, partial(repeat, clicker, may_retry=True))
-    stall = f"perform pg_sleep(0.3) where new.id = '{clicker.order}'"
-    on_write(plan, 2.95, 3.3, "insert on orders", stall)
+    # The second one waits too briefly for a lock timeout to turn it into a retry.
+    for arrival, delay in [(3, 0.1), (5, 0.28)]:
+        [clicker] = sale(1, arrival)
+        plan.at(arrival + delay, partial(repeat, clicker, may_retry=True))
+        stall = f"perform pg_sleep(0.3) where new.id = '{clicker.order}'"
+        on_write(plan, arrival - 0.05, arrival + 0.3, "insert on orders", stall)
     sale(3, *[4] * 6, 7)
     # Two buyers arrive while the first still holds the copy, which then goes back on sale.
     sale(1, 6, 6.15, 6.15, 8)[0].form["card"] = "visa-0000"
