@@ -112,15 +112,16 @@ def stale_worker(plan: Plan) -> None:
             )
 
     def check_parcels() -> None:
+        sleep_until(38)
         shipped = {it["order_id"] for it in partner("GET /internal/records")["parcels"]}
         for buyer in plan.arrivals(Buyer, 0, 10):
             if buyer.is_confirmed() and buyer.order not in shipped:
                 plan.problems.append(f"{buyer.order} hadn't shipped 30 s after the failover")
 
-    plan.seconds, plan.is_audited = 39, Buyer.is_confirmed
+    plan.seconds, plan.is_audited = 30, Buyer.is_confirmed
     add_buyers(plan, [5.9, 8, 8.5, 9, 28, 29])
     plan.at(4, reconnect_app)
-    plan.at(38, check_parcels)
+    plan.at(29, check_parcels)
     plan.excuse(Customer, 0, 28)
 
 
