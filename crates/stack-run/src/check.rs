@@ -32,7 +32,6 @@ pub mod vacuous;
 
 use splitbrain_check::show::visible::plural;
 
-#[cfg(any(test, feature = "testing"))]
 pub use failure::{
     CHECK, CheckResult, DEPLOY_FAILED, EXIT, Failure, LOST, NO_PROGRESS, Unrecovered,
 };

@@ -76,6 +76,11 @@ pub(super) fn lint<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         chore(tree, "concordance", concordance::run, &[], section),
         clippy(tree, "clippy", &[&all[..], &["--all-targets"]].concat(), correct),
         clippy(tree, "slow tests", &[&all[..], &slow].concat(), correct),
+        Step::run(
+            "install",
+            tree.cargo(&["check", "--locked", "--package", "splitbrain-cli"]),
+            "`cargo install` must compile without the features that only tests turn on.",
+        ),
     ]
 }
 
