@@ -10,7 +10,7 @@ mod steps;
 mod transactions;
 mod wording;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -19,6 +19,7 @@ pub use entry::{
     DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
     TrialEvent,
 };
+use litemap::LiteMap;
 use serde::Deserialize;
 use serde_json::Value;
 use splitbrain_core::End;
@@ -47,17 +48,17 @@ pub struct Record {
     /// The current time, or the end of a finished run.
     pub now: u64,
     pub calls: TiVec<CallId, Call>,
-    pub transactions: BTreeMap<ConnectionId, Transactions>,
+    pub transactions: LiteMap<ConnectionId, Transactions>,
     pub operations: TiVec<OperationId, Operation>,
     pub entries: Vec<Entry>,
     /// The machines that have connected directly to another one: the caller and the callee.
     pub links: BTreeSet<[HostId; 2]>,
-    pub logs: BTreeMap<HostId, Log>,
+    pub logs: LiteMap<HostId, Log>,
     /// What the simulator denied each host, in order.
-    pub denials: BTreeMap<HostId, Vec<String>>,
+    pub denials: LiteMap<HostId, Vec<String>>,
     pub secrets: Secrets,
     /// When each client was suspended, in order.
-    pub suspensions: BTreeMap<HostId, Vec<Range<u64>>>,
+    pub suspensions: LiteMap<HostId, Vec<Range<u64>>>,
     /// The deploy steps that have ended.
     pub deploy: Vec<StepReport>,
     /// Where the programs were waiting when a hang was detected.

@@ -1,6 +1,6 @@
 //! Reads the `region` of each machine and client, and the latencies under `[regions]`.
 
-use std::collections::BTreeMap;
+use litemap::LiteMap;
 
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::System;
@@ -43,7 +43,7 @@ pub(super) fn read_latencies(regions: &mut Regions, table: Fields<'_>) -> Parsed
             entry.error(format!("no machine or client is in the region {:?}; {choices}", entry.key))
         })
     };
-    let mut pairs = BTreeMap::new();
+    let mut pairs = LiteMap::new_vec();
     for first in table.table("between")?.0 {
         for second in first.table()?.0 {
             let (one, other, time) = (known(first)?, known(second)?, second.time()?);
@@ -53,7 +53,7 @@ pub(super) fn read_latencies(regions: &mut Regions, table: Fields<'_>) -> Parsed
             pairs.extend([((one, other), time), ((other, one), time)]);
         }
     }
-    let mut latencies = BTreeMap::new();
+    let mut latencies = LiteMap::new_vec();
     for (from, one) in &regions.of_host {
         for (to, other) in regions.of_host.iter().filter(|it| it.1 != one) {
             latencies.insert([*from, *to], pairs.get(&(one, other)).copied().unwrap_or(default));

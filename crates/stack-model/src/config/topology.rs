@@ -1,6 +1,6 @@
 //! Where the hosts of a system are, and which of them replicate which.
 
-use std::collections::BTreeMap;
+use litemap::LiteMap;
 
 use super::presets::FailoverCommands;
 use crate::collect::set_of;
@@ -9,9 +9,9 @@ use crate::recipe::fault::OldPrimary;
 
 #[derive(Clone, Default, Debug)]
 pub struct Regions {
-    pub(super) of_host: BTreeMap<HostId, String>,
+    pub(super) of_host: LiteMap<HostId, String>,
     /// The one-way latency of each link that crosses regions.
-    pub(super) latencies: BTreeMap<[HostId; 2], u64>,
+    pub(super) latencies: LiteMap<[HostId; 2], u64>,
 }
 
 impl Regions {

@@ -2,10 +2,11 @@
 //!
 //! Each host has its own proxy port for each machine that it calls, which identifies the caller.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr, TcpListener};
 
 use anyhow::{Result, ensure};
+use litemap::LiteMap;
 use splitbrain_process::Ports;
 use splitbrain_stack_model::config::{Field, Own, System, Target};
 use splitbrain_stack_model::ids::HostId;
@@ -17,7 +18,7 @@ pub(super) type Route = (Option<HostId>, Target);
 pub struct PortMap {
     /// Each host's ports for clients and for peers.
     pub(super) own: TiVec<HostId, [u16; 2]>,
-    pub(super) proxies: BTreeMap<Route, u16>,
+    pub(super) proxies: LiteMap<Route, u16>,
     _reserved: Ports,
 }
 

@@ -1,11 +1,12 @@
 //! The backend of `splitbrain sim`: each host is a simulated machine.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, anyhow, bail};
+use litemap::LiteMap;
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::hooks::{Observation, TerminalRequest, Waiting};
 use splitbrain_machine::wire::{self, Effect, Input, Kind as Packet, Order, Segment, Setup, What};
@@ -36,7 +37,7 @@ pub(crate) struct Simulated<'a> {
     hosts: TiVec<HostId, Host>,
     /// The connections, and an index by the calling machine and its connection number.
     connections: TiVec<ConnectionId, Connection>,
-    numbers: BTreeMap<(u16, u32), ConnectionId>,
+    numbers: LiteMap<(u16, u32), ConnectionId>,
     events: VecDeque<Event>,
     terminal: Terminal,
     _core: Core,
@@ -54,7 +55,7 @@ struct Host {
     other_port: Option<u16>,
     is_observed: bool,
     /// If it is observed, the connection that each thread last read a call from.
-    served: BTreeMap<i32, ConnectionId>,
+    served: LiteMap<i32, ConnectionId>,
     is_paused: bool,
     awaits_input: bool,
     is_disk_full: bool,

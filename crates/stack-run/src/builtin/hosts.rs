@@ -1,10 +1,11 @@
 //! A backend that runs the built-in programs, and leaves all other hosts to the backend it wraps.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use litemap::LiteMap;
 use splitbrain_machine::hooks::{Origin, Waiting};
 use splitbrain_stack_model::config::{Builtin, Received, Selector, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
@@ -29,18 +30,18 @@ pub struct BuiltinHosts<'a> {
     certificates: Option<&'a Certificates>,
     pub(crate) is_setup: bool,
     events: VecDeque<Event>,
-    clients: BTreeMap<HostId, Client<'a>>,
-    stubs: BTreeMap<HostId, StubServer<'a>>,
-    mail_stubs: BTreeMap<HostId, MailServer>,
+    clients: LiteMap<HostId, Client<'a>>,
+    stubs: LiteMap<HostId, StubServer<'a>>,
+    mail_stubs: LiteMap<HostId, MailServer>,
     /// The hosts that are paused or suspended, and since when.
-    frozen: BTreeMap<HostId, u64>,
+    frozen: LiteMap<HostId, u64>,
     /// The bytes received on each connection since its window was last reopened.
-    received: BTreeMap<(ConnectionId, Side), usize>,
+    received: LiteMap<(ConnectionId, Side), usize>,
     /// The caller of each connection to a stub that has not carried any data yet.
-    undetected: BTreeMap<ConnectionId, HostId>,
+    undetected: LiteMap<ConnectionId, HostId>,
     /// The same for the connections to a mail stub that may still switch to TLS.
-    upgradable: BTreeMap<ConnectionId, HostId>,
-    sessions: BTreeMap<ConnectionId, (HostId, Session)>,
+    upgradable: LiteMap<ConnectionId, HostId>,
+    sessions: LiteMap<ConnectionId, (HostId, Session)>,
     /// The handshake packets for callers that were frozen before they could receive them.
     deferred: Vec<(HostId, ConnectionId, Packet)>,
 }
@@ -61,11 +62,11 @@ impl<'a> BuiltinHosts<'a> {
             events,
             clients,
             stubs,
-            mail_stubs: BTreeMap::new(),
+            mail_stubs: LiteMap::new(),
             frozen,
             received,
             undetected,
-            upgradable: BTreeMap::new(),
+            upgradable: LiteMap::new(),
             sessions,
             deferred,
         }
@@ -205,9 +206,9 @@ impl<'a> BuiltinHosts<'a> {
     }
 
     fn next_event(&mut self) -> Option<Event> {
-        let clients = self.clients.values_mut().map(|it| &mut it.events);
-        let stubs = self.stubs.values_mut().map(|it| &mut it.events);
-        let mail_stubs = self.mail_stubs.values_mut().map(|it| &mut it.events);
+        let clients = self.clients.iter_mut().map(|(_, client)| &mut client.events);
+        let stubs = self.stubs.iter_mut().map(|(_, stub)| &mut stub.events);
+        let mail_stubs = self.mail_stubs.iter_mut().map(|(_, stub)| &mut stub.events);
         clients
             .chain(stubs)
             .chain(mail_stubs)

@@ -1,7 +1,8 @@
 //! The SMTP server that stands in for a mail provider. It accepts any login and any recipient.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use litemap::LiteMap;
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::messages::mail::{
     Content, Envelope, LineTooLong, Mail, address, first_line, split_command,
@@ -19,7 +20,7 @@ const PLAIN: &[&str] = &["334 ", AUTHENTICATED];
 pub(super) struct MailServer {
     host: HostId,
     pub(super) events: VecDeque<Event>,
-    sessions: BTreeMap<ConnectionId, Session>,
+    sessions: LiteMap<ConnectionId, Session>,
     log: Vec<Mail>,
 }
 
@@ -39,7 +40,7 @@ struct Session {
 impl MailServer {
     pub(super) fn new(host: HostId) -> Self {
         let events = [Event::Listening(host)].into();
-        Self { host, events, sessions: BTreeMap::new(), log: Vec::new() }
+        Self { host, events, sessions: LiteMap::new(), log: Vec::new() }
     }
 
     /// `offers_tls` says whether a new connection can be upgraded with `STARTTLS`.

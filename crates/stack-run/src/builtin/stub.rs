@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use anyhow::{Result, ensure};
+use litemap::LiteMap;
 use serde_json::{Value, json};
 use splitbrain_stack_model::config::{Cookies, Request, Stub, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
@@ -21,7 +22,7 @@ pub(super) struct StubServer<'a> {
     stub: &'a Stub,
     pub(super) events: VecDeque<Event>,
     last_id: u64,
-    connections: BTreeMap<ConnectionId, Reader>,
+    connections: LiteMap<ConnectionId, Reader>,
     log: Vec<Exchange>,
     /// The log position of the first request with each idempotency key.
     keys: BTreeMap<String, usize>,

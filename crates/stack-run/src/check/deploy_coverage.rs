@@ -1,7 +1,8 @@
 //! Finds the calls of the fault-free run that have not worked since a deploy changed something.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use splitbrain_stack_model::config::{Check, DeployStep, Role, Rule, System};
 use splitbrain_stack_model::messages::http::names_call;
 use splitbrain_stack_model::protocol::{CallClass, Resource};
@@ -70,8 +71,8 @@ pub fn missing<'a>(
 }
 
 /// The client requests that have made a service write something, and whether it was their input.
-pub(super) fn writers(system: &System, record: &Record, since: Position) -> BTreeMap<String, bool> {
-    let mut writers = BTreeMap::new();
+pub(super) fn writers(system: &System, record: &Record, since: Position) -> LiteMap<String, bool> {
+    let mut writers = LiteMap::new_vec();
     for (request, write) in writes(system, record, since) {
         *writers.entry(request.kind.name(system)).or_default() |= write.has_input_of(request);
     }

@@ -2,8 +2,9 @@
 //!
 //! In each of them the evidence is a call that never happens, so a timeline does not show it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
 use splitbrain_stack_model::time::SECOND;
@@ -58,7 +59,8 @@ fn pool_leak(system: &System, record: &Record, hits: &[Hit<'_>]) -> Option<Strin
 
 /// Finds a Redis transaction that ran on a new connection, while its `WATCH` stayed on an old one.
 fn lost_watch(system: &System, record: &Record) -> Option<String> {
-    let (mut watching, mut guarded, mut used) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
+    let (mut watching, mut guarded, mut used) =
+        (LiteMap::new_vec(), BTreeSet::new(), BTreeSet::new());
     for call in record.calls.iter().filter(|it| it.is_served()) {
         let signature = &call.kind.signature;
         match signature.commit.unwrap_or(&signature.verb) {

@@ -1,8 +1,9 @@
 //! Finds checks that cannot fail, and servers that no program uses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use litemap::LiteMap;
 use regex_lite::Regex;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Check, Role, Rule, System};
@@ -26,7 +27,7 @@ pub struct Usage {
     /// Whether something was changed through a function, a script or an unknown protocol.
     has_unknown_writes: bool,
     /// What the host of each check read, and from where.
-    checked: BTreeMap<HostId, BTreeSet<(ProgramId, Resource)>>,
+    checked: LiteMap<HostId, BTreeSet<(ProgramId, Resource)>>,
     functions: BTreeSet<String>,
 }
 

@@ -7,6 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 
+use litemap::LiteMap;
+
 use super::method::{Envelope, Header, Method, Source};
 use crate::ids::Side;
 use crate::protocol::decoder::{
@@ -27,7 +29,7 @@ pub(super) struct Channel {
     unconfirmed: BTreeSet<u64>,
     /// The sources of the `basic.consume` and `basic.get` methods without a response.
     requested: VecDeque<Source>,
-    consumers: BTreeMap<String, Source>,
+    consumers: LiteMap<String, Source>,
     /// The queue and text of each unacknowledged delivery.
     deliveries: BTreeMap<u64, (String, String)>,
     /// The incomplete message from each side.

@@ -1,10 +1,10 @@
 //! Follows the server's packets for one MySQL command, and summarizes them as a response.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Buf;
+use litemap::LiteMap;
 
 use super::values::{Type, length, string};
 use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, take, text_of};
@@ -31,7 +31,7 @@ pub(super) struct Prepared {
     pub(super) parameter_count: u64,
     pub(super) types: RefCell<Vec<Type>>,
     /// The size of each parameter that was sent ahead of the next execution.
-    pub(super) long_data: RefCell<BTreeMap<usize, usize>>,
+    pub(super) long_data: RefCell<LiteMap<usize, usize>>,
     columns: RefCell<Vec<Column<Type>>>,
 }
 

@@ -1,7 +1,8 @@
 //! Runs the checks that must hold during faults, and evaluates the output of any check.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use splitbrain_check::show::visible::plural;
 use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::ids::{CheckId, HostId};
@@ -24,11 +25,11 @@ pub(crate) struct Checks<'a> {
     system: &'a System,
     recipe: &'a Recipe,
     /// When each check last started during the faults.
-    started: BTreeMap<CheckId, u64>,
+    started: LiteMap<CheckId, u64>,
     unevaluated: BTreeSet<CheckId>,
     /// What each `followed-by` check printed before the clients started, by its host, or the error
     /// if it failed.
-    pub(crate) initial_rows: BTreeMap<HostId, Result<String, Halt>>,
+    pub(crate) initial_rows: LiteMap<HostId, Result<String, Halt>>,
     /// The checks that have passed or failed at the end of the run.
     pub(crate) decided: BTreeSet<CheckId>,
     /// The run's findings so far, apart from the muted ones.
@@ -40,9 +41,9 @@ impl<'a> Checks<'a> {
         Self {
             system,
             recipe,
-            started: BTreeMap::new(),
+            started: LiteMap::new(),
             unevaluated: BTreeSet::new(),
-            initial_rows: BTreeMap::new(),
+            initial_rows: LiteMap::new(),
             decided: BTreeSet::new(),
             failures: Vec::new(),
         }

@@ -1,7 +1,6 @@
 //! Tracks the progress of a deploy, and assesses each migration, new instance and step.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use splitbrain_stack_model::config::{Check, DeployStep};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::recipe::fault::Recipe;
@@ -26,7 +25,7 @@ pub(crate) struct Deploy {
     step_start: u64,
     replacements: Vec<Replacement>,
     /// The kinds of call that did not succeed after the last change, and whether each has to.
-    missing: BTreeMap<String, bool>,
+    missing: LiteMap<String, bool>,
     /// The step's requests that never got a response.
     pub(crate) hung: Vec<CallId>,
 }

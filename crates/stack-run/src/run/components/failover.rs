@@ -3,8 +3,7 @@
 //! Only new connections follow the name, while open ones stay with the old primary. Each primary
 //! fails over at most once per run, and never becomes primary again.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::config::Replica;
 use splitbrain_stack_model::ids::{FaultId, HostId};
@@ -29,7 +28,7 @@ pub(crate) struct Failovers<'a> {
     /// Whether the operator of a live run is carrying out a failover of their own.
     pub(crate) is_forced: bool,
     /// For each old primary, its successor and the time at which its name moved.
-    moved: BTreeMap<HostId, (&'a Replica, u64)>,
+    moved: LiteMap<HostId, (&'a Replica, u64)>,
 }
 
 pub(crate) enum FailoverStart {

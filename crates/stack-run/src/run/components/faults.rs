@@ -8,8 +8,9 @@ mod machines;
 mod redeliveries;
 mod schedule;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use machines::RollingRestart;
 use redeliveries::Redeliveries;
 use schedule::Schedule;
@@ -27,7 +28,7 @@ pub(crate) struct FaultInjector<'a> {
     on_fault: &'a dyn Fn(),
     schedule: Schedule<'a>,
     timers: BTreeSet<(u64, Timer)>,
-    undo: BTreeMap<FaultId, Undo>,
+    undo: LiteMap<FaultId, Undo>,
     rolling: RollingRestart,
     redeliveries: Redeliveries,
 }

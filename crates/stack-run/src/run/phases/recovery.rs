@@ -1,7 +1,6 @@
 //! Waits for the system to recover after its faults.
 
-use std::collections::BTreeMap;
-
+use litemap::LiteMap;
 use splitbrain_check::show::visible::listed;
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::{CallId, HostId};
@@ -134,7 +133,7 @@ fn assess(run: &mut Run<'_>, scope: Scope, ready: u64) -> Assessment {
 
 fn warn_untested(run: &mut Run<'_>, assessment: Assessment) {
     const NAMES_MAX: usize = 2;
-    let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+    let mut by_reason = LiteMap::<_, Vec<_>>::new();
     for (reason, name) in assessment.untested {
         by_reason.entry(reason).or_default().push(name);
     }

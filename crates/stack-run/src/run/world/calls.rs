@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use litemap::LiteMap;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId, Side};
 use splitbrain_stack_model::messages::http::action;
@@ -36,7 +37,7 @@ pub(crate) struct CallTracker<'a> {
     system: &'a System,
     patterns: &'a Patterns,
     behavior: Behavior,
-    connections: BTreeMap<ConnectionId, Connection>,
+    connections: LiteMap<ConnectionId, Connection>,
     hosts: TiVec<HostId, Activity>,
 }
 
@@ -56,7 +57,7 @@ struct Connection {
     awaited: BTreeSet<CallId>,
     /// The most recent call with a response, overall and on each stream.
     last_response: Option<CallId>,
-    last_on_stream: BTreeMap<StreamId, CallId>,
+    last_on_stream: LiteMap<StreamId, CallId>,
     /// The request that made the caller connect.
     opened_for: Option<CallId>,
     /// The caller's thread that last wrote to it.
@@ -79,7 +80,7 @@ struct Activity {
     /// Its calls since it last printed an operation.
     unclaimed: Vec<CallId>,
     /// How many connections in a row each host has refused.
-    refusals: BTreeMap<HostId, u32>,
+    refusals: LiteMap<HostId, u32>,
     /// The open operation of each of its `process` values.
     operations: BTreeMap<String, OperationId>,
 }
@@ -87,7 +88,7 @@ struct Activity {
 impl<'a> CallTracker<'a> {
     pub(super) fn new(system: &'a System, patterns: &'a Patterns, behavior: Behavior) -> Self {
         let hosts = system.hosts.iter().map(|_| Activity::default()).collect();
-        Self { system, patterns, behavior, connections: BTreeMap::new(), hosts }
+        Self { system, patterns, behavior, connections: LiteMap::new(), hosts }
     }
 
     pub(super) fn on_boot(&mut self, host: HostId) {

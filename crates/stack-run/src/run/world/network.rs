@@ -9,8 +9,9 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
+use litemap::LiteMap;
 use splitbrain_stack_model::config::{Regions, Role, System, Target};
 use splitbrain_stack_model::ids::{CallId, ConnectionId, FaultId, HostId, Side};
 use splitbrain_stack_model::time::MS;
@@ -34,15 +35,15 @@ pub(crate) struct Network {
     seed: u64,
     pub(super) regions: Regions,
     /// The regions that are cut off.
-    outages: BTreeMap<FaultId, String>,
-    connections: BTreeMap<ConnectionId, Connection>,
+    outages: LiteMap<FaultId, String>,
+    connections: LiteMap<ConnectionId, Connection>,
     /// The endpoints with packets on their way to them.
     busy: BTreeSet<Endpoint>,
     /// The endpoints that receive nothing until they are removed from this set.
     pub(crate) held: BTreeSet<Endpoint>,
-    impairments: BTreeMap<FaultId, (BTreeSet<Link>, Impairment)>,
-    connect_counts: BTreeMap<(HostId, Target), usize>,
-    packet_counts: BTreeMap<Link, u64>,
+    impairments: LiteMap<FaultId, (BTreeSet<Link>, Impairment)>,
+    connect_counts: LiteMap<(HostId, Target), usize>,
+    packet_counts: LiteMap<Link, u64>,
 }
 
 #[derive(Default)]

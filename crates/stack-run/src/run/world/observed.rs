@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use litemap::LiteMap;
 use serde_json::Value;
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::System;
@@ -16,7 +17,7 @@ use crate::record::{EntryKind, Line, Operation, Record, Step};
 pub(crate) struct ObservedOperations<'a> {
     routes: Vec<&'a (Route, String)>,
     /// `None` for a connection that does not carry HTTP/1.
-    readers: BTreeMap<ConnectionId, Option<Reader>>,
+    readers: LiteMap<ConnectionId, Option<Reader>>,
     open: BTreeMap<CallId, Vec<OperationId>>,
     /// For each route, what was wrong with the last request that had no ID.
     without_id: BTreeMap<String, String>,

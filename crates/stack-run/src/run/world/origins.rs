@@ -2,9 +2,10 @@
 //!
 //! One packet can hold the writes of several requests, so they are matched by byte offset.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 
+use litemap::LiteMap;
 use splitbrain_machine::hooks::Waiting;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId};
@@ -17,7 +18,7 @@ use crate::record::{Frame, Record, Waiter};
 pub(crate) struct Origins<'a> {
     own_code: OwnCode<'a>,
     /// The writes that may still complete a request, in order.
-    writes: BTreeMap<ConnectionId, VecDeque<Write>>,
+    writes: LiteMap<ConnectionId, VecDeque<Write>>,
     /// The calls whose parent a hook has named.
     parents: Vec<(CallId, CallId)>,
 }
@@ -30,7 +31,7 @@ struct Write {
 
 impl<'a> Origins<'a> {
     pub(super) const fn new(system: &'a System) -> Self {
-        Self { own_code: OwnCode::new(system), writes: BTreeMap::new(), parents: Vec::new() }
+        Self { own_code: OwnCode::new(system), writes: LiteMap::new(), parents: Vec::new() }
     }
 
     pub(super) fn on_event(

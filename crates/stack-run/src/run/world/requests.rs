@@ -1,7 +1,8 @@
 //! Sends requests on behalf of a host, for race trials and webhooks.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use litemap::LiteMap;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, Side};
 use splitbrain_stack_model::messages::http::{Message, Reader};
 
@@ -10,7 +11,7 @@ use crate::backend::{Event, Packet, RawRequest};
 
 #[derive(Default)]
 pub(crate) struct OwnRequests {
-    exchanges: BTreeMap<ConnectionId, Exchange>,
+    exchanges: LiteMap<ConnectionId, Exchange>,
     pub(super) events: VecDeque<Event>,
 }
 

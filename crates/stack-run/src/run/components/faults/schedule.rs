@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use litemap::LiteMap;
 use splitbrain_stack_model::ids::{CallId, FaultId, Side};
 use splitbrain_stack_model::recipe::fault::{Recipe, Trigger};
 
@@ -15,9 +16,9 @@ pub(crate) struct Schedule<'a> {
     counts: BTreeMap<String, u32>,
     positions: BTreeMap<CallId, u32>,
     /// The faults that may fire, each with the number of its calls before it was armed.
-    armed: BTreeMap<FaultId, u32>,
+    armed: LiteMap<FaultId, u32>,
     /// The faults that have fired, each with the position of its call.
-    fired: BTreeMap<FaultId, u32>,
+    fired: LiteMap<FaultId, u32>,
     active: BTreeSet<FaultId>,
 }
 

@@ -1,7 +1,8 @@
 //! Reads and restores the data, through a database client that stays open between queries.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use splitbrain_core::{DiskLoss, SharedSort};
 use splitbrain_stack_model::config::session_command;
 use splitbrain_stack_model::ids::ProgramId;
@@ -146,7 +147,7 @@ impl Database {
         part: fn(&Table, usize) -> String,
         separator: &str,
     ) -> Result<String, Halt> {
-        let mut scripts = BTreeMap::<_, Vec<_>>::new();
+        let mut scripts = LiteMap::<_, Vec<_>>::new();
         for (index, table) in self.tables.iter().enumerate().filter(|it| is_selected(it.1)) {
             let needs_new_session = self.session != Some(table.database);
             scripts
@@ -167,7 +168,7 @@ impl Database {
     ) -> Result<(), Halt> {
         let is_read = |table: &Table| table.is_compared && is_selected(table);
         let printed = self.for_tables(run, is_read, Table::select, " union all ")?;
-        let mut rows = BTreeMap::<_, Vec<String>>::new();
+        let mut rows = LiteMap::<_, Vec<String>>::new();
         for (index, row) in printed.lines().filter_map(|it| it.split_once(' ')) {
             rows.entry(index).or_default().push(row.into());
         }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use litemap::LiteMap;
 use serde_json::Value;
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Cookies, Request, Target};
@@ -41,7 +42,7 @@ pub(super) struct Driver<'r, 'a> {
     /// The steps that have been in a trial other than a reference.
     pub(super) tried: BTreeSet<usize>,
     /// Whether each service has ever worked on one request while another was held.
-    pub(super) overlapped: BTreeMap<ProgramId, bool>,
+    pub(super) overlapped: LiteMap<ProgramId, bool>,
     /// What each check reported the last time, unless a request has been sent since.
     pub(super) check_results: Option<Vec<Option<String>>>,
     users: u64,

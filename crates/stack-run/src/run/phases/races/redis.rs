@@ -1,7 +1,8 @@
 //! Undoes what requests have stored in Redis, so that a restored database has no stale cache.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use splitbrain_stack_model::config::{Role, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::time::SECOND;
@@ -28,9 +29,9 @@ const RESTORE: &str = "for _, key in ipairs(KEYS) do redis.call('select', 15) \
 #[derive(Default)]
 pub(super) struct Keys {
     /// The keys that have been written since the last restore, by server and database.
-    written: BTreeMap<(HostId, String), BTreeSet<String>>,
+    written: LiteMap<(HostId, String), BTreeSet<String>>,
     /// The database that each connection has selected.
-    selected: BTreeMap<ConnectionId, String>,
+    selected: LiteMap<ConnectionId, String>,
 }
 
 impl Keys {
