@@ -15,7 +15,8 @@ const LIBRARY: [&str; 8] =
 const LINKED: [&str; 4] = ["interrupt", "maelstrom", "process", "queue"];
 /// The packages of single topics, and the one whose Raft is given in an exercise.
 const TOPICS: [&str; 6] = ["algorithms", "bitcoin", "computing", "network", "replicas", "systems"];
-const OTHERS: [&str; 21] = [
+const OTHERS: [&str; 22] = [
+    "appendices",
     "builder",
     "check",
     "cli",
@@ -88,6 +89,7 @@ fn main() -> io::Result<()> {
     add_folders([packages(&OTHERS), TEXTS.map(String::from).into()].concat(), &mut list)?;
     let hash = list.hash;
     add_folders(vec![MANUAL.into(), TOUR.into()], &mut list)?;
+    add_appendices(&mut list)?;
     let files = list.files;
     let library = [&LIBRARY[..], &TOPICS].concat();
     // The optimizer would copy a `const` into every place that uses it, at over 20 MB each.
@@ -159,9 +161,32 @@ fn add(file: &Path, list: &mut Listed) -> io::Result<()> {
         list.hash = (list.hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3);
     }
     if let Some(code) = without_tests(&text).filter(|_| name.starts_with("crates/")) {
-        path = out_dir()?.join(name.replace('/', "-"));
-        fs::write(&path, code)?;
+        path = write_copy(name, code)?;
     }
+    if name.starts_with(MANUAL) {
+        path = write_copy(name, &splitbrain_appendices::relink(name, &text))?;
+    }
+    embed(name, &path, list)
+}
+
+/// Generates the manual's appendices. A source package comes with them, because it lacks the tests
+/// that the concordance lists.
+fn add_appendices(list: &mut Listed) -> io::Result<()> {
+    for (name, text) in splitbrain_appendices::pages(Path::new(ROOT))? {
+        if !Path::new(ROOT).join(&name).exists() {
+            embed(&name, &write_copy(&name, &text)?, list)?;
+        }
+    }
+    Ok(())
+}
+
+fn write_copy(name: &str, text: &str) -> io::Result<PathBuf> {
+    let path = out_dir()?.join(name.replace('/', "-"));
+    fs::write(&path, text)?;
+    Ok(path)
+}
+
+fn embed(name: &str, path: &Path, list: &mut Listed) -> io::Result<()> {
     writeln!(list.files, "({name:?}, include_str!({path:?})),").map_err(io::Error::other)
 }
 

@@ -2,10 +2,9 @@
 //!
 //! PROBLEM     A guide becomes outdated: the code changes, the program prints other texts, a figure
 //!             shows an old run.
-//! IDEA        Everything that can be generated is generated: the pages of findings, planted bugs
-//!             and terms, the concordance, listings, figures. The written text is checked against
-//!             the code and the program. `--check` writes nothing, and fails where this chore would
-//!             write something.
+//! IDEA        Everything that can be generated is generated: the glossary's backlinks, listings
+//!             and figures. The written text is checked against the code and the program. `--check`
+//!             writes nothing, and fails where this chore would write something.
 //! RULES       Generated pages are up to date. Links lead somewhere. Every page is in SUMMARY.md
 //!             under its title. Every term of the glossary is introduced once, with
 //!             `[**term**](glossary.md#term)`. Console examples show the real output. Commands name
@@ -14,9 +13,9 @@
 //!             answer now, and each listing of SQL or Redis is a part of one.
 //! CAVEATS     Only people can say whether a page is easy to understand.
 
+mod glossary;
 mod lessons;
 mod links;
-mod pages;
 mod predictions;
 mod program;
 mod recorded;
@@ -37,8 +36,6 @@ pub(crate) use program::figures;
 
 /// The folder of the guide's pages.
 const FOLDER: &str = "guide/src/";
-/// The directory of the manual's appendices, relative to [`FOLDER`].
-const APPENDICES: &str = "../../docs/appendix/";
 
 /// A complaint: the page, the line (0 for the whole page), and the problem.
 struct Wrong {
@@ -58,10 +55,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
 
     let mut wrong = Vec::new();
     let mut texts = written(tree)?;
-    for (page, text) in pages::appendices(tree)? {
-        settle(tree, &format!("{APPENDICES}{page}"), text.as_bytes(), check, &mut wrong)?;
-    }
-    let glossary = pages::glossary(&texts)?;
+    let glossary = glossary::with_backlinks(&texts)?;
     settle(tree, GLOSSARY, glossary.as_bytes(), check, &mut wrong)?;
     texts.insert(GLOSSARY.into(), glossary);
     if let Some(program) = &program {

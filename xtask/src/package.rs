@@ -191,6 +191,11 @@ impl Package<'_> {
     /// Copies a file or a folder of the workspace into `carried/`. Returns false if it does not
     /// exist.
     fn carry(&self, target: &str) -> Result<bool> {
+        if target.is_empty() {
+            for (file, text) in splitbrain_appendices::pages(&self.tree.root)? {
+                write(&self.to.join(format!("carried/{file}")), text)?;
+            }
+        }
         let mut is_found = false;
         for file in &self.tree.files {
             let is_meant = match target {

@@ -68,6 +68,7 @@ impl Chapters {
                     continue;
                 }
                 None if is_in_the_manual(tree, path, fragment) => continue,
+                None if is_source_of_appendix(tree, path) => continue,
                 None => {
                     format!("the link leads out of the guide and the manual, or nowhere: {target}")
                 }
@@ -179,6 +180,12 @@ fn links(text: &str) -> Vec<Link> {
         }
     }
     found
+}
+
+/// Whether a link leads to the source of one of the manual's generated pages.
+fn is_source_of_appendix(tree: &Tree, path: &str) -> bool {
+    let Some(source) = path.strip_prefix("../../") else { return false };
+    splitbrain_appendices::page_for(source).is_some() && tree.root.join(source).exists()
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! A text file of the repository that the manual links to is copied into the site. A link to
 //! anything else becomes text that names the file.
 
+use std::collections::BTreeMap;
 use std::fs;
 
 use anyhow::Result;
@@ -16,24 +17,32 @@ use crate::tree::Tree;
 
 const FINDINGS: &str = "docs/appendix/findings.md";
 
-pub(super) fn pages(tree: &Tree, frame: &Frame) -> Result<Files> {
-    let index = tree.text(INDEX)?;
-    let listed = manual::listed(&index);
-    let mut files = Files::new();
+/// The Markdown of every page by its path, including the generated appendices.
+fn texts(tree: &Tree) -> Result<BTreeMap<String, String>> {
+    let mut texts = splitbrain_appendices::pages(&tree.root)?;
     for path in manual::pages(tree) {
+        texts.insert(path.into(), splitbrain_appendices::relink(path, &tree.text(path)?));
+    }
+    Ok(texts)
+}
+
+pub(super) fn pages(tree: &Tree, frame: &Frame) -> Result<Files> {
+    let texts = texts(tree)?;
+    let listed = manual::listed(&texts[INDEX]);
+    let mut files = Files::new();
+    for (path, text) in &texts {
         let file = page_of(path).unwrap_or_default();
         let root = root_of(&file);
-        let text = tree.text(path)?;
-        let main = markdown::render(tree, path, &text, |target| {
+        let main = markdown::render(tree, path, text, |target| {
             Ok(link(tree, path, target, &root, &mut files))
         })?;
-        let position = listed.iter().position(|item| path == format!("{FOLDER}{}", item.page));
+        let position = listed.iter().position(|item| *path == format!("{FOLDER}{}", item.page));
         let neighbour = |offset| {
             let item = listed.get(position?.checked_add_signed(offset)?)?;
             let href = format!("{root}{}", page_of(&format!("{FOLDER}{}", item.page))?);
             Some(Neighbour { href, title: item.title })
         };
-        let title = markdown::sections(&text).into_iter().next().map(|first| first.heading);
+        let title = markdown::sections(text).into_iter().next().map(|first| first.heading);
         let page = Page {
             file: &file,
             title: title.as_deref().unwrap_or(path),
@@ -50,9 +59,9 @@ pub(super) fn pages(tree: &Tree, frame: &Frame) -> Result<Files> {
 /// An entry for each section, except those that are written for contributors.
 pub(super) fn search_index(tree: &Tree) -> Result<Vec<Value>> {
     let mut index = Vec::new();
-    for path in manual::pages(tree).filter(|path| !path.starts_with(INTERNALS)) {
+    for (path, text) in texts(tree)?.iter().filter(|(path, _)| !path.starts_with(INTERNALS)) {
         let file = page_of(path).unwrap_or_default();
-        index.extend(search::entries("Manual", &file, &tree.text(path)?));
+        index.extend(search::entries("Manual", &file, text));
     }
     Ok(index)
 }
@@ -60,7 +69,7 @@ pub(super) fn search_index(tree: &Tree) -> Result<Vec<Value>> {
 /// The section on each finding, such as `appendix/findings-objects#lin-lost-write`, by its ID.
 pub(super) fn findings(tree: &Tree) -> Result<Value> {
     let mut sections = Map::new();
-    for row in tree.text(FINDINGS)?.lines() {
+    for row in texts(tree)?[FINDINGS].lines() {
         let link = row.strip_prefix("| [`").and_then(|rest| rest.split_once("`]("));
         let Some((id, rest)) = link else { continue };
         let target = rest.split(')').next().unwrap_or_default();

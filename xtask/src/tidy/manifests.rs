@@ -10,7 +10,7 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/internals/architecture.md): each crate, and our crates that it
 /// may depend on.
-const ARROWS: [(&str, &[&str]); 46] = [
+const ARROWS: [(&str, &[&str]); 47] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("judges", &["core"]),
@@ -30,7 +30,8 @@ const ARROWS: [(&str, &[&str]); 46] = [
     ("replicas", TOPIC),
     ("systems", &["algorithms", "core", "judges", "lab", "sim", "splitbrain"]),
     ("seeded", &["core"]),
-    ("sources", &[]),
+    ("appendices", &[]),
+    ("sources", &["appendices"]),
     ("process", &[]),
     ("proxy", &["process"]),
     ("builder", &["process", "sources"]),
@@ -120,7 +121,7 @@ const ARROWS: [(&str, &[&str]); 46] = [
     ("subjects", &["algorithms", "builder", "core", "judges", "runner", "sim"]),
     ("trials", &["core", "explore", "lab", "runner", "sim"]),
     ("site", &["builder", "viewer"]),
-    ("xtask", &["interrupt", "process"]),
+    ("xtask", &["appendices", "interrupt", "process"]),
     ("benches", &["core", "algorithms", "judges", "explore", "sim", "lab", "maelstrom"]),
 ];
 

@@ -29,7 +29,7 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 28] = [
+const IO_CRATES: [&str; 29] = [
     "crates/machine/",
     "crates/stack/",
     "crates/stack-init/",
@@ -54,6 +54,7 @@ const IO_CRATES: [&str; 28] = [
     "crates/viewer/",
     "crates/queue/",
     "crates/serve/",
+    "crates/appendices/",
     "crates/sources/",
     "tools/",
     "xtask/",

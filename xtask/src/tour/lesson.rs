@@ -160,6 +160,12 @@ fn link_attributes(target: &str, chapter: &Chapter, glossary: &str) -> Result<St
     if file.contains("://") || file.is_empty() {
         return Ok(format!("href=\"{}\"", escape(target)));
     }
+    if let Some(source) = file.strip_prefix("../../")
+        && let Some(page) = splitbrain_appendices::page_for(source)
+    {
+        let page = page.replace(".md", "");
+        return Ok(format!("href=\"../{source}\" data-manual=\"appendix/{page}\""));
+    }
     let name = file.trim_end_matches(".md");
     if let Some(page) = name.strip_prefix("../../docs/") {
         return Ok(format!("href=\"../docs/{page}.md\" data-manual=\"{page}{fragment}\""));

@@ -46,7 +46,7 @@ function noteFor(link) {
     return [`You'll find this in the full ${manual ? 'manual' : 'guide'}. `, more];
   }
   if (!manual || host()) return undefined;
-  const path = `docs/${manual.split('#')[0]}.md`;
+  const path = (link.getAttribute('href') ?? '').replace('../', '');
   const isOnDisk = location.protocol === 'file:';
   const file = isOnDisk ? h('a', { href: link.href }, path) : h('code', null, path);
   const command = h('code', null, `splitbrain view ${manual.split('#')[0]}`);
