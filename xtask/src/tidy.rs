@@ -9,6 +9,7 @@ mod documents;
 mod findings;
 mod manifest;
 mod manifests;
+mod output;
 mod ratchet;
 mod rust;
 mod sources;
@@ -36,7 +37,7 @@ impl Complaint {
 /// A check: its name, and what it finds.
 type Check = (&'static str, fn(&Tree) -> Result<Vec<Complaint>>);
 
-const CHECKS: [Check; 24] = [
+const CHECKS: [Check; 25] = [
     ("dependencies between crates", manifests::arrows),
     ("dependencies of learners' crates", manifests::light),
     ("dependencies have reasons", manifests::reasons),
@@ -58,6 +59,7 @@ const CHECKS: [Check; 24] = [
     ("index of the manual", documents::index),
     ("pages of the manual", documents::opening_examples),
     ("messages name a command", documents::messages),
+    ("output is redacted", output::one_exit),
     ("listings", documents::listings),
     ("citations", documents::citations),
     ("findings are explained", findings::explained),

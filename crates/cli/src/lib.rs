@@ -67,6 +67,7 @@ mod workload;
 use std::ffi::OsString;
 use std::fs::Metadata;
 use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
@@ -125,7 +126,9 @@ fn parse_and_run(arguments: &[OsString], library: &dyn NodeLibrary) -> ExitCode 
             return status;
         }
     };
-    exit(run(cli, library))
+    let result = run(cli, library);
+    splitbrain_runner::ignore_in_git(Path::new(".splitbrain"));
+    exit(result)
 }
 
 /// Prints what is wrong with the command line, or the help that it asks for.
@@ -138,6 +141,8 @@ fn exit(done: Result<u8>) -> ExitCode {
     match done {
         Ok(status) => ExitCode::from(status),
         Err(error) => {
+            #[cfg(feature = "whole")]
+            let error = splitbrain_stack::redacted_error(error);
             let _ = write_err(&format!("error: {error:#}\n"));
             ExitCode::from(COULD_NOT_RUN)
         }

@@ -25,14 +25,16 @@ const SEEDS: std::ops::Range<u64> = 0..40;
 const INJECT_SEEDS: std::ops::Range<u64> = 0..5;
 
 pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
-    let NewClient { record, har, openapi, client, machine, port, origin, real_time } = asked;
+    let NewClient { record, har, openapi, secret, client, machine, port, origin, real_time } =
+        asked;
     let source = match (har, openapi) {
         (Some(file), _) => ClientSource::Har { file, origin },
         (_, Some(path)) => ClientSource::OpenApi(path),
         _ if record => ClientSource::Record { port },
-        _ => return splitbrain_stack_init::init(file),
+        _ if secret.is_empty() => return splitbrain_stack_init::init(file),
+        _ => return splitbrain_stack_init::move_secrets(file, client.as_deref(), &secret),
     };
-    let options = ClientOptions { source, client, machine, is_real: real_time };
+    let options = ClientOptions { source, client, machine, is_real: real_time, secrets: secret };
     splitbrain_stack_init::init_client(file, options, Interrupt::on_signals()?.flag())
 }
 

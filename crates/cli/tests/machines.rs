@@ -52,6 +52,8 @@ mod row_changes;
 mod rust_lines;
 #[path = "machines/search.rs"]
 mod search;
+#[path = "machines/secrets.rs"]
+mod secrets;
 #[path = "machines/servers.rs"]
 mod servers;
 #[path = "machines/setup_cache.rs"]

@@ -11,6 +11,7 @@
 //! first, then `model.rs`, `program.rs`, `options.rs`, `clusters.rs`, `sim.rs` and `command.rs`.
 
 mod error;
+mod git_ignore;
 
 // A node and its settings.
 mod changes;
@@ -44,6 +45,7 @@ pub use changes::Changes;
 pub use clusters::{Clusters, consistency_model, cores};
 pub use command::{COULD_NOT_RUN, Command, main};
 pub use error::{Error, Result};
+pub use git_ignore::ignore_in_git;
 pub use model::{Code, SmallCluster};
 pub use nearest::nearest;
 pub use program::{Program, Stop, Typed, built_in};

@@ -2,6 +2,7 @@
 //!
 //! `visit` records one, or imports it through `har` or `openapi`. `client_draft` holds the result.
 
+mod body_draft;
 pub(crate) mod client_draft;
 pub(crate) mod har;
 pub(crate) mod openapi;

@@ -20,7 +20,7 @@ use splitbrain_stack_model::collect::set_of;
 use crate::client::client_draft::ClientDraft;
 use crate::client::openapi;
 use crate::document::{Document, GUESS, Names, TODO, inline, key, wrap};
-use crate::project::sensitive::{DUMMY, scrub};
+use crate::project::sensitive::DUMMY;
 use crate::project::shell;
 use crate::project::{Project, regex};
 use apps::App;
@@ -161,7 +161,9 @@ impl<'a> Writer<'a> {
     fn todos(&self, app: &'a App) -> Vec<String> {
         let todos =
             omissions::of_app(self.project, self.inventory, app, &self.rewriter(app).environment());
-        let hide = |command: &regex_lite::Captures<'_>| format!("`{}`", scrub(&command[1]));
+        let hide = |command: &regex_lite::Captures<'_>| {
+            format!("`{}`", self.rewriter(app).scrub(&command[1]))
+        };
         distinct(todos.iter().map(|it| regex!("(?s)`(.*)`").replace(it, hide).into()))
     }
 

@@ -19,21 +19,21 @@
 mod client;
 mod document;
 mod draft;
+mod files;
 mod project;
 #[cfg(test)]
 mod tests;
 
-use std::fs::File;
-use std::io::Write as _;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
-use splitbrain_lab::write_out;
 use splitbrain_stack_model::config::STARTER;
+use splitbrain_stack_run::output::write_out;
 
-pub use client::visit::{ClientOptions, ClientSource};
-use client::{client_draft, har, openapi, visit};
+pub use client::visit::{ClientOptions, ClientSource, move_secrets};
+use client::{har, openapi, visit};
+use files::Changes;
 use project::Project;
 
 /// Drafts `file` from the project in its directory, or writes a template if there is no project.
@@ -44,18 +44,13 @@ pub fn init(file: &Path) -> Result<u8> {
     let mut draft = Project::open(directory)
         .and_then(|project| draft::of(&project))
         .with_context(|| format!("failed to create {name}"))?;
-    if let Some((client, requests)) = draft.as_ref().and_then(|it| it.client.as_ref())
-        && !requests.credentials.is_empty()
-    {
-        client_draft::ensure_env_file_is_untracked(directory, client)?;
-    }
-    File::create_new(file)
-        .and_then(|mut new| new.write_all(draft.as_ref().map_or(STARTER, |it| &it.text).as_bytes()))
-        .with_context(|| format!("failed to create {name}"))?;
+    let mut changes = Changes::default();
     if let Some((client, requests)) = draft.as_mut().and_then(|it| it.client.as_mut()) {
         requests.keep_saved_credentials(directory, client);
-        requests.save_files(directory, client)?;
+        requests.save_files(&mut changes, directory, client)?;
     }
+    changes.write(file, draft.as_ref().map_or(STARTER, |it| &it.text).as_bytes())?;
+    changes.commit()?;
     write_out(&match draft {
         Some(draft) => draft.summary(&name.to_string()),
         None => format!(

@@ -15,6 +15,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::dotenv::{self, Variables};
 use splitbrain_stack_model::config::read_limited;
+use splitbrain_stack_model::text::secrets::Secrets;
 
 const ENTRIES_MAX: usize = 20_000;
 const ENV_BYTES_MAX: usize = 4 << 20;
@@ -48,6 +49,7 @@ pub(crate) use regex;
 pub(crate) struct Project {
     root: Option<PathBuf>,
     files: BTreeMap<String, OnceCell<Result<String, String>>>,
+    secrets: OnceCell<Secrets>,
 }
 
 impl Project {
@@ -81,12 +83,35 @@ impl Project {
                 }
             }
         }
-        Ok(Self { root: Some(root), files })
+        Ok(Self { root: Some(root), files, secrets: OnceCell::new() })
     }
 
     pub(crate) fn in_memory(files: &[(&str, &str)]) -> Self {
         let files = files.iter().map(|it| (it.0.into(), Ok(it.1.into()).into()));
-        Self { root: None, files: files.collect() }
+        Self { root: None, files: files.collect(), secrets: OnceCell::new() }
+    }
+
+    /// The secrets in its env files and among the apps' variables, which are only read once.
+    pub(crate) fn secrets<'a>(
+        &self,
+        variables: impl Iterator<Item = (&'a String, &'a String)>,
+    ) -> &Secrets {
+        const ENV_FILES_MAX: usize = 20;
+        self.secrets.get_or_init(|| {
+            let mut secrets = Secrets::default();
+            for (name, value) in variables {
+                secrets.add_variable(name, value);
+            }
+            let is_env_file =
+                |file: &&String| file.ends_with(".env") || file_name(file).starts_with(".env");
+            for file in self.files.keys().filter(is_env_file).take(ENV_FILES_MAX) {
+                let variables = self.variables(std::slice::from_ref(file), &Variables::new());
+                for (name, value) in &variables.unwrap_or_default() {
+                    secrets.add_variable(name, value);
+                }
+            }
+            secrets.unmistakable(sensitive::DUMMY)
+        })
     }
 
     pub(crate) fn has(&self, file: &str) -> bool {

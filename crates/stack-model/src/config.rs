@@ -35,7 +35,8 @@ mod tests;
 mod topology;
 
 pub use builtin::{
-    Builtin, Cookies, GENERATED_IDS, Received, Request, RequestList, Selector, Stub,
+    AS_NUMBER, Builtin, GENERATED_IDS, Received, Request, RequestList, Selector, Sender, Stub,
+    variable_values,
 };
 pub use clients::METHODS;
 pub use context::read_limited;

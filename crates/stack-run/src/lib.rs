@@ -5,8 +5,8 @@
 //! same record.
 //!
 //! To follow a run, read `backend`, `record`, `run`, `check` and `races`. `builtin` has the clients
-//! and stubs that run inside splitbrain, and `runner` sets a system up for many runs. Nothing here
-//! is a public API.
+//! and stubs that run inside splitbrain, and `runner` sets a system up for many runs. All text
+//! leaves through `output`. Nothing here is a public API.
 
 #![doc(hidden)]
 #![expect(
@@ -17,6 +17,7 @@
 pub mod backend;
 pub mod builtin;
 pub mod check;
+pub mod output;
 pub mod races;
 pub mod record;
 pub mod run;

@@ -57,6 +57,8 @@ pub struct Record {
     /// What the simulator denied each host, in order.
     pub denials: LiteMap<HostId, Vec<String>>,
     pub secrets: Secrets,
+    /// Why request lists could not read their responses.
+    pub unreadable_responses: BTreeSet<String>,
     /// When each client was suspended, in order.
     pub suspensions: LiteMap<HostId, Vec<Range<u64>>>,
     /// The deploy steps that have ended.
@@ -425,11 +427,11 @@ impl Record {
                     .flat_map(|line| [&mut line.value, &mut line.key]),
             );
         }
-        texts.iter().for_each(|text| self.secrets.learn(text));
-        values.iter().for_each(|value| self.secrets.learn(&value.to_string()));
+        texts.iter().for_each(|text| self.secrets.learn_all(text));
+        values.iter().for_each(|value| self.secrets.learn_all(&value.to_string()));
         for (field, value) in rows.iter_mut().flat_map(|it| it.named_values()) {
-            self.secrets.learn(&field);
-            self.secrets.learn(value);
+            self.secrets.learn_all(&field);
+            self.secrets.learn_all(value);
         }
         rows.into_iter().for_each(|it| it.hide_secrets(&self.secrets));
         texts.into_iter().for_each(|text| self.secrets.hide(text));

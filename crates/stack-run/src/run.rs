@@ -30,4 +30,4 @@ pub(crate) use phases::setup::warm_up_separately;
 pub use phases::setup::{SetupResult, set_up};
 pub(crate) use phases::warm_up::programs_to_warm_up;
 pub use result::{Halt, RunResult, Warning};
-pub use world::CommandEvent;
+pub use world::{CommandEvent, Tap};

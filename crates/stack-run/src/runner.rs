@@ -46,6 +46,7 @@ pub struct Runner<'a> {
 
 impl<'a> Runner<'a> {
     pub fn new(system: &'a System, is_real: bool, stop: &'a AtomicBool) -> Result<Self> {
+        crate::output::conceal(&system.secrets, &system.file);
         if !is_real && let Err(why) = Machine::try_one() {
             let file = system.file.display();
             let text =

@@ -33,3 +33,4 @@ pub use commands::test::test;
 pub use options::injection::parse_injection;
 pub use options::{Budget, Options, Races};
 pub use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};
+pub use splitbrain_stack_run::output::redacted_error;

@@ -79,7 +79,10 @@ const ARROWS: [(&str, &[&str]); 47] = [
     ("maelstrom", &["core", "sim", "judges", "interrupt", "process"]),
     ("machine", &["core", "maelstrom", "sim"]),
     ("stack-model", &["check", "core", "machine", "proxy", "runner"]),
-    ("stack-run", &["check", "core", "lab", "machine", "process", "proxy", "stack-model"]),
+    (
+        "stack-run",
+        &["check", "core", "lab", "machine", "process", "proxy", "runner", "stack-model"],
+    ),
     ("stack", &["check", "core", "lab", "machine", "runner", "stack-model", "stack-run"]),
     (
         "stack-init",

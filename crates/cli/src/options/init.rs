@@ -6,6 +6,7 @@ use clap::{ArgGroup, Args};
 
 #[derive(Args, Default, PartialEq, Eq, Debug)]
 #[command(next_help_heading = "Add a client to a system.toml", group = ArgGroup::new("source"))]
+#[command(group = ArgGroup::new("change").multiple(true).args(["record", "har", "openapi", "secret"]))]
 pub(crate) struct NewClient {
     /// Start the system, and record the requests that you send to it
     #[arg(long, group = "source")]
@@ -16,8 +17,11 @@ pub(crate) struct NewClient {
     /// Generate requests from an OpenAPI file, or a path on your service such as /openapi.json
     #[arg(long, group = "source", value_name = "PATH")]
     pub(crate) openapi: Option<String>,
+    /// Move the values of this field out of the request list, and into the client's env file
+    #[arg(long, conflicts_with = "openapi", value_name = "NAME")]
+    pub(crate) secret: Vec<String>,
     /// The name of the client to add or replace
-    #[arg(long, requires = "source", value_name = "NAME")]
+    #[arg(long, requires = "change", value_name = "NAME")]
     pub(crate) client: Option<String>,
     /// The service that gets the requests, if there are several
     #[arg(long, requires = "source", value_name = "NAME")]

@@ -43,6 +43,10 @@ fn shop(name: &str) -> PathBuf {
 }
 
 fn record(here: &Path, script: &str, status: i32) -> String {
+    record_until(Signal::SIGINT, here, script, Some(status))
+}
+
+fn record_until(signal: Signal, here: &Path, script: &str, status: Option<i32>) -> String {
     let mut command = Command::new(SPLITBRAIN);
     command.args(["init", "system.toml", "--record", "--port=0"]).current_dir(here);
     let mut recorder = command.stdout(Stdio::piped()).spawn().expect("it starts");
@@ -54,9 +58,9 @@ fn record(here: &Path, script: &str, status: i32) -> String {
         format!("visit() {{ curl -fsS -m 120 --noproxy '*' -b jar -c jar \"$@\"; }}{script}");
     let visit =
         Command::new("sh").args(["-ec", &script]).env("URL", url).current_dir(here).status();
-    kill(Pid::from_raw(recorder.id().cast_signed()), Signal::SIGINT).expect("it is running");
+    kill(Pid::from_raw(recorder.id().cast_signed()), signal).expect("it is running");
     let output = Vec::from_iter(lines).join("\n");
-    assert_eq!(recorder.wait().expect("it exits").code(), Some(status), "{output}");
+    assert_eq!(recorder.wait().expect("it exits").code(), status, "{output}");
     assert!(visit.expect("sh starts").success(), "{output}");
     output
 }
@@ -81,4 +85,52 @@ fn the_first_request_that_differs_is_named() {
     assert!(output.contains("Request 1 differs in the second replay"), "{output}");
     assert!(output.contains("already ordered"), "{output}");
     check(&here, "sim system.toml --seed 0", 2, &["mutation Checkout"]);
+}
+
+#[test]
+fn a_visit_survives_a_killed_recorder() {
+    let here = shop("record-killed");
+    // The last request is only answered once the one before it is in the journal.
+    record_until(
+        Signal::SIGKILL,
+        &here,
+        &format!("{SIGN_UP}{CHECK_OUT}\nvisit $URL/logo.png"),
+        None,
+    );
+    assert_eq!(read(here.join("system.toml")), SYSTEM);
+    let import = "init system.toml --har .splitbrain/visits/visit-1.har";
+    check(&here, import, 0, &["Saved 4 requests", "matched the recorded statuses and writes"]);
+}
+
+#[test]
+fn live_connections_work_and_are_named() {
+    let here = folder("record-live");
+    write(&here, "live.js", include_str!("record/live.js"));
+    write(&here, "visit.py", include_str!("record/live_visit.py"));
+    write(&here, "system.toml", "[machines]\nweb = 'node live.js'\n");
+    let output = record(&here, "\npython3 visit.py $URL", 2);
+    assert!(output.contains("none of your writes"), "{output}");
+
+    let output = record(&here, "\npython3 visit.py $URL --writes", 0);
+    assert!(output.contains("not saved  WebSocket /chat and event stream /events"), "{output}");
+    let list = read(here.join("system.toml"));
+    assert!(
+        list.find("/endless") < list.find("/ask") && list.matches("stream = true").count() == 1,
+        "{list}"
+    );
+    check(&here, "sim system.toml --seed 0", 0, &["WebSocket /chat, which visitor cannot repeat"]);
+    assert_eq!(here.join(".splitbrain/visits").read_dir().unwrap().count(), 0);
+}
+
+#[test]
+fn a_response_over_the_limit_is_inconclusive() {
+    let here = folder("record-limit");
+    let server = "require('http').createServer((_, it) => it.end('x'.repeat(17e6))).listen(process.env.PORT)";
+    write(&here, "large.js", server);
+    write(&here, "system.toml", "machines.web = 'node large.js'\n");
+    let output = record(&here, "\ntest $(visit $URL/all | wc -c) = 17000000", 2);
+    assert!(output.contains("The list lacks GET /all"), "{output}");
+    let list = "clients.reader.requests = [{ get = '{web}/all' }]\ntest.time = '100ms'\n";
+    write(&here, "system.toml", &(read(here.join("system.toml")) + list));
+    check(&here, "sim system.toml --seed 0", 2, &["cannot read the response", "16 MiB"]);
 }

@@ -1,34 +1,36 @@
 //! A request list that `init` has built, with the credentials and uploads that it refers to.
 
-use std::collections::BTreeMap;
-use std::fs::{self, OpenOptions};
-use std::io::Write as _;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::{Map, Value};
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::config::dotenv::{self, Variables};
+use splitbrain_stack_model::config::secrets::{declare_credential, env_file};
+use splitbrain_stack_model::text::secrets::Secrets;
 
+use super::body_draft::BodyDraft;
 use crate::document::{Document, inline, key};
+use crate::files::{Changes, read_for_appending};
 
 #[derive(Default)]
 pub(crate) struct ClientDraft {
     /// Objects with the keys of a request in `system.toml`.
     pub(crate) requests: Vec<Value>,
+    /// The bodies of recorded requests, by position. Unlike JSON values, they keep their order.
+    pub(crate) bodies: BTreeMap<usize, BodyDraft>,
     /// The values of `{env.NAME}`.
     pub(crate) credentials: Variables,
     /// The contents for each `file` in the requests.
     pub(crate) uploads: BTreeMap<String, Vec<u8>>,
+    /// The uploads that Git has to ignore.
+    pub(crate) private_uploads: BTreeSet<String>,
+    pub(crate) not_recorded: Vec<String>,
     pub(crate) notes: Vec<String>,
     pub(crate) starts_new_sessions: bool,
-}
-
-pub(crate) fn env_file(client: &str) -> String {
-    format!(".env.{client}")
 }
 
 /// `.gitignore` has no effect on a file that Git already tracks.
@@ -58,8 +60,9 @@ impl ClientDraft {
         if !self.credentials.is_empty() {
             document.set("env-file", env_file(client));
         }
+        document.set_list("not-recorded", &self.not_recorded);
         write(&mut document, "headers", &shared.clone().into());
-        for mut request in self.requests.iter().cloned() {
+        for (position, mut request) in self.requests.iter().cloned().enumerate() {
             if let Some(Value::Object(own)) = request.get_mut("headers") {
                 own.retain(|name, value| shared.get(name) != Some(value));
             }
@@ -69,9 +72,26 @@ impl ClientDraft {
             fields.shared_sort_by_key(|it| {
                 (!METHODS.contains(&&**it.0), it.0 == "capture", it.0 != "headers")
             });
-            fields.into_iter().for_each(|(name, value)| write(&mut document, name, value));
+            let captures = fields.pop_if(|(name, _)| *name == "capture");
+            for (name, value) in fields {
+                write(&mut document, name, value);
+            }
+            if let Some(body) = self.bodies.get(&position) {
+                body.write(&mut document, client);
+            }
+            if let Some((name, value)) = captures {
+                write(&mut document, name, value);
+            }
         }
         document.0
+    }
+
+    pub(crate) fn secrets(&self) -> Secrets {
+        let mut secrets = Secrets::default();
+        for (name, value) in &self.credentials {
+            declare_credential(name, value, &mut secrets);
+        }
+        secrets
     }
 
     /// Replaces made-up credentials with those that are already in the client's env file.
@@ -81,34 +101,42 @@ impl ClientDraft {
         self.credentials.extend(saved);
     }
 
-    /// Adds the credentials to the client's env file, and makes Git ignore that.
-    pub(crate) fn save_files(&self, directory: &Path, client: &str) -> Result<()> {
+    /// Writes the uploads, adds the credentials to the client's env file, and makes Git ignore
+    /// whatever is secret.
+    pub(crate) fn save_files(
+        &self,
+        changes: &mut Changes,
+        directory: &Path,
+        client: &str,
+    ) -> Result<()> {
+        let mut ignored: Vec<String> =
+            self.private_uploads.iter().map(|name| upload_path(client, name)).collect();
+        if !self.credentials.is_empty() {
+            ensure_env_file_is_untracked(directory, client)?;
+            ignored.push(env_file(client));
+        }
+        ignore_in_git(changes, directory, &ignored)?;
         for (name, bytes) in &self.uploads {
             let path = directory.join(upload_path(client, name));
-            fs::create_dir_all(directory.join(upload_path(client, "")))
-                .and_then(|()| fs::write(&path, bytes))
-                .with_context(|| format!("failed to write {}", path.display()))?;
+            if self.private_uploads.contains(name) {
+                changes.write_private(&path, bytes)?;
+            } else {
+                changes.write(&path, bytes)?;
+            }
         }
         if self.credentials.is_empty() {
             return Ok(());
         }
-        ensure_env_file_is_untracked(directory, client)?;
-        let (name, ignore) = (env_file(client), directory.join(".gitignore"));
-        let rules = fs::read_to_string(&ignore).unwrap_or_default();
-        // A later rule such as `!.env.*` would override ours.
-        if rules.lines().rfind(|it| *it == name || it.starts_with('!')) != Some(&name) {
-            append(&ignore, 0o666, &format!("{name}\n"))?;
-        }
+        let path = directory.join(env_file(client));
         let saved = saved_credentials(directory, client);
-        let changed = self.credentials.iter().filter(|it| saved.get(it.0) != Some(it.1));
-        let lines = changed.map(|(name, value)| {
+        let mut text = read_for_appending(&path)?;
+        for (name, value) in self.credentials.iter().filter(|it| saved.get(it.0) != Some(it.1)) {
             let escapes =
                 [('\\', "\\\\"), ('"', "\\\""), ('$', "\\$"), ('\n', "\\n"), ('\r', "\\r")];
             let value = escapes.iter().fold(value.clone(), |text, it| text.replace(it.0, it.1));
-            format!("{name}=\"{value}\"\n")
-        });
-        append(&directory.join(&name), 0o600, &String::from_iter(lines))?;
-        Ok(fs::set_permissions(directory.join(name), fs::Permissions::from_mode(0o600))?)
+            text.extend(format!("{name}=\"{value}\"\n").bytes());
+        }
+        changes.write_private(&path, &text)
     }
 
     /// The most common value of each header that every request has, once it has been captured.
@@ -122,8 +150,7 @@ impl ClientDraft {
             let uses = splitbrain_stack_model::messages::http::placeholders(value);
             let defines = |it: &Value| uses.iter().any(|name| it["capture"].get(name).is_some());
             let first = self.requests.iter().position(defines).map_or(0, |it| it + 1);
-            *name == "Origin"
-                || self.requests[first..].iter().all(|it| it["headers"][name].is_string())
+            self.requests[first..].iter().all(|it| it["headers"][name].is_string())
         });
         shared.map(|(name, value)| (name.clone(), value.into())).collect()
     }
@@ -141,7 +168,23 @@ impl ClientDraft {
     }
 }
 
-fn saved_credentials(directory: &Path, client: &str) -> Variables {
+fn ignore_in_git(changes: &mut Changes, directory: &Path, files: &[String]) -> Result<()> {
+    if files.is_empty() {
+        return Ok(());
+    }
+    let path = directory.join(".gitignore");
+    let mut text = read_for_appending(&path)?;
+    let rules = String::from_utf8_lossy(&text).into_owned();
+    // A later rule such as `!.env.*` would override ours.
+    let is_missing = |file: &&String| {
+        rules.lines().rfind(|rule| rule == file || rule.starts_with('!')) != Some(file)
+    };
+    let added: String = files.iter().filter(is_missing).flat_map(|file| [file, "\n"]).collect();
+    text.extend(added.bytes());
+    if added.is_empty() { Ok(()) } else { changes.write(&path, &text) }
+}
+
+pub(crate) fn saved_credentials(directory: &Path, client: &str) -> Variables {
     let text = splitbrain_stack_model::config::read_limited(&directory.join(env_file(client)))
         .unwrap_or_default();
     dotenv::parse(&text, &Variables::new()).unwrap_or_default()
@@ -173,16 +216,10 @@ fn fits_toml(value: &Value) -> bool {
     }
 }
 
-fn append(path: &Path, mode: u32, lines: &str) -> Result<()> {
-    ensure!(!path.is_symlink(), "cannot write to {}, which is a symbolic link", path.display());
-    let needs_newline = fs::read(path).is_ok_and(|it| it.last().is_some_and(|it| *it != b'\n'));
-    let file = OpenOptions::new().create(true).append(true).mode(mode).open(path);
-    file.and_then(|mut it| write!(it, "{}{lines}", if needs_newline { "\n" } else { "" }))
-        .with_context(|| format!("failed to write {}", path.display()))
-}
-
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
@@ -199,10 +236,14 @@ mod tests {
         git("add .env.v");
         let credentials = [("PASSWORD".into(), "hunter2".into())].into();
         let draft = ClientDraft { credentials, ..ClientDraft::default() };
-        assert!(draft.save_files(&root, "v").unwrap_err().to_string().contains("Git tracks"));
+        let save = || {
+            let mut changes = Changes::default();
+            draft.save_files(&mut changes, &root, "v").and_then(|()| changes.commit())
+        };
+        assert!(save().unwrap_err().to_string().contains("Git tracks"));
         assert!(saved_credentials(&root, "v").is_empty());
         git("rm -q --cached .env.v");
-        draft.save_files(&root, "v").unwrap();
+        save().unwrap();
         git("check-ignore -q .env.v");
         fs::remove_dir_all(root).unwrap();
     }

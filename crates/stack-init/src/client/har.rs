@@ -5,9 +5,11 @@
 //! `content-length` header says.
 
 mod body;
+mod duplicates;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
@@ -20,20 +22,13 @@ use splitbrain_stack_model::messages::http::Message;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+use super::visit::exchange::Exchange;
 use crate::project::regex;
 use body::{Body, whole_number};
+use duplicates::Copy;
 
-const BYTES_MAX: u64 = 128 << 20;
+pub(crate) const BYTES_MAX: u64 = 128 << 20;
 const TOO_LARGE: &str = "the file is larger than the limit of 128 MiB; clear the network log and export a shorter visit";
-
-#[derive(Debug)]
-pub(crate) struct Entry {
-    /// `scheme://host[:port]`, in lowercase.
-    pub(crate) origin: String,
-    pub(crate) request: Message,
-    /// The status is 0 if the request failed.
-    pub(crate) response: Message,
-}
 
 #[derive(Deserialize)]
 struct Archive {
@@ -42,15 +37,30 @@ struct Archive {
 
 #[derive(Deserialize)]
 struct Log {
-    entries: Vec<Exchange>,
+    entries: Vec<Entry>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Exchange {
+struct Entry {
     started_date_time: Option<String>,
     request: Request,
     response: Option<Response>,
+    #[serde(rename = "_webSocketMessages")]
+    socket_messages: Option<Vec<SocketMessage>>,
+    /// Only the recorder's journal has these three.
+    #[serde(rename = "_machine")]
+    machine: Option<String>,
+    #[serde(rename = "_tables")]
+    tables: Option<BTreeSet<String>>,
+    #[serde(rename = "_unreadable")]
+    read_error: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct SocketMessage {
+    #[serde(rename = "type")]
+    direction: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -71,6 +81,8 @@ struct Response {
     content: Option<Body>,
     #[serde(rename = "redirectURL")]
     redirect_url: Option<String>,
+    #[serde(rename = "_fetchedViaServiceWorker")]
+    is_from_service_worker: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -79,8 +91,8 @@ struct Pair {
     value: Option<String>,
 }
 
-/// Returns the HTTP and HTTPS entries, in the order in which they started.
-pub(crate) fn read(file: &Path) -> Result<Vec<Entry>> {
+/// Returns the HTTP and WebSocket entries, in the order in which they started.
+pub(crate) fn read(file: &Path) -> Result<Vec<Exchange>> {
     let read = || {
         let (file, mut bytes) = (File::open(file)?, Vec::new());
         ensure!(file.metadata()?.len() <= BYTES_MAX, TOO_LARGE);
@@ -91,19 +103,23 @@ pub(crate) fn read(file: &Path) -> Result<Vec<Entry>> {
     read().with_context(|| format!("failed to read {}", file.display()))
 }
 
-pub(crate) fn parse(bytes: Vec<u8>) -> Result<Vec<Entry>> {
+pub(crate) fn parse(bytes: Vec<u8>) -> Result<Vec<Exchange>> {
     let is_compressed = bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\x1f\x8b");
     ensure!(!is_compressed, "the file is compressed; extract the .har file first");
     let mut exchanges = archive(&text_of(bytes).map_err(|why| anyhow!(why))?)?.log.entries;
     let start =
-        |it: &Exchange| OffsetDateTime::parse(it.started_date_time.as_ref()?.trim(), &Rfc3339).ok();
+        |it: &Entry| OffsetDateTime::parse(it.started_date_time.as_ref()?.trim(), &Rfc3339).ok();
     if exchanges.iter().all(|it| start(it).is_some()) {
         exchanges.sort_by_cached_key(start);
     }
-    let entries = exchanges.into_iter().zip(1..).filter_map(|(exchange, number)| {
-        entry(exchange).with_context(|| format!("request {number}")).transpose()
-    });
-    entries.collect()
+    let mut copies = Vec::new();
+    for (entry, number) in exchanges.into_iter().zip(1..) {
+        let is_from_service_worker =
+            entry.response.as_ref().and_then(|it| it.is_from_service_worker).unwrap_or(false);
+        let exchange = exchange(entry).with_context(|| format!("request {number}"))?;
+        copies.extend(exchange.map(|exchange| Copy { exchange, is_from_service_worker }));
+    }
+    Ok(duplicates::remove(copies))
 }
 
 /// Skips any text around the JSON, such as a shell prompt or Firefox's JSONP callback.
@@ -126,17 +142,20 @@ fn archive(text: &str) -> Result<Archive> {
     Ok(archive)
 }
 
-fn entry(exchange: Exchange) -> Result<Option<Entry>> {
-    let Request { method, url, headers, cookies, post_data } = exchange.request;
+fn exchange(entry: Entry) -> Result<Option<Exchange>> {
+    let Request { method, url, headers, cookies, post_data } = entry.request;
     let Some((origin, target)) = split_url(url.trim()) else { return Ok(None) };
     let method = method.trim().to_ascii_uppercase();
     let mut request =
         Message { method, target, headers: header_list(headers), ..Message::default() };
     set_default(&mut request, "cookie", &[cookie_list(cookies).join("; ")]);
+    if url.trim().to_ascii_lowercase().starts_with("ws") {
+        set_default(&mut request, "upgrade", &["websocket".into()]);
+    }
     post_data.unwrap_or_default().add_to(&mut request)?;
 
-    let Response { status, headers, cookies, content, redirect_url } =
-        exchange.response.unwrap_or_default();
+    let Response { status, headers, cookies, content, redirect_url, .. } =
+        entry.response.unwrap_or_default();
     let status = whole_number(status).unwrap_or(0);
     let mut response = Message { status, headers: header_list(headers), ..Message::default() };
     set_default(&mut response, "set-cookie", &cookie_list(cookies));
@@ -144,14 +163,32 @@ fn entry(exchange: Exchange) -> Result<Option<Entry>> {
     // These describe the body as it was sent, whereas the file has it decoded.
     let framing = ["content-encoding", "content-length", "transfer-encoding"];
     response.headers.retain(|it| !framing.contains(&&*it.0));
-    content.unwrap_or_default().add_to(&mut response).context("its response")?;
-    Ok(Some(Entry { origin, request, response }))
+    let mut messages = entry.socket_messages.into_iter().flatten();
+    let mut exchange = Exchange {
+        machine: entry.machine.unwrap_or_default(),
+        origin,
+        request,
+        response,
+        tables: entry.tables.unwrap_or_default(),
+        answered: None,
+        read_error: entry.read_error,
+        has_sent_messages: messages.any(|it| it.direction.is_some_and(|it| it == "send")),
+    };
+    // Images and scripts are most of a typical file, and are left out anyway.
+    if !exchange.is_asset() {
+        content.unwrap_or_default().add_to(&mut exchange.response).context("its response")?;
+    }
+    Ok(Some(exchange))
 }
 
 /// Returns the origin and the request target, without any credentials or fragment.
 fn split_url(url: &str) -> Option<(String, String)> {
     let (scheme, rest) = url.split('#').next()?.split_once("://")?;
-    let scheme = ["http", "https"].into_iter().find(|it| it.eq_ignore_ascii_case(scheme))?;
+    let scheme = match scheme.to_ascii_lowercase().as_str() {
+        "http" | "ws" => "http",
+        "https" | "wss" => "https",
+        _ => return None,
+    };
     let (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let host = authority.rsplit('@').next()?.to_ascii_lowercase();
     let host = host.trim_end_matches(if scheme == "http" { ":80" } else { ":443" });

@@ -22,6 +22,7 @@ mod tests;
 mod values;
 
 use anyhow::{Result, ensure};
+pub(crate) use names::is_password as is_login_password;
 use splitbrain_core::SharedSort;
 
 use super::client_draft::ClientDraft;

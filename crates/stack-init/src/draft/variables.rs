@@ -182,13 +182,14 @@ impl Rewriter<'_> {
         let is_passed = match origin {
             Origin::Reference(word) => {
                 let fixed = regex!(r"\$\{\w+\}").replace_all(word, "");
-                regex!(r"^[A-Za-z_]\w*$").is_match(name) && sensitive::scrub(&fixed) == fixed
+                regex!(r"^[A-Za-z_]\w*$").is_match(name) && self.scrub(&fixed) == fixed
             }
             _ => *origin == Origin::EnvFile,
         };
         let is_missing = text.is_empty() && is_signing_key(name);
         let (value, guess) = if let Some(value) = self.connect(name, text) {
-            (value, None)
+            let guess = value.contains(DUMMY).then_some(REPLACED);
+            (value, guess)
         } else if let Some((scheme, path)) = relocate_sqlite(text) {
             (format!("{scheme}{path}"), None)
         } else if (is_passed || self.app.loaded.get(name) == Some(text)) && !is_missing {
@@ -196,6 +197,7 @@ impl Rewriter<'_> {
         } else if matches!(origin, Origin::Reference(_))
             || is_missing
             || sensitive::is_secret(name, text)
+            || self.scrub(text) != *text && !sensitive::is_harmless(name, text)
         {
             (DUMMY.into(), Some(REPLACED))
         } else {
@@ -209,10 +211,17 @@ impl Rewriter<'_> {
         Some(Setting { value, guess })
     }
 
+    /// Replaces the secrets in a text with dummy values.
+    pub(crate) fn scrub(&self, text: &str) -> String {
+        let variables = self.apps.iter().flat_map(|app| &app.variables);
+        let secrets = self.project.secrets(variables.map(|(name, value)| (name, &value.text)));
+        sensitive::scrub_known(text, secrets)
+    }
+
     /// Replaces the addresses and secrets in a command.
     pub(crate) fn command(&self, command: &str) -> String {
         let (mut result, mut end) = (String::new(), 0);
-        let plain = |text: &str| literal(&sensitive::scrub(text));
+        let plain = |text: &str| literal(&self.scrub(text));
         for found in regex!(r#"[\w+]+://[^\s'"]+"#).find_iter(command) {
             if let Some(url) = self.url(found.as_str()) {
                 result.extend([plain(&command[end..found.start()]), url]);
@@ -303,7 +312,7 @@ impl Rewriter<'_> {
     /// Keeps the driver and the options of a URL, and replaces its address and credentials.
     fn url(&self, url: &str) -> Option<String> {
         let parts = regex!(r"^([\w+:]+)://(?:.*@)?([^:/?]*)[^/?]*([^?]*)\??(.*)$").captures(url)?;
-        let (scheme, host, path) = (&parts[1], &parts[2], literal(&sensitive::scrub(&parts[3])));
+        let (scheme, host, path) = (&parts[1], &parts[2], literal(&self.scrub(&parts[3])));
         let Some(kind) = Kind::of_url(url) else {
             return Some(format!("{scheme}://{{{}.address}}{path}", self.machine(host)?));
         };
@@ -322,7 +331,7 @@ impl Rewriter<'_> {
             _ if kind.has_login() => format!("{{{name}.location}}"),
             _ => format!("{{{name}.address}}{path}"),
         };
-        Some(format!("{scheme}://{location}{}", options(&parts[4])))
+        Some(format!("{scheme}://{location}{}", self.scrub(&options(&parts[4]))))
     }
 
     /// Handles the formats of libpq and of Go's MySQL driver.
@@ -332,7 +341,7 @@ impl Rewriter<'_> {
             let (db, database) = (&server.name, database(server, database_in(value)));
             return Some(format!(
                 "{{{db}.user}}:{{{db}.password}}@tcp({{{db}.address}})/{database}{}",
-                options(&parts[2])
+                self.scrub(&options(&parts[2]))
             ));
         }
         let host =

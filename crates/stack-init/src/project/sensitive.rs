@@ -2,7 +2,7 @@
 //!
 //! This is stricter than the redaction of reports, because a false positive only costs one edit.
 
-use splitbrain_stack_model::text::secrets::{HIDDEN, Secrets, is_secret_name};
+use splitbrain_stack_model::text::secrets::{HIDDEN, Secrets, is_secret_name, secret_shapes};
 
 use super::regex;
 
@@ -41,9 +41,16 @@ pub(crate) fn scrub(text: &str) -> String {
         r"(\b(?:mysql|mariadb)\w* (?:[^&;|]* )?-p|\bredis-cli (?:[^&;|]* )?-a |\bcurl (?:[^&;|]* )?(?:-u|--user) )[^\s$]\S*"
     );
     let text = option.replace_all(&text, format!("${{1}}{DUMMY}"));
-    let replace = |found: &regex_lite::Captures<'_>| {
-        let is_random = found[0].contains(|it: char| it.is_ascii_digit());
-        if is_random { DUMMY.into() } else { found[0].to_owned() }
-    };
-    regex!("[A-Za-z0-9+]{20,}").replace_all(&text, replace).into()
+    let mut text = text.into_owned();
+    for range in secret_shapes(&text).into_iter().rev() {
+        text.replace_range(range, DUMMY);
+    }
+    text
+}
+
+/// Like `scrub`, but also replaces the project's known secrets, whatever surrounds them.
+pub(crate) fn scrub_known(text: &str, secrets: &Secrets) -> String {
+    let mut hidden = text.to_owned();
+    secrets.hide_known(&mut hidden);
+    scrub(&if hidden == text { hidden } else { hidden.replace(HIDDEN, DUMMY) })
 }

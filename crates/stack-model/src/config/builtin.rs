@@ -4,13 +4,19 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::dotenv::Variables;
+use super::model::System;
 use crate::ids::HostId;
 use crate::messages::http::{
-    Captures, Content, Lookup, Message, OPERATION_HEADER, Route, expand, expand_url, graphql_error,
+    Captures, Content, CookieJar, CookieScope, Lookup, Message, OPERATION_HEADER, Route, expand,
+    expand_url, graphql_error,
 };
+use crate::recipe::behavior::Behavior;
 
 /// The placeholders that generate a new ID for each pass through a request list, or each response.
 pub const GENERATED_IDS: [&str; 3] = ["unique", "uuid", "number"];
+/// `{env.PIN.number}` is a variable as a JSON number.
+pub const AS_NUMBER: &str = ".number";
 
 #[derive(Debug)]
 pub enum Builtin {
@@ -26,6 +32,8 @@ pub struct RequestList {
     pub arguments: Vec<String>,
     /// Whether each pass starts without cookies.
     pub starts_new_sessions: bool,
+    /// The live connections that the recorded visit had, but that a list cannot repeat.
+    pub not_recorded: Vec<String>,
 }
 
 #[derive(Clone, Default, Debug)]
@@ -37,6 +45,8 @@ pub struct Request {
     /// The name of the operation that it performs, and a template for the operation's ID.
     pub operation: Option<(String, String)>,
     pub is_once: bool,
+    /// Whether its response may never end, so that whatever arrives before the timeout counts.
+    pub is_stream: bool,
     /// The placeholders that it defines, each with the response field that holds the value.
     pub captures: Vec<(String, String)>,
     /// All the placeholders that it uses.
@@ -52,8 +62,34 @@ pub struct Request {
     pub graphql: Option<String>,
 }
 
-/// A user's cookies, by machine and name.
-pub type Cookies = BTreeMap<(String, String), String>;
+/// What a request depends on, besides its placeholders.
+#[derive(Clone, Copy)]
+pub struct Sender<'a> {
+    port: &'a str,
+    cookies: &'a CookieJar,
+    /// In seconds since 1970.
+    now: i64,
+    behavior: Behavior,
+}
+
+impl<'a> Sender<'a> {
+    /// `now` is the time in the run.
+    pub fn new(system: &System, port: &'a str, cookies: &'a CookieJar, now: u64) -> Self {
+        Self { port, cookies, now: system.unix_time(now), behavior: system.behavior() }
+    }
+}
+
+/// The placeholders for a client's variables.
+pub fn variable_values(variables: &Variables) -> BTreeMap<String, Value> {
+    let mut values = BTreeMap::new();
+    for (name, text) in variables {
+        let value = Value::from(text.as_str());
+        let number = text.parse().map_or_else(|_| value.clone(), Value::Number);
+        values.entry(format!("env.{name}{AS_NUMBER}")).or_insert(number);
+        values.insert(format!("env.{name}"), value);
+    }
+    values
+}
 
 impl RequestList {
     /// An app may hand out a new session's CSRF token with the 401 that precedes the login. Other
@@ -64,26 +100,27 @@ impl RequestList {
 }
 
 impl Request {
-    pub fn render(&self, port: &str, cookies: &Cookies, lookup: Lookup<'_>) -> Vec<u8> {
+    pub fn render(&self, sender: Sender<'_>, lookup: Lookup<'_>) -> Vec<u8> {
         let Self { method, machine, path, content, .. } = self;
-        let mut cookies = cookies.clone();
+        let Sender { port, now, behavior, .. } = sender;
+        let target = expand_url(path, lookup);
+        let scope = CookieScope { machine, target: &target, now };
+        let mut cookies = sender.cookies.clone();
         for (name, value) in &self.cookies {
             let clean = |text: &str| text.replace(|it: char| it.is_control() || it == ';', " ");
-            cookies.insert((machine.clone(), clean(name)), clean(&expand(value, lookup)));
+            cookies.set(scope, &clean(name), &clean(&expand(value, lookup)));
         }
-        let cookies = cookies.iter().filter(|(key, value)| key.0 == *machine && !value.is_empty());
-        let cookies = Vec::from_iter(cookies.map(|((_, name), value)| format!("{name}={value}")));
         let defaults = [
             // Frameworks that validate the Host header usually allow localhost.
             ("Host", &*format!("localhost:{port}")),
             ("User-Agent", "splitbrain"),
             ("Accept", "*/*"),
             ("Connection", "close"),
-            ("Cookie", &cookies.join("; ")),
+            ("Cookie", &cookies.header(scope)),
             (OPERATION_HEADER, self.graphql.as_deref().unwrap_or("")),
         ];
-        let (headers, body) = content.render(&defaults, lookup);
-        let head = format!("{method} {} HTTP/1.1\r\n{headers}\r\n", expand_url(path, lookup));
+        let (headers, body) = content.render(&defaults, behavior, lookup);
+        let head = format!("{method} {target} HTTP/1.1\r\n{headers}\r\n");
         [head.into_bytes(), body].concat()
     }
 
@@ -101,10 +138,21 @@ impl Request {
             .and_then(|_| graphql_error(response))
     }
 
-    pub fn keep_cookies(&self, response: &Message, cookies: &mut Cookies) {
-        for (name, value) in response.cookies() {
-            cookies.insert((self.machine.clone(), name.into()), value.into());
-        }
+    /// Stores a response's cookies. `now` is in seconds since 1970.
+    pub fn keep_cookies(
+        &self,
+        response: &Message,
+        cookies: &mut CookieJar,
+        now: i64,
+        lookup: Lookup<'_>,
+    ) {
+        let target = expand_url(&self.path, lookup);
+        cookies.receive(CookieScope { machine: &self.machine, target: &target, now }, response);
+    }
+
+    /// How long to wait for the response in a run without faults.
+    pub const fn patience(&self, system: &System) -> u64 {
+        if self.is_stream { self.timeout } else { system.recovery }
     }
 
     pub fn allows(&self, status: u16) -> bool {

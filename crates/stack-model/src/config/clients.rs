@@ -4,10 +4,11 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use splitbrain_runner::text_of;
 use toml::Spanned;
 
-use super::builtin::{Builtin, GENERATED_IDS, Request, RequestList};
+use super::builtin::{AS_NUMBER, Builtin, GENERATED_IDS, Request, RequestList};
 use super::content::{self, unknown_placeholder};
 use super::fields::{Entry, Fields, Parsed};
 use super::model::{Command, Program, Role, System};
@@ -17,17 +18,28 @@ use crate::recipe::fault::FaultKind;
 use crate::time::{MS, SECOND};
 
 const COMMAND_KEYS: [&str; 5] = ["run", "env", "repeat", "copies", "region"];
+const LIST_KEYS: [&str; 7] =
+    ["copies", "region", "requests", "headers", "new-session", "env-file", "not-recorded"];
 const RETRY_KEYS: [&str; 3] = ["retries", "timeout", "backoff"];
 pub const METHODS: [&str; 6] = ["get", "post", "put", "patch", "delete", "head"];
-const REQUEST_KEYS: [&str; 9] =
-    ["name", "id", "once", "capture", "expect", "multipart", "file", "cookies", "graphql"];
+const REQUEST_KEYS: [&str; 11] = [
+    "name",
+    "id",
+    "once",
+    "capture",
+    "expect",
+    "multipart",
+    "file",
+    "template",
+    "cookies",
+    "graphql",
+    "stream",
+];
 const UPLOAD_MAX: u64 = 16 << 20;
 const INSTANCE_PLACEHOLDERS: [&str; 3] = ["id", "index", "seed"];
 
 pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Program> {
-    let list_keys =
-        [&["copies", "region", "requests", "headers", "new-session", "env-file"], &RETRY_KEYS[..]]
-            .concat();
+    let list_keys = [&LIST_KEYS[..], &RETRY_KEYS].concat();
     let fields = entry
         .program()?
         .only_with_context("a client", &[&COMMAND_KEYS, &list_keys[2..]].concat())?;
@@ -62,7 +74,9 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
             || name.split('.').next().is_some_and(|it| system.target(it).is_some())
     };
     let starts_new_sessions = client.read("new-session", Entry::boolean)?.unwrap_or(false);
-    let mut list = RequestList { starts_new_sessions, ..RequestList::default() };
+    let not_recorded = client.read("not-recorded", Entry::texts)?.into_iter().flatten();
+    let not_recorded = not_recorded.map(String::from).collect();
+    let mut list = RequestList { starts_new_sessions, not_recorded, ..RequestList::default() };
     let mut defined = Vec::from(GENERATED_IDS.map(String::from));
     let captures = items.iter().filter_map(|it| it.get_ref().get("capture")?.get_ref().as_table());
     let mut pending = Vec::from_iter(captures.flat_map(|it| Fields::of(it).0).map(|it| it.key));
@@ -70,10 +84,9 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
         let entry = Entry { key: "a request", at: item.span().start, value: item.get_ref() };
         let request = request(system, client, entry, &pending)?;
         for name in request.uses.iter().filter(|it| !defined.contains(it)) {
-            let is_uuid = name.strip_prefix("uuid-").is_some_and(|it| it.parse::<u16>().is_ok());
             if is_argument(name) {
                 list.arguments.push(name.clone());
-            } else if !is_uuid && !name.starts_with("env.") {
+            } else if !is_always_defined(name) {
                 let known = defined.iter().map(String::as_str).chain(INSTANCE_PLACEHOLDERS);
                 return Err(entry.error(unknown_placeholder(name, known)));
             }
@@ -140,6 +153,7 @@ fn request(
         content,
         operation,
         is_once: fields.read("once", Entry::boolean)?.unwrap_or(false),
+        is_stream: fields.read("stream", Entry::boolean)?.unwrap_or(false),
         captures,
         cookies,
         uses,
@@ -159,30 +173,64 @@ pub(super) fn webhook(system: &System, entry: Entry<'_>) -> Parsed<Request> {
 /// Reads a request list's uploads, and checks that its env files define the variables that it uses.
 pub(super) fn load(program: &mut Program, root: &Path) -> Result<()> {
     let Some(Builtin::Client(list)) = &mut program.builtin else { return Ok(()) };
-    for request in &mut list.requests {
-        let uses = request.uses.iter().filter(|it| !list.arguments.contains(it));
-        for name in uses.filter_map(|it| it.strip_prefix("env.")) {
-            ensure!(
-                program.context.variables.contains_key(name),
-                "{} uses {{env.{name}}}, but no env-file defines {name}",
-                program.name
-            );
-        }
-        for (path, contents) in &mut request.content.files {
-            let mut bytes = Vec::new();
-            File::open(root.join(path))
-                .and_then(|it| it.take(UPLOAD_MAX + 1).read_to_end(&mut bytes))
-                .with_context(|| format!("failed to read the upload {path}"))?;
-            ensure!(bytes.len() as u64 <= UPLOAD_MAX, "{path} is larger than the limit of 16 MiB");
-            *contents = bytes.into();
-        }
+    list.load_files(&|path| {
+        let mut bytes = Vec::new();
+        File::open(root.join(path))
+            .and_then(|it| it.take(UPLOAD_MAX + 1).read_to_end(&mut bytes))
+            .with_context(|| format!("failed to read the upload {path}"))?;
+        ensure!(bytes.len() as u64 <= UPLOAD_MAX, "{path} is larger than the limit of 16 MiB");
+        Ok(bytes)
+    })?;
+    let uses = list.requests.iter().flat_map(|request| &request.uses);
+    for name in uses.filter(|name| !list.arguments.contains(name)) {
+        let Some(name) = name.strip_prefix("env.") else { continue };
+        ensure!(
+            program.context.variables.contains_key(name)
+                || program.context.variables.contains_key(name.trim_end_matches(AS_NUMBER)),
+            "{} uses {{env.{name}}}, but no env-file defines {name}",
+            program.name
+        );
     }
     Ok(())
 }
 
+impl RequestList {
+    /// Fills in the uploads and the templates, with a function that reads a file.
+    pub fn load_files(&mut self, read: &dyn Fn(&str) -> Result<Vec<u8>>) -> Result<()> {
+        let mut defined = Vec::from(GENERATED_IDS.map(String::from));
+        defined.extend(self.arguments.iter().cloned());
+        for request in &mut self.requests {
+            let content = &mut request.content;
+            for (path, bytes) in &mut content.files {
+                *bytes = read(path)?.into();
+            }
+            if let Some(Body::Template(path)) = content.body.clone() {
+                let text = text_of(content.files[&path].to_vec())
+                    .map_err(|why| anyhow!("{path}: {why}"))?;
+                let body = Body::from_template(&path, &text);
+                content.body = Some(body.with_context(|| format!("{path} is not valid JSON"))?);
+                for name in content.placeholders() {
+                    if !defined.contains(&name) && !is_always_defined(&name) {
+                        let known = defined.iter().map(String::as_str);
+                        bail!("{path}: {}", unknown_placeholder(&name, known));
+                    }
+                    request.uses.push(name);
+                }
+            }
+            defined.extend(request.captures.iter().map(|(name, _)| name.clone()));
+        }
+        Ok(())
+    }
+}
+
+fn is_always_defined(placeholder: &str) -> bool {
+    let is_uuid = placeholder.strip_prefix("uuid-").is_some_and(|it| it.parse::<u16>().is_ok());
+    is_uuid || placeholder.starts_with("env.")
+}
+
 fn graphql(entry: Entry<'_>, content: &Content) -> Parsed<Option<String>> {
     let name = match &content.body {
-        Some(Body::Json(body)) => graphql_operation(body),
+        Some(Body::Json(body)) => graphql_operation(&body.value()),
         _ => None,
     };
     let why = "a GraphQL request needs its query or mutation in json.query";

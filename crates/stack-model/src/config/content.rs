@@ -4,7 +4,7 @@ use serde_json::Value;
 use toml::de::DeValue;
 
 use super::fields::{Entry, Fields, Parsed, choices};
-use crate::messages::http::{Body, Content};
+use crate::messages::http::{Body, Content, JsonText};
 
 pub(super) const KEYS: [&str; 4] = ["headers", "json", "form", "body"];
 
@@ -24,15 +24,24 @@ pub(super) fn read(owner: &Fields<'_>, fields: &Fields<'_>) -> Parsed<Content> {
     }
     for &entry in &fields.0 {
         let body = match (entry.key, entry.value.as_str()) {
-            ("json", Some(text)) => Body::Json(serde_json::from_str(text).map_err(|why| {
+            ("json", Some(text)) => Body::Json(JsonText::parse(text).map_err(|why| {
                 entry.error(format!("json must be a table, a list or a JSON string: {why}"))
             })?),
             ("json", None) => Body::Json(json(entry)?),
-            ("form", _) => Body::Form(entry.table().and_then(|_| json(entry))?),
+            ("form", Some(text)) => Body::EncodedForm(text.into()),
+            ("form", None) => Body::Form(entry.table().and_then(|_| json(entry))?),
             ("body", _) => Body::Text(entry.word()?),
             ("multipart", _) => {
-                entry.table()?.0.into_iter().try_for_each(|it| add_uploads(&mut content, it))?;
+                for table in items(entry).unwrap_or_else(|| vec![entry]) {
+                    for field in table.table()?.0 {
+                        add_uploads(&mut content, field)?;
+                    }
+                }
                 Body::Multipart(json(entry)?)
+            }
+            ("template", _) => {
+                content.files.insert(entry.text()?.into(), [].into());
+                Body::Template(entry.text()?.into())
             }
             ("file", _) => {
                 content.files.insert(entry.text()?.into(), [].into());
@@ -58,6 +67,11 @@ fn add_uploads(content: &mut Content, field: Entry<'_>) -> Parsed<()> {
         add_uploads(content, Entry { value: item.get_ref(), ..field })?;
     }
     if field.value.is_table() {
+        if let Some(path) = field.table()?.read("value-file", Entry::text)? {
+            field.table()?.only("a field with a value-file", &["value-file"])?;
+            content.files.insert(path.into(), [].into());
+            return Ok(());
+        }
         let upload = field.table()?.only("an upload", &["file", "body", "name", "type"])?;
         if upload.read("body", Entry::text)?.is_some() {
             let why = "an upload takes either file or body";
@@ -70,19 +84,38 @@ fn add_uploads(content: &mut Content, field: Entry<'_>) -> Parsed<()> {
     Ok(())
 }
 
-fn json(entry: Entry<'_>) -> Parsed<Value> {
-    let number = |it: Option<Value>| it.ok_or_else(|| entry.error("the number is out of range"));
-    match entry.value {
-        DeValue::String(text) => Ok(text.to_string().into()),
-        DeValue::Boolean(boolean) => Ok((*boolean).into()),
-        DeValue::Datetime(time) => Ok(time.to_string().into()),
-        DeValue::Integer(_) => number(entry.integer::<i64>().map(Value::from)),
-        DeValue::Float(it) => number(it.as_str().trim_start_matches('+').parse().ok()),
-        DeValue::Array(items) => {
-            items.iter().map(|it| json(Entry { value: it.get_ref(), ..entry })).collect()
+fn items(entry: Entry<'_>) -> Option<Vec<Entry<'_>>> {
+    let items = entry.value.as_array()?.iter();
+    Some(items.map(|item| Entry { value: item.get_ref(), ..entry }).collect())
+}
+
+/// Translates TOML to compact JSON, keeping the order of keys and the spelling of numbers.
+fn json(entry: Entry<'_>) -> Parsed<JsonText> {
+    JsonText::parse(&json_text(entry)?).map_err(|why| entry.error(why.to_string()))
+}
+
+fn json_text(entry: Entry<'_>) -> Parsed<String> {
+    let out_of_range = || entry.error("the number is out of range");
+    Ok(match entry.value {
+        DeValue::String(text) => Value::from(text.as_ref()).to_string(),
+        DeValue::Boolean(boolean) => boolean.to_string(),
+        DeValue::Datetime(time) => Value::from(time.to_string()).to_string(),
+        DeValue::Integer(_) => entry.integer::<i64>().ok_or_else(out_of_range)?.to_string(),
+        DeValue::Float(float) => {
+            let text = float.as_str().trim_start_matches('+');
+            text.parse::<Value>().map_err(|_| out_of_range())?;
+            text.into()
+        }
+        DeValue::Array(_) => {
+            let items = items(entry).into_iter().flatten().map(json_text);
+            format!("[{}]", items.collect::<Parsed<Vec<_>>>()?.join(","))
         }
         DeValue::Table(table) => {
-            Fields::of(table).0.into_iter().map(|it| Ok((it.key, json(it)?))).collect()
+            let mut members = Vec::new();
+            for field in Fields::of(table).0 {
+                members.push(format!("{}:{}", Value::from(field.key), json_text(field)?));
+            }
+            format!("{{{}}}", members.join(","))
         }
-    }
+    })
 }

@@ -18,7 +18,7 @@ pub struct Context {
     pub directory: Option<PathBuf>,
     /// The directories to search before `PATH`.
     pub path: Vec<PathBuf>,
-    env_files: Vec<PathBuf>,
+    pub(super) env_files: Vec<PathBuf>,
     /// The contents of the env files.
     pub variables: Variables,
 }

@@ -9,7 +9,7 @@ use splitbrain_check::object::Object;
 
 use typed_index_collections::TiVec;
 
-use super::builtin::{Builtin, Stub};
+use super::builtin::{Builtin, Stub, variable_values};
 use super::context::Context;
 use super::login::Login;
 use super::presets::Preset;
@@ -20,7 +20,8 @@ use super::topology::{Regions, Replication};
 use crate::ids::{CheckId, HostId, ProgramId};
 use crate::messages::http::Route;
 use crate::protocol::{Protocol, SMTP};
-use crate::recipe::fault::{FaultKind, FindingKind};
+use crate::recipe::behavior::Behavior;
+use crate::recipe::fault::{FaultKind, FindingKind, Recipe};
 use crate::recipe::side_effect::Expectation;
 use crate::text::secrets::Secrets;
 
@@ -234,6 +235,17 @@ pub struct Model {
 }
 
 impl System {
+    /// The behavior of the recipe that is being replayed, or else the current one.
+    pub fn behavior(&self) -> Behavior {
+        Behavior::of(self.replayed_version.unwrap_or(Recipe::VERSION))
+    }
+
+    /// The simulated date at this time of a run, in seconds since 1970.
+    pub fn unix_time(&self, now: u64) -> i64 {
+        let start = self.date.map_or(splitbrain_machine::wire::DEFAULT_DATE, u64::from);
+        (start + now / crate::time::SECOND).cast_signed()
+    }
+
     pub fn program(&self, host: HostId) -> &Program {
         &self.programs[self.hosts[host].program]
     }
@@ -355,8 +367,7 @@ impl Program {
     /// The fixed placeholders of its request list, given its expanded command.
     pub fn list_values(&self, command: &[OsString]) -> BTreeMap<String, serde_json::Value> {
         let Some(Builtin::Client(list)) = &self.builtin else { return BTreeMap::new() };
-        let variables = self.context.variables.iter();
-        let variables = variables.map(|(name, it)| (format!("env.{name}"), it.as_str().into()));
+        let variables = variable_values(&self.context.variables).into_iter();
         let words = command.iter().map(|it| it.to_string_lossy().into());
         variables.chain(list.arguments.iter().cloned().zip(words)).collect()
     }

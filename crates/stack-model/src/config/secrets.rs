@@ -2,8 +2,9 @@
 
 use regex_lite::Regex;
 
-use super::model::System;
-use crate::text::secrets::Secrets;
+use super::builtin::{AS_NUMBER, Builtin};
+use super::model::{Program, System};
+use crate::text::secrets::{Secrets, is_unmistakable};
 
 /// `NAME=value` and `curl -u user:password` in a command.
 const INLINE: &str = r#"(?:\b([A-Z][A-Z0-9_]*)"?\s*=\s*\\?["']?|\s(?:-u|--user)[ =]\\?["']?[\w.@-]+:)([^\s"'\\/{$][^\s"'\\]*)"#;
@@ -29,6 +30,9 @@ pub fn collect(system: &mut System, text: &str) {
     for found in Regex::new(INLINE).expect("the pattern is valid").captures_iter(text) {
         add(found.get(1).map_or("PASSWORD", |it| it.as_str()), &found[2]);
     }
+    for client in &system.programs {
+        declare_recorded(client, &mut secrets);
+    }
     // These are compared with the names of calls, which are redacted.
     let locations = system.accepted.iter_mut().map(|it| &mut it.at);
     let removed = system.deploy.iter_mut().map(|it| &mut it.removes);
@@ -39,4 +43,32 @@ pub fn collect(system: &mut System, text: &str) {
         }
     }
     system.secrets = secrets;
+}
+
+/// The file in which `init` keeps the credentials of a client.
+pub fn env_file(client: &str) -> String {
+    format!(".env.{client}")
+}
+
+/// Everything in that file is secret, whatever its name is.
+fn declare_recorded(client: &Program, secrets: &mut Secrets) {
+    let Some(Builtin::Client(list)) = &client.builtin else { return };
+    if !client.context.env_files.contains(&env_file(&client.name).into()) {
+        return;
+    }
+    let uses = list.requests.iter().flat_map(|request| &request.uses);
+    for name in uses.filter_map(|placeholder| placeholder.strip_prefix("env.")) {
+        let name = name.trim_end_matches(AS_NUMBER);
+        if let Some(value) = client.context.variables.get(name) {
+            declare_credential(name, value, secrets);
+        }
+    }
+}
+
+/// A login name such as `admin` stays visible, because it is also in paths and table names.
+pub fn declare_credential(variable: &str, value: &str, secrets: &mut Secrets) {
+    let is_login = variable.starts_with("LOGIN") || variable == "USERNAME";
+    if !is_login || is_unmistakable(value) {
+        secrets.declare(value);
+    }
 }

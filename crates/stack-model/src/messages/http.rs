@@ -6,27 +6,36 @@
 mod action;
 mod capture;
 mod content;
+mod cookies;
+mod form;
 mod framing;
 mod graphql;
+mod json_text;
 mod message;
 mod multipart;
 mod page;
 mod route;
+mod sorted_body;
 #[cfg(test)]
 mod tests;
 mod url;
 
 pub use action::{action, names_call};
-pub use capture::Captures;
+pub use capture::{Captures, JsonMatch};
 pub use content::{Body, Content, escape, expand, placeholders};
 pub(crate) use content::{Lookup, expand_url};
+pub use cookies::{CookieJar, CookieScope};
+pub use form::{
+    form_decode, form_decode_template, form_encode, form_encode_template, map_literals,
+};
 pub use framing::is_bodiless;
 pub(crate) use framing::{Framing, HEADERS_MAX};
 pub(crate) use graphql::OPERATION_HEADER;
 pub use graphql::{graphql_error, graphql_operation};
-pub use message::{Message, Reader};
-pub use multipart::read_multipart;
-pub use page::ElementKind;
+pub use json_text::{JsonStep, JsonText, is_json, json_children, json_scalar, map_json_scalars};
+pub use message::{MESSAGE_MAX, Message, Reader};
+pub use multipart::{Part, read_multipart};
+pub use page::{Element, ElementKind};
 pub use route::Route;
 pub use url::{UrlPart, split_origin, url_parts};
 
@@ -38,6 +47,13 @@ pub(crate) fn read_any(bytes: &[u8]) {
             _ = (message.field("a[0].b"), message.cookies().count());
             _ = action(&message.target, &String::from_utf8_lossy(&message.body));
             _ = (read_multipart(&message), graphql_operation(&message.data()));
+            let scope = CookieScope { machine: "", target: &message.target, now: 0 };
+            CookieJar::default().receive(scope, &message);
+            let text = String::from_utf8_lossy(&message.body);
+            if is_json(&text) {
+                assert_eq!(map_json_scalars(&text, &mut |_, literal| Some(literal.into())), text);
+            }
+            _ = form_encode_template(&form_decode_template(&text));
             _ = Captures::of(&message).get(message.header("c").unwrap_or("link /{} after a"));
         }
     }

@@ -37,6 +37,10 @@ pub struct Behavior {
     pub captures_from_errors: bool,
     /// Whether routing parameters such as `?action=save` are part of a request's name.
     pub names_actions: bool,
+    /// Whether bodies keep their order and spelling, and cookies their paths and expiry.
+    pub sends_like_a_browser: bool,
+    /// Whether encoded secrets and API keys are redacted in the names of calls.
+    pub redacts_encoded_names: bool,
 }
 
 impl Recipe {
@@ -72,6 +76,8 @@ impl Behavior {
             follows_threads: version >= 5,
             captures_from_errors: version >= 6,
             names_actions: version >= 7,
+            sends_like_a_browser: version >= 9,
+            redacts_encoded_names: version >= 9,
         }
     }
 

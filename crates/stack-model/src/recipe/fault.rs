@@ -451,7 +451,7 @@ impl Recipe {
     pub const DEFAULT_ARCH: &str = "x86_64";
     pub const FORMAT: &str = "splitbrain-system-recipe";
     /// The latest version. `behavior.rs` lists how the older ones differ.
-    pub const VERSION: u32 = 8;
+    pub const VERSION: u32 = 9;
 
     /// Whether the run consists of episodes.
     pub fn is_long(&self) -> bool {

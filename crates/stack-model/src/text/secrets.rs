@@ -1,37 +1,46 @@
-//! Redacts passwords in reports and saved runs.
+//! Decides what is secret, and redacts it in reports and saved runs.
 //!
-//! IDEA        A value is secret if its name says so, or if it is the password in a URL. Once it is
-//!             known, it is also redacted where it appears without that name.
-//! CAVEATS     This is a heuristic. A number named `token` is shown: it is usually a fencing token.
+//! `classify` judges a name and `shapes` a value. `scan` finds named values in any text. Once a
+//! secret is known, [`Secrets`] also finds it without its name, in all of its `encodings`.
+//!
+//! This is a heuristic. A number named `token` is shown, because it is usually a fencing token.
 
+mod classify;
+mod encodings;
+mod known;
 mod names;
 mod scan;
+mod shapes;
 #[cfg(test)]
 mod tests;
 mod variables;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound::{Included, Unbounded};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
+pub use classify::Credential;
+use encodings::{Unescaped, binary_spellings};
+use known::Known;
 pub use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
+pub use shapes::{is_encoded_file, is_uuid, keys_in, long_words, secret_shapes};
 use splitbrain_core::SharedSort;
 pub use variables::is_secret_name;
 
 use crate::text::segment::is_word;
 
-/// Shorter values would match too much other text.
-const LENGTH_MIN: usize = 4;
-const KNOWN_MAX: usize = 20_000;
-
 #[derive(Clone, Default, Debug)]
 pub struct Secrets {
-    known: BTreeSet<String>,
-    /// Which pairs of bytes start a known secret. This rules out most positions without a lookup.
-    starts: Vec<bool>,
+    /// The secrets that are redacted during a run. A run's digest depends on this set.
+    known: Known,
+    /// Further secrets and spellings, which reports redact too.
+    further: Known,
+    /// Whether any secret has a character that an encoder might escape.
+    has_punctuation: bool,
     /// For a value that may just be the name of a Redis key, its variable, such as `QUEUE_KEY`.
     labels: BTreeMap<String, String>,
+    /// Whether the names of calls keep the further secrets, as they do in older recipes.
+    pub spares_call_names: bool,
 }
 
 /// The values that a text names as passwords, not counting tokens and keys.
@@ -41,8 +50,25 @@ pub fn passwords(text: &str) -> impl Iterator<Item = &str> {
     found.map(|it| &text[it.range])
 }
 
-fn first_pair(bytes: &[u8]) -> usize {
-    u16::from_be_bytes([bytes[0], bytes[1]]).into()
+/// The positions of the values that a text names as secrets, in order.
+pub fn named_secrets(text: &str) -> Vec<Range<usize>> {
+    let found = scan::find(text).into_iter().chain(scan::find_classified(text));
+    let mut ranges: Vec<_> = found.map(|found| found.range).collect();
+    ranges.shared_sort_by_key(|range| range.start);
+    ranges
+}
+
+/// Whether a value can be replaced wherever it appears. A password such as `test` can't be,
+/// because it is also an ordinary word.
+pub fn is_unmistakable(value: &str) -> bool {
+    let mut rest = value.chars().skip(1);
+    if value.bytes().all(|byte| byte.is_ascii_digit()) {
+        value.len() >= 8
+    } else if rest.all(|letter| letter.is_ascii_lowercase() || " _-:.".contains(letter)) {
+        value.len() >= 20
+    } else {
+        value.len() >= 6
+    }
 }
 
 impl Secrets {
@@ -60,110 +86,148 @@ impl Secrets {
             unescaped,
             value.replace("''", "'"),
         ] {
-            self.insert(spelling.replace('\\', "\\\\").replace('"', "\\\""));
-            self.insert(spelling);
+            self.known.insert(spelling.replace('\\', "\\\\").replace('"', "\\\""));
+            self.known.insert(spelling);
+        }
+        self.add_unescaped(value);
+    }
+
+    /// Remembers a value that is certainly secret, in every encoding.
+    pub fn declare(&mut self, value: &str) {
+        for spelling in binary_spellings(value).into_iter().chain([value.into()]) {
+            self.add_unescaped(&spelling);
+            self.further.insert(spelling);
+        }
+    }
+
+    fn add_unescaped(&mut self, value: &str) {
+        self.has_punctuation |= !value.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        if let Some(unescaped) = Unescaped::of(value) {
+            self.further.insert(unescaped.text);
         }
     }
 
     /// Remembers an environment variable's value, if it is secret.
     pub fn add_variable(&mut self, name: &str, value: &str) {
-        variables::secret_parts(name, value).into_iter().for_each(|it| self.add(it));
+        for part in variables::parts_hidden_in_runs(name, value) {
+            self.add(part);
+        }
         let is_plain = value.split(':').all(is_word);
         if is_plain && secrecy(name) == Secrecy::None && self.known.contains(value) {
             self.labels.entry(value.into()).or_insert_with(|| name.into());
         }
-    }
-
-    pub fn extend(&mut self, other: &Self) {
-        other.known.iter().for_each(|it| self.insert(it.clone()));
-        self.labels.extend(other.labels.clone());
-    }
-
-    fn insert(&mut self, value: String) {
-        let is_keyword = ["null", "NULL", "true", "false", "None", "undefined"].contains(&&*value);
-        if value.trim().len() >= LENGTH_MIN && !is_keyword && self.known.len() < KNOWN_MAX {
-            self.starts.resize(1 << 16, false);
-            self.starts[first_pair(value.as_bytes())] = true;
-            self.known.insert(value);
+        for part in variables::secret_parts(name, value) {
+            self.declare(part);
         }
     }
 
-    /// Remembers the secrets that a text names.
+    pub fn extend(&mut self, other: &Self) {
+        self.known.extend(&other.known);
+        self.further.extend(&other.further);
+        self.has_punctuation |= other.has_punctuation;
+        self.labels.extend(other.labels.clone());
+    }
+
+    /// The secrets that cannot be mistaken for other text, and that `context` doesn't contain.
+    #[must_use]
+    pub fn unmistakable(&self, context: &str) -> Self {
+        let mut result = Self { has_punctuation: self.has_punctuation, ..Self::default() };
+        for value in self.known.iter().chain(self.further.iter()) {
+            if is_unmistakable(value) && !context.contains(value) {
+                result.further.insert(value.into());
+            }
+        }
+        result
+    }
+
+    /// Remembers the secrets that a text names, as far as a run needs them.
     pub fn learn(&mut self, text: &str) {
         for found in scan::find(text).into_iter().filter(|it| it.is_certain) {
             self.add(&text[found.range]);
         }
     }
 
+    /// Remembers all the secrets that a text names.
+    pub fn learn_all(&mut self, text: &str) {
+        self.learn(text);
+        for found in scan::find_classified(text) {
+            let value = &text[found.range];
+            self.add_unescaped(value);
+            self.further.insert(value.into());
+        }
+    }
+
     /// Redacts the secrets that a text names, and all known ones.
     pub fn hide(&self, text: &mut String) {
-        self.replace(text, &BTreeMap::new());
+        let mut ranges = self.find_in_run(text);
+        ranges.extend(scan::find_classified(text).into_iter().map(|found| found.range));
+        self.find_further(text, &mut ranges);
+        replace(text, ranges, &BTreeMap::new());
+    }
+
+    /// Redacts only the known secrets and API keys, in a text that is not all the user's.
+    pub fn hide_known(&self, text: &mut String) {
+        replace(text, self.find(text), &BTreeMap::new());
+    }
+
+    /// The positions of the known secrets and API keys in a text. They may overlap.
+    pub fn find(&self, text: &str) -> Vec<Range<usize>> {
+        let mut ranges = Vec::new();
+        self.known.find(text, &mut ranges);
+        self.find_further(text, &mut ranges);
+        ranges
+    }
+
+    /// Redacts a log line that becomes part of a run's digest. A report redacts it again.
+    pub fn hide_in_log(&self, line: &mut String) {
+        replace(line, self.find_in_run(line), &BTreeMap::new());
     }
 
     /// Like `hide`, but keeps calls to different keys apart, because verdicts depend on that.
     pub fn hide_in_call_name(&self, name: &mut String) {
-        self.replace(name, &self.labels);
+        let mut ranges = self.find_in_run(name);
+        if !self.spares_call_names {
+            self.find_further(name, &mut ranges);
+        }
+        replace(name, ranges, &self.labels);
     }
 
     pub(crate) fn has_label_for(&self, name: &str) -> bool {
         self.labels.keys().any(|it| name.contains(it))
     }
 
-    fn replace(&self, text: &mut String, labels: &BTreeMap<String, String>) {
+    fn find_in_run(&self, text: &str) -> Vec<Range<usize>> {
         let mut ranges = Vec::from_iter(scan::find(text).into_iter().map(|it| it.range));
-        self.find_known(text, &mut ranges);
-        if ranges.is_empty() {
-            return;
-        }
-        ranges.shared_sort_by_key(|it| it.start);
-        let (mut redacted, mut end) = (String::new(), 0);
-        for range in ranges {
-            if range.start >= end {
-                let label = labels.get(&text[range.clone()]).map_or(HIDDEN, String::as_str);
-                redacted.extend([&text[end..range.start], label]);
-            }
-            end = end.max(range.end);
-        }
-        *text = redacted + &text[end..];
+        self.known.find(text, &mut ranges);
+        ranges
     }
 
-    fn find_known(&self, text: &str, ranges: &mut Vec<Range<usize>>) {
-        if self.known.is_empty() {
-            return;
-        }
-        let (mut at, mut cuts) = (0, scan::cuts(text).peekable());
-        while at + LENGTH_MIN <= text.len() {
-            // A secret starts with a whole character, so a match is on a character boundary.
-            if self.starts[first_pair(&text.as_bytes()[at..])] {
-                while cuts.next_if(|cut| *cut < at + LENGTH_MIN).is_some() {}
-                let cut = cuts.peek().copied().filter(|cut| self.is_prefix(&text[at..*cut]));
-                let whole = self.longest_at(&text[at..]).map(|length| at + length);
-                if let Some(end) = cut.max(whole) {
-                    ranges.push(at..end);
-                    at = end - 1;
-                }
-            }
-            at += 1;
+    fn find_further(&self, text: &str, ranges: &mut Vec<Range<usize>>) {
+        self.further.find(text, ranges);
+        ranges.extend(keys_in(text));
+        if self.has_punctuation
+            && let Some(unescaped) = Unescaped::of(text)
+        {
+            let mut found = Vec::new();
+            self.known.find(&unescaped.text, &mut found);
+            self.further.find(&unescaped.text, &mut found);
+            ranges.extend(found.iter().map(|range| unescaped.original(range)));
         }
     }
+}
 
-    fn is_prefix(&self, text: &str) -> bool {
-        self.known
-            .range::<str, _>((Included(text), Unbounded))
-            .next()
-            .is_some_and(|it| it.starts_with(text))
+fn replace(text: &mut String, mut ranges: Vec<Range<usize>>, labels: &BTreeMap<String, String>) {
+    if ranges.is_empty() {
+        return;
     }
-
-    /// The length of the longest known secret that a text starts with.
-    fn longest_at(&self, mut text: &str) -> Option<usize> {
-        while text.len() >= LENGTH_MIN {
-            let nearest = self.known.range::<str, _>((Unbounded, Included(text))).next_back()?;
-            let shared = nearest.bytes().zip(text.bytes()).take_while(|(a, b)| a == b).count();
-            if shared == nearest.len() {
-                return Some(shared);
-            }
-            text = &text[..text.floor_char_boundary(shared)];
+    ranges.shared_sort_by_key(|it| it.start);
+    let (mut redacted, mut end) = (String::new(), 0);
+    for range in ranges {
+        if range.start >= end {
+            let label = labels.get(&text[range.clone()]).map_or(HIDDEN, String::as_str);
+            redacted.extend([&text[end..range.start], label]);
         }
-        None
+        end = end.max(range.end);
     }
+    *text = redacted + &text[end..];
 }

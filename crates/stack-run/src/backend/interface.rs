@@ -189,6 +189,8 @@ pub enum Event {
     Warning(HostId, String),
     /// A built-in program found a mistake in `system.toml`, unless a fault explains what it saw.
     Misconfigured(String),
+    /// A request list could not read a response, for this reason.
+    Unreadable(String),
     /// A stub wants to send this request.
     Webhook(RawRequest),
     /// The rejection that a request list got on this connection is the one that it expects.

@@ -6,11 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::{Value, json};
-use splitbrain_stack_model::config::{Cookies, Request, RequestList, System};
+use splitbrain_stack_model::config::{Request, RequestList, Sender, System};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
-use splitbrain_stack_model::messages::http::{Message, Reader, expand};
-use splitbrain_stack_model::recipe::behavior::Behavior;
-use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, expand};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
 use super::generated;
@@ -32,7 +30,7 @@ pub(super) struct Client<'a> {
     /// The values of ordinary and captured placeholders.
     values: BTreeMap<String, Value>,
     ever_captured: BTreeSet<&'a str>,
-    cookies: Cookies,
+    cookies: CookieJar,
     /// The positions of the `once` requests that are done.
     done: BTreeSet<usize>,
     retries: u16,
@@ -65,7 +63,7 @@ impl<'a> Client<'a> {
             position: 0,
             values: system.program(host).list_values(&launch.command),
             ever_captured: BTreeSet::new(),
-            cookies: BTreeMap::new(),
+            cookies: CookieJar::new(system.behavior()),
             done: BTreeSet::new(),
             retries: 0,
             may_have_effect: false,
@@ -76,9 +74,10 @@ impl<'a> Client<'a> {
 
     pub(super) fn on_deadline(&mut self, backend: &mut dyn Backend) {
         let (now, request) = (backend.now(), self.request());
-        if self.attempt.is_some() {
+        if let Some(attempt) = &mut self.attempt {
+            let so_far = attempt.reader.take_partial().filter(|_| request.is_stream);
             let why = format!("timed out after {}", duration(request.timeout));
-            return self.end_attempt(now, Err(why));
+            return self.end_attempt(now, so_far.ok_or(why));
         }
         if self.retries == 0 {
             self.report(Step::Invoke);
@@ -101,7 +100,7 @@ impl<'a> Client<'a> {
         match packet {
             Packet::SynAck => {
                 attempt.is_sent = true;
-                return self.send(connection, Packet::Data(self.render()));
+                return self.send(connection, Packet::Data(self.render(now)));
             }
             Packet::Reset => {
                 let why = if attempt.is_sent { "connection reset" } else { "connection refused" };
@@ -115,7 +114,14 @@ impl<'a> Client<'a> {
             Ok(Some(response)) => Ok(response),
             Ok(None) if *packet != Packet::Fin => return,
             Ok(None) => Err("connection closed before the response was complete".into()),
-            Err(why) => Err(format!("cannot read the response, because {why}")),
+            Err(why) => {
+                let Request { method, path, .. } = self.request();
+                let name = self.system.name(self.host);
+                self.events.push_back(Event::Unreadable(format!(
+                    "{name} cannot read the response to {method} {path}, because {why}"
+                )));
+                Err(format!("cannot read the response, because {why}"))
+            }
         };
         self.end_attempt(now, result);
     }
@@ -128,7 +134,10 @@ impl<'a> Client<'a> {
             self.events.push_back(Event::Stderr(self.host, format!("{why}\n").into()));
             Message::default()
         });
-        request.keep_cookies(&response, &mut self.cookies);
+        let mut cookies = std::mem::take(&mut self.cookies);
+        let date = self.system.unix_time(now);
+        request.keep_cookies(&response, &mut cookies, date, &|name| self.value(name));
+        self.cookies = cookies;
         let mut is_success = (200..400).contains(&response.status);
         // A GraphQL error does not say whether the operation took effect.
         if request.hidden_error(&response).is_some() {
@@ -158,9 +167,8 @@ impl<'a> Client<'a> {
             (false, true) => Step::Info,
             (false, false) => Step::Fail,
         });
-        let behavior = Behavior::of(self.system.replayed_version.unwrap_or(Recipe::VERSION));
         let has_values = is_success
-            || behavior.captures_from_errors
+            || self.system.behavior().captures_from_errors
                 && self.list.captures_from_error(request, response.status);
         let has_captured = self.capture(Some(&response).filter(|_| has_values));
         if request.is_once && has_captured && !is_transient {
@@ -216,10 +224,10 @@ impl<'a> Client<'a> {
         self.events.push_back(Event::Exited(self.host, true, "status 0".into()));
     }
 
-    fn render(&self) -> Vec<u8> {
+    fn render(&self, now: u64) -> Vec<u8> {
         let (request, lookup) = (self.request(), &|name: &str| self.value(name));
         let port = expand(&format!("{{{}.port}}", request.machine), lookup);
-        request.render(&port, &self.cookies, lookup)
+        request.render(Sender::new(self.system, &port, &self.cookies, now), lookup)
     }
 
     /// Compares a response with the request's `expect`.

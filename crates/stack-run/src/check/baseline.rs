@@ -73,6 +73,9 @@ pub fn validate(system: &System, record: &Record) -> Validation {
     if !idle.problems.is_empty() {
         problems = idle.problems;
     }
+    if let Some(why) = record.unreadable_responses.first() {
+        problems = vec![why.clone()];
+    }
     warnings.extend(idle.warnings);
     problems.iter_mut().chain(&mut warnings).for_each(|it| record.secrets.hide(it));
     let may_be_starting = !problems.is_empty() && may_be_starting(system, record);

@@ -159,9 +159,9 @@ fn map_values(
     let body = match data {
         _ if text.is_empty() => None,
         Value::Object(_) | Value::Array(_) if text.trim_start().starts_with(['{', '[']) => {
-            Some(Body::Json(data))
+            Some(Body::Json(data.into()))
         }
-        Value::Object(ref fields) if !fields.is_empty() => Some(Body::Form(data)),
+        Value::Object(ref fields) if !fields.is_empty() => Some(Body::Form(data.into())),
         _ => Some(Body::Text(escape(&text))),
     };
     (path, Content { headers, body, ..Content::default() })

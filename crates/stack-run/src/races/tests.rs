@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 use splitbrain_core::Rng;
-use splitbrain_stack_model::config::{Builtin, Cookies, Request, parse};
-use splitbrain_stack_model::messages::http::{Message, Reader};
+use splitbrain_stack_model::config::{Builtin, Request, Sender, System, parse};
+use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader};
 use splitbrain_stack_model::recipe::pair::PairKind;
 
 use super::compare::References;
@@ -104,7 +104,11 @@ fn only_a_rejected_request_may_have_no_effect() {
 /// A request with its placeholders in uppercase.
 fn sent(request: &Request) -> Message {
     let mut reader = Reader::default();
-    reader.push(&request.render("80", &Cookies::new(), &|it| it.to_uppercase().into()));
+    reader.push(
+        &request.render(Sender::new(&System::default(), "80", &CookieJar::default(), 0), &|it| {
+            it.to_uppercase().into()
+        }),
+    );
     reader.next().unwrap().unwrap()
 }
 

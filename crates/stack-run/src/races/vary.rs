@@ -26,8 +26,8 @@ pub fn fields(request: &Request) -> Vec<(String, bool)> {
     let has_id = |text: &str| with_other_ids(text, 1) != text;
     let headers = request.content.headers.iter().filter(|it| has_id(&it.1));
     let mut fields = Vec::from_iter(headers.map(|it| (1, it.0.clone())));
-    if let Some(Body::Json(body) | Body::Form(body)) = &request.content.body {
-        walk(body, "", &mut |pointer, value| {
+    if let Some(body) = request.content.body.as_ref().and_then(Body::fields) {
+        walk(&body, "", &mut |pointer, value| {
             let rank = match value {
                 _ if other_value(value, 1).is_none() => return,
                 Value::Array(_) => 0,
@@ -48,11 +48,11 @@ pub fn varied(request: &Request, field: &str, nth: u64) -> Request {
     for (_, value) in request.content.headers.iter_mut().filter(|it| it.0 == field) {
         *value = with_other_ids(value, nth);
     }
-    if let Some(Body::Json(body) | Body::Form(body)) = &mut request.content.body
-        && let Some(value) = body.pointer_mut(field)
-        && let Some(other) = other_value(value, nth)
+    if let Some(body) = &mut request.content.body
+        && let Some(fields) = body.fields()
+        && let Some(other) = fields.pointer(field).and_then(|value| other_value(value, nth))
     {
-        *value = other;
+        body.set_field(field, &other);
     }
     request.uses.extend(request.content.placeholders());
     request

@@ -30,6 +30,7 @@ use origins::Origins;
 use output::{Output, Stream};
 use processes::ProcessTimer;
 use requests::OwnRequests;
+pub use requests::Tap;
 use splitbrain_check::show::visible::{listed, shown};
 use splitbrain_machine::wire::PowerCutLimit;
 use splitbrain_stack_model::config::{Installed, Role, System};
@@ -122,6 +123,7 @@ impl<'a> World<'a> {
         let mut network = Network::new(settings.seed);
         network.regions = system.regions.clone();
         let mut record = Record::default();
+        record.secrets.spares_call_names = !settings.behavior.redacts_encoded_names;
         if settings.behavior.redacts_variables_at_once {
             record.secrets.extend(&system.secrets);
         }
@@ -230,6 +232,7 @@ impl<'a> World<'a> {
                 return Some(WorldEvent::Exited(host, exit));
             }
             Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
+            Event::Unreadable(why) => _ = self.record.unreadable_responses.insert(why),
             Event::Webhook(request) => return Some(WorldEvent::Webhook(request)),
             Event::Thread(connection, side, thread) => {
                 self.calls.on_thread((connection, side), thread);

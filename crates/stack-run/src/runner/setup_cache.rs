@@ -17,13 +17,13 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use splitbrain_check::show::visible::shown;
 use splitbrain_core::Fingerprint;
-use splitbrain_lab::write_err;
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{SYSCALL_LOG, folders, wire};
 use splitbrain_stack_model::config::{Installed, System};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
 use crate::backend::{DiskCache, Disks, Observations, file_version};
+use crate::output::write_err;
 use crate::run::SetupResult;
 use settings::Settings;
 pub(crate) use settings::Stage;

@@ -19,12 +19,13 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, anyhow};
 use splitbrain_core::Validity;
-use splitbrain_lab::{Session, write_err};
+use splitbrain_lab::Session;
 use splitbrain_runner::campaign::{
     Job as _, Queue, VERDICT, Worker, joined, other_results, result_paths, run_here, write,
 };
 use splitbrain_runner::{COULD_NOT_RUN, Stop};
 use splitbrain_stack_model::config;
+use splitbrain_stack_run::output::{redacted_json, write_err};
 
 use job::SystemJob;
 use merged::Merged;
@@ -104,7 +105,7 @@ fn conclude(request: &Request, job: &SystemJob<'_>, out: &Path, session: &Sessio
         )?;
     }
     if request.part.is_none() {
-        write(&out.join(VERDICT), &format!("{:#}\n", merged.json()))?;
+        write(&out.join(VERDICT), &redacted_json(&format!("{:#}\n", merged.json())))?;
     }
     let status = output::print(&merged, &request.file, session)?;
     if let Some(part) = &request.part {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use splitbrain_check::show::visible::{plural, shown};
 use splitbrain_lab::grade::PROGRESS;
-use splitbrain_lab::write_err;
+use splitbrain_stack_run::output::write_err;
 
 use crate::options::Options;
 use crate::pipeline::Progress;

@@ -15,8 +15,9 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use splitbrain_check::show::visible::shown;
 use splitbrain_core::Validity;
-use splitbrain_lab::{Session, runs, write_err, write_out};
+use splitbrain_lab::{Session, runs};
 use splitbrain_runner::read_text;
+use splitbrain_stack_run::output::{write_err, write_json_out, write_out};
 
 use crate::commands::regressions;
 use crate::replay::saved_run::SavedRun;
@@ -135,7 +136,7 @@ fn show_saved(directory: &Path, rows: usize, json: bool, why: &str) -> Result<u8
     write(&String::from_iter(lines.map(|line| shown(line, 200) + "\n")))?;
     write(&format!("  This is the saved report. The run cannot be replayed: {why}.\n"))?;
     if json {
-        write_out(&format!("{verdict:#}\n"))?;
+        write_json_out(&format!("{verdict:#}"))?;
     }
     Ok(serde_json::from_value::<Validity>(verdict["verdict"].clone())?.exit_status())
 }

@@ -6,7 +6,6 @@
 
 mod live;
 
-use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
@@ -16,6 +15,7 @@ use splitbrain_lab::Session;
 use splitbrain_runner::read_text;
 use splitbrain_stack_model::config;
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
+use splitbrain_stack_run::output::write_json_text;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::Mode;
 
@@ -66,7 +66,8 @@ pub fn run_scenario(options: &Options, file: &Path, stop: &AtomicBool) -> Result
     let run = save(&verdict, &LogFiles::new(), &session);
     if let Some((run, result)) = run.as_ref().zip(verdict.result.as_ref()) {
         let telemetry = telemetry(&system, &result.record).to_string();
-        fs::write(run.join("telemetry.json"), telemetry).context("failed to save the telemetry")?;
+        write_json_text(&run.join("telemetry.json"), &telemetry)
+            .context("failed to save the telemetry")?;
     }
     print(&verdict, run.as_deref(), &session)
 }

@@ -6,11 +6,14 @@ use std::time::Instant;
 
 use anyhow::{Result, bail};
 use serde_json::json;
-use splitbrain_lab::{Session, write_err, write_out};
+use splitbrain_lab::Session;
 use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::RaceRun;
+use splitbrain_stack_run::output::{
+    is_github_actions, write_err, write_json_out, write_out, write_workflow_commands,
+};
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::{Halt, SetupResult};
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
@@ -98,7 +101,7 @@ pub(crate) fn new_runner<'a>(
 ) -> Result<Runner<'a>> {
     let runner = Runner::new(system, options.is_real, stop);
     if options.json && runner.as_ref().is_err_and(anyhow::Error::is::<NoSimulation>) {
-        write_out(&format!("{:#}\n", json!({ "simulation": false })))?;
+        write_json_out(&format!("{:#}", json!({ "simulation": false })))?;
     }
     runner
 }
@@ -169,13 +172,13 @@ pub(crate) fn print(verdict: &Verdict<'_>, run: Option<&Path>, session: &Session
         json["run"] = run.map(|it| it.display().to_string()).into();
         json["without_faults"] = verdict.costs.clone();
         write_err(&screen)?;
-        write_out(&format!("{json:#}\n"))?;
+        write_json_out(&format!("{json:#}"))?;
     } else {
         write_out(&screen)?;
-        if std::env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
+        if is_github_actions()
             && let Some(workspace) = std::env::var_os("GITHUB_WORKSPACE")
         {
-            write_out(&report::annotations(verdict, workspace.as_ref()))?;
+            write_workflow_commands(&report::annotations(verdict, workspace.as_ref()))?;
         }
     }
     Ok(verdict.validity().exit_status())

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use splitbrain_check::show::visible::shown;
+
 use super::code::Code;
 use super::rows::Formatter;
 use super::screen::timeline_lines;
@@ -27,7 +29,8 @@ fn annotation(verdict: &Verdict<'_>, workspace: &Path) -> Option<String> {
 }
 
 fn data(text: &str) -> String {
-    text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
+    let lines: Vec<String> = text.split('\n').map(|line| shown(line, usize::MAX)).collect();
+    lines.join("\n").replace('%', "%25").replace('\n', "%0A")
 }
 
 fn property(text: &str) -> String {
@@ -38,6 +41,6 @@ fn property(text: &str) -> String {
 mod tests {
     #[test]
     fn a_file_name_cannot_end_its_command() {
-        assert_eq!(super::property("a,b::%0A\r\n"), "a%2Cb%3A%3A%250A%0D%0A");
+        assert_eq!(super::property("a,b::%0A\r\x1b\n"), "a%2Cb%3A%3A%250A\\r\\u{1b}%0A");
     }
 }

@@ -1,19 +1,22 @@
 //! The directory of a saved run.
 
 use std::env::consts::ARCH;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
 use splitbrain_check::show::visible::wrapped;
 use splitbrain_core::{OperationId, Time};
 use splitbrain_lab::trace_file::{self, About, Timing};
-use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs, write_err};
+use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_run::check;
 use splitbrain_stack_run::check::race::Contrast;
+use splitbrain_stack_run::output::{
+    create_directory, write_err, write_file, write_json, write_json_text,
+};
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::RunResult;
 
@@ -76,8 +79,9 @@ pub fn new_run(
 }
 
 pub fn save_logs(directory: &Path, logs: &LogFiles) -> io::Result<()> {
-    fs::create_dir_all(directory)?;
-    logs.iter().try_for_each(|(name, text)| fs::write(directory.join(format!("{name}.log")), text))
+    create_directory(directory)?;
+    logs.iter()
+        .try_for_each(|(name, text)| write_file(&directory.join(format!("{name}.log")), text))
 }
 
 /// The recipe with everything that a replay needs.
@@ -93,28 +97,28 @@ pub fn saved_recipe(system: &System, result: &RunResult) -> Recipe {
 
 pub fn save(directory: &Path, verdict: &Verdict<'_>, result: &RunResult) -> io::Result<()> {
     let (system, json) = (verdict.system, verdict.json());
-    fs::write(directory.join("verdict.json"), format!("{json:#}\n"))?;
+    write_json(&directory.join("verdict.json"), &json)?;
     let recipe = (!verdict.is_real).then(|| saved_recipe(system, result));
     let log = listing(system, result, bug_report::LOG_ROWS, None);
     if let Some(report) = bug_report::render(verdict, recipe.as_ref(), &log) {
-        fs::write(directory.join(bug_report::FILE), report)?;
+        write_file(&directory.join(bug_report::FILE), &report)?;
     }
     if let Some(recipe) = recipe {
-        fs::write(directory.join(RECIPE), serde_json::to_string_pretty(&recipe)? + "\n")?;
+        write_json(&directory.join(RECIPE), &recipe)?;
     }
     save_logs(&directory.join("logs"), &result.record.log_files(system))?;
     let (history, _) = check::history(&result.record, &|_| true);
     if !history.is_empty() {
-        fs::write(directory.join("history.jsonl"), history)?;
+        write_json_text(&directory.join("history.jsonl"), &history)?;
     }
     let report = listing(system, result, ROWS_MAX, None) + "\n" + &Screen::plain(verdict).text();
-    fs::write(directory.join(STORY), report)?;
+    write_file(&directory.join(STORY), &report)?;
     let (trace, events) = trace(system, &result.record);
     let formatter = Formatter::new(system, result);
     let rows = result.failure.iter().flat_map(|failure| timeline(&formatter, failure, STORY_ROWS));
     let rows = Vec::from_iter(rows);
-    let calls = serde_json::to_vec(&CallsFile::new(verdict, &formatter, &rows))?;
-    fs::write(directory.join(calls::FILE), calls)?;
+    let calls = serde_json::to_string(&CallsFile::new(verdict, &formatter, &rows))?;
+    write_json_text(&directory.join(calls::FILE), &calls)?;
     let story = Vec::from_iter(rows.iter().filter_map(|row| {
         let entry = &result.record.entries[row.entry];
         if row.is_election() && (row.at == 0 || row.kind != RowKind::Election(entry.host)) {
@@ -145,5 +149,5 @@ pub fn save(directory: &Path, verdict: &Verdict<'_>, result: &RunResult) -> io::
         ..About::without_story(&evidence, &json, None)
     };
     trace_file::write(&about, &trace, BufWriter::new(File::create(directory.join(runs::TRACE))?))?;
-    fs::write(directory.join("diagram.svg"), picture(&about, &trace, Caption::With))
+    write_file(&directory.join("diagram.svg"), &picture(&about, &trace, Caption::With))
 }

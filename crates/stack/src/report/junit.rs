@@ -9,6 +9,7 @@ use anyhow::{Context, Result};
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesText, Event};
 use splitbrain_check::show::visible::shown;
+use splitbrain_stack_run::output::write_file;
 
 use super::regressions::{Regression, RegressionStatus};
 use super::screen::Screen;
@@ -99,7 +100,7 @@ impl Junit {
         let written = path
             .parent()
             .map_or(Ok(()), fs::create_dir_all)
-            .and_then(|()| fs::write(path, self.xml()?));
+            .and_then(|()| write_file(path, &String::from_utf8_lossy(&self.xml()?)));
         written.with_context(|| format!("failed to write {}", path.display()))
     }
 

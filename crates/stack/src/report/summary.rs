@@ -4,8 +4,8 @@ mod conclusions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_check::show::visible::{count, listed, plural};
-use splitbrain_stack_model::config::System;
+use splitbrain_check::show::visible::{count, listed, plural, shown};
+use splitbrain_stack_model::config::{Builtin, System};
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::time::{MS, duration};
 use splitbrain_stack_run::check::DEPLOY_FAILED;
@@ -261,6 +261,13 @@ impl<'a> Summary<'a> {
             let is_compared = self.trials.as_ref().is_some_and(|it| it.pairs > 0);
             let when = if is_compared { " under faults" } else { "" };
             gaps.push(format!("your data{when}: the file has no [checks]"));
+        }
+        for client in &self.system.programs {
+            let Some(Builtin::Client(list)) = &client.builtin else { continue };
+            let connections = list.not_recorded.iter().map(|name| shown(name, 80));
+            gaps.extend(
+                connections.map(|name| format!("{name}, which {} cannot repeat", client.name)),
+            );
         }
         let unsuccessful = self.totals.unsuccessful.iter().filter_map(|(kind, got)| {
             Some(format!("{kind}, which never succeeded; it got {}", got.as_ref()?))

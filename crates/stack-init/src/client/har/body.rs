@@ -55,7 +55,9 @@ impl Body {
                 set(message, "content-length", size.to_string());
             }
         } else if self.encoding.is_some_and(|it| it.trim().eq_ignore_ascii_case("base64")) {
-            text.retain(|it| !it.is_ascii_whitespace());
+            if b" \t\r\n".iter().any(|space| text.as_bytes().contains(space)) {
+                text.retain(|it| !it.is_ascii_whitespace());
+            }
             let bytes = STANDARD_NO_PAD.decode(text.trim_end_matches('='));
             message.body = bytes.ok().context("the body is not valid Base64")?;
         } else {

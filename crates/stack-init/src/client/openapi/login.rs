@@ -17,7 +17,7 @@ use super::operation::{FORM, Input, Operation, path_of};
 use super::request::{List, Request};
 use super::rows::{Row, sent_fields};
 use super::scalars::Variant;
-use super::schema::Schema;
+use super::schema::{Field, Schema};
 use super::security::{BASIC, Session};
 use super::values::Overrides;
 
@@ -38,7 +38,7 @@ pub(super) fn add<'a>(
     description: &'a Description,
     operations: &[Operation<'a>],
 ) -> Result<bool> {
-    let posts = operations.iter().filter(|it| it.method == "post" && !it.path.contains('{'));
+    let posts = operations.iter().filter(|it| sends_form(it) && !it.path.contains('{'));
     let forms =
         Vec::from_iter(posts.filter(|it| !mentions(it.path, UNRELATED) && it.takes_password()));
     let is_signup =
@@ -73,6 +73,7 @@ pub(super) fn add<'a>(
         overrides.retain(|name, _| is_basic || is_password(name));
         let mut request = once(list, signup, &overrides)?;
         account = sent_fields(&request.entry);
+        add_nested_fields(&request.entry["json"], &mut account);
         if login.is_none() && !is_basic {
             start_session(list, &mut request, token_field(signup));
         }
@@ -91,6 +92,23 @@ pub(super) fn add<'a>(
     }
     add_profile(list, operations);
     Ok(signup.is_some())
+}
+
+/// A `PUT /user` usually changes the account, but a `PUT /users` that responds with 201 creates one.
+fn sends_form(operation: &Operation<'_>) -> bool {
+    let is_new =
+        operation.may_create || mentions(operation.path, SIGNUP) || mentions(operation.path, LOGIN);
+    operation.method == "post" || operation.method == "put" && is_new
+}
+
+/// Adds the fields of nested objects, as in `{"credentials": {"email": ...}, "profile": {...}}`.
+fn add_nested_fields(json: &Value, fields: &mut Overrides) {
+    for (name, value) in json.as_object().into_iter().flatten() {
+        if value.is_string() {
+            fields.entry(name.clone()).or_insert_with(|| value.clone());
+        }
+        add_nested_fields(value, fields);
+    }
 }
 
 fn add_profile(list: &mut List<'_>, operations: &[Operation<'_>]) {
@@ -188,9 +206,12 @@ fn scopes(operations: &[Operation<'_>]) -> Option<String> {
 
 fn token_field(operation: &Operation<'_>) -> Option<String> {
     let fields = operation.response_fields();
-    TOKEN_FIELDS
-        .iter()
-        .find_map(|name| Some(fields.iter().find(|it| normalized(it.name) == *name)?.path()))
+    // In `{"token": {"value": ...}}`, the object has the telling name.
+    let name_of = |field: &Field<'_>| match (field.name, field.parents.last()) {
+        ("value", Some(parent)) => normalized(parent),
+        (name, _) => normalized(name),
+    };
+    TOKEN_FIELDS.iter().find_map(|name| Some(fields.iter().find(|it| name_of(it) == *name)?.path()))
 }
 
 fn once(list: &List<'_>, operation: &Operation<'_>, overrides: &Overrides) -> Result<Request> {

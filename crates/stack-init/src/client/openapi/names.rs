@@ -1,5 +1,7 @@
 //! Compares the names of paths and fields, whatever their case and separators.
 
+use splitbrain_stack_model::text::secrets::Credential;
+
 /// Splits `petTypeID` or `/pet-type/id` into lowercase words.
 pub(super) fn words(name: &str) -> Vec<String> {
     let (mut spaced, mut previous) = (String::new(), ' ');
@@ -62,8 +64,10 @@ pub(super) fn is_identifying(name: &str) -> bool {
         || normalized(name) == "code"
 }
 
-pub(super) fn is_password(name: &str) -> bool {
-    mentions(name, "password password1 password2 passwd pwd") || name == "pass"
+/// Whether it is the password of an account, as opposed to a one-time code or an app's secret.
+pub(crate) fn is_password(name: &str) -> bool {
+    let others = "secret credential credentials code otp totp mfa pin mnemonic phrase answer";
+    Credential::named(name) == Some(Credential::Password) && !mentions(name, others)
 }
 
 /// Splits a foreign key such as `petTypeId` into `pettype` and `id`.

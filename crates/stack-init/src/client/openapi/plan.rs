@@ -86,7 +86,8 @@ impl<'a> Planner<'a> {
     /// The operations that create a row or act on one, starting with complete resources.
     fn creators(&mut self) -> Vec<&'a Operation<'a>> {
         let all = self.operations.iter();
-        let posted = set_of(all.clone().filter(|it| it.method == "post").map(Operation::noun));
+        let posts = all.clone().filter(|it| it.method == "post" && !it.is_on_item());
+        let posted = set_of(posts.map(Operation::noun));
         let with_items =
             set_of(all.clone().filter(|it| it.is_on_item()).map(Operation::collection));
         let mut creators = Vec::new();
@@ -100,8 +101,10 @@ impl<'a> Planner<'a> {
                             || operation.may_create)
                 }
                 "put" => {
-                    operation.is_on_item()
-                        && operation.may_create
+                    let is_on_collection = with_items.contains(operation.collection())
+                        && !operation.is_on_item()
+                        && operation.body.is_some();
+                    (operation.may_create || is_on_collection)
                         && !posted.contains(&operation.noun())
                 }
                 _ => false,
@@ -159,7 +162,10 @@ impl<'a> Planner<'a> {
         let has_id = |it: &&Operation<'_>| {
             it.method == "put" && it.body_fields().iter().any(|it| it.path() == "id")
         };
-        let update = find("put").or(find("patch")).or_else(|| related.iter().copied().find(has_id));
+        let by_post = find("post").filter(|it| create.method == "put" && it.body.is_some());
+        let others =
+            || related.iter().copied().filter(|it| it.label() != create.label() || it.is_on_item());
+        let update = find("put").or(find("patch")).or(by_post).or_else(|| others().find(has_id));
         let has_temporary = find("delete").is_some_and(|delete| {
             self.attempt(delete, |planner, delete| {
                 planner.add_row(create, update, Variant::Temporary, &format!("temp_{name}"))?;

@@ -12,7 +12,7 @@ use super::description::{Description, entries, items};
 
 const PARTS_MAX: usize = 64;
 const FIELDS_MAX: usize = 200;
-const FIELD_DEPTH_MAX: usize = 3;
+const FIELD_DEPTH_MAX: usize = 6;
 const NAME_MAX: usize = 200;
 
 #[derive(Clone)]

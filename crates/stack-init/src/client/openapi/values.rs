@@ -190,6 +190,10 @@ impl<'a> Generator<'a> {
     fn is_useful(&self, name: &str, schema: &Schema<'_>) -> bool {
         match schema.kind() {
             "array" => self.known(&singular(name), &schema.item(0)).is_some(),
+            "object" => schema
+                .fields()
+                .iter()
+                .any(|it| self.overrides.contains_key(it.name) && is_login_field(it.name)),
             "string" if is_one_of(name, "name title email username") => true,
             _ => self.known(name, schema).is_some() || self.allows_files && schema.is_file(),
         }
@@ -222,6 +226,10 @@ impl<'a> Generator<'a> {
         }
         Ok(values.into())
     }
+}
+
+fn is_login_field(name: &str) -> bool {
+    is_password(name) || mentions(name, "username email login identifier identity")
 }
 
 /// Whether a field is safe to fill in when the schema doesn't say which ones are needed.

@@ -1,36 +1,47 @@
 //! `splitbrain init system.toml` with `--record`, `--har` or `--openapi`.
 
+use std::cell::Cell;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::time::SystemTime;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde_json::json;
 use splitbrain_core::SharedSort;
-use splitbrain_lab::{Session, write_out};
+use splitbrain_lab::Session;
 use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack::commands::test::halted;
-use splitbrain_stack_model::config::{self, Builtin, Cookies, Program, Request, Role, System};
+use splitbrain_stack_model::config::{
+    self, Builtin, Program, Request, Role, Sender, System, variable_values,
+};
 use splitbrain_stack_model::ids::HostId;
+use splitbrain_stack_model::messages::http::CookieJar;
 use splitbrain_stack_model::time::SECOND;
 use splitbrain_stack_run::backend::RawRequest;
+use splitbrain_stack_run::output::{conceal, redacted, write_out};
 use splitbrain_stack_run::run::Halt;
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
 
-use super::exchange::{REQUESTS_MAX, Visit};
+use super::exchange::{Exchange, REQUESTS_MAX, Visit};
+use super::origins::visit_from_har;
 use super::proxy::Proxy;
+use super::recording::{Recording, import_command};
 use super::replay::{Replay, Replayer};
 use super::sources::Sources;
-use super::translate::{Translation, translate};
+use super::translate::{Translation, Translations};
 use super::tune::tune;
 use super::{edit, summary};
 use crate::client::client_draft::{ClientDraft, ensure_env_file_is_untracked, upload_path};
 use crate::client::har;
 use crate::client::openapi;
+use crate::files::Changes;
 use crate::project::regex;
 
 const DEFAULT_CLIENT: &str = "visitor";
+/// From this many bytes, `init` says what it is working on.
+const LARGE_VISIT: usize = 2_000_000;
 
 pub struct ClientOptions {
     pub source: ClientSource,
@@ -38,6 +49,8 @@ pub struct ClientOptions {
     pub client: Option<String>,
     pub machine: Option<String>,
     pub is_real: bool,
+    /// The names of further fields to keep out of the list.
+    pub secrets: Vec<String>,
 }
 
 pub enum ClientSource {
@@ -65,6 +78,8 @@ struct Bench<'a> {
     runner: Runner<'a>,
     destination: &'a Destination,
     client: HostId,
+    /// Whether the list is in the user's file.
+    is_saved: Cell<bool>,
 }
 
 pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool) -> Result<u8> {
@@ -74,7 +89,7 @@ pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool
     let (mut visit, mut description) = (Visit::default(), None);
     match &options.source {
         ClientSource::Har { file, origin } => {
-            visit = Visit::from_har(har::read(file)?, origin.as_deref(), &machines[0])?;
+            visit = visit_from_har(read_har(file, stop)?, origin.as_deref(), machines)?;
         }
         ClientSource::OpenApi(path) if !path.starts_with('/') || Path::new(path).is_file() => {
             description = Some(read_description(path, &machines[0]).context(path.clone())?);
@@ -87,30 +102,16 @@ pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool
     ensure_env_file_is_untracked(&system.directory, client)?;
     let bench = Bench::set_up(&system, &destination, options.is_real, stop)?;
     match &options.source {
-        ClientSource::Record { port } => visit = bench.record(*port, options.is_real, stop)?,
-        ClientSource::OpenApi(path) if description.is_none() => {
-            description = Some(bench.fetch_description(path)?);
+        ClientSource::Record { port } => bench.add_recording(*port, options, stop),
+        ClientSource::Har { .. } => bench.add_visit(&visit, options, stop),
+        ClientSource::OpenApi(path) => {
+            let mut draft = description.map_or_else(|| bench.fetch_description(path), Ok)?;
+            draft.keep_saved_credentials(&system.directory, client);
+            let replay = bench.replay(&draft, &visit);
+            let translation = Translation { draft, ..Translation::default() };
+            bench.finish(translation, replay, &visit, &options.source)
         }
-        _ => {}
     }
-    let (translation, replay) = if let Some(mut draft) = description {
-        draft.keep_saved_credentials(&system.directory, client);
-        let replay = bench.replay(&draft, &visit);
-        (Translation { draft, ..Translation::default() }, replay)
-    } else {
-        ensure!(
-            !visit.exchanges.is_empty(),
-            "the visit has no successful requests besides assets, so nothing was saved"
-        );
-        let (sources, names) = (
-            Sources::new(&visit.exchanges),
-            Vec::from_iter(system.programs.iter().map(|it| &*it.name)),
-        );
-        tune(&|it| translate(&visit.exchanges, &sources, &names, it), &|it| {
-            bench.replay(it, &visit)
-        })
-    };
-    bench.finish(translation, replay, &visit, &options.source)
 }
 
 impl Destination {
@@ -168,13 +169,40 @@ impl<'a> Bench<'a> {
         runner.set_up().map_err(|halt| error(halt, system))?;
         let client =
             system.hosts_in(Role::Client).find(|it| system.name(*it) == destination.client);
-        Ok(Self { runner, destination, client: client.expect("the client was added") })
+        let client = client.expect("the client was added");
+        Ok(Self { runner, destination, client, is_saved: Cell::new(false) })
     }
 
-    fn record(&self, port: Option<u16>, is_real: bool, stop: &AtomicBool) -> Result<Visit> {
-        let (system, mut visit) = (self.runner.system, Visit::default());
+    /// Records a visit and saves its list. If that fails, the journal stays.
+    fn add_recording(
+        &self,
+        port: Option<u16>,
+        options: &ClientOptions,
+        stop: &AtomicBool,
+    ) -> Result<u8> {
+        let file = &self.runner.system.file;
         // In real time, the service needs its own port for itself.
-        let proxy = Proxy::bind(system, &self.destination.machines, port.or(is_real.then_some(0)))?;
+        let port = port.or(options.is_real.then_some(0));
+        let proxy = Proxy::bind(self.runner.system, &self.destination.machines, port)?;
+        let directory = Session::here(false).runs.with_file_name("visits");
+        let mut recording = Recording::start(&directory, file);
+        let recorded = self.record(proxy, &mut recording, stop);
+        let status = recorded.and_then(|()| self.add_visit(&recording.visit, options, stop));
+        let Some(journal) = recording.journal else { return status };
+        match status {
+            Err(why) if !self.is_saved.get() && !recording.visit.exchanges.is_empty() => {
+                let command = import_command(file, &journal.path);
+                bail!("{why:#}\n  Your visit has been kept. To try again, run:\n  {command}")
+            }
+            _ => {
+                journal.delete();
+                status
+            }
+        }
+    }
+
+    fn record(&self, proxy: Proxy, recording: &mut Recording, stop: &AtomicBool) -> Result<()> {
+        let system = self.runner.system;
         // On the simulated date, a browser would find that cookies and tokens have expired.
         let today = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
         let shift =
@@ -184,19 +212,42 @@ impl<'a> Bench<'a> {
             drop(heartbeat);
             let urls = String::from_iter(proxy.urls.iter().map(|(name, url)| format!("  {url}  ({name})\n")));
             _ = write_out(&format!("\nOpen this in a private window, or point curl or Playwright at it:\n{urls}\nUse your app as a new visitor would. Press Ctrl-C when you are done.\n\n"));
-            proxy.record(live, self.client, &mut visit, &|exchange| {
-                if !exchange.is_asset() {
-                    _ = write_out(&summary::exchange_line(exchange));
-                }
-            })
+            proxy.record(live, self.client, &mut |event| recording.on_event(event))
         });
+        recording.finish();
         match result {
             _ if stop.swap(false, Relaxed) => write_out("\n")?,
             Ok(()) => write_out(&format!("Stopped at the limit of {REQUESTS_MAX} requests.\n"))?,
-            Err(halt) if visit.exchanges.is_empty() => return Err(error(halt, system)),
+            Err(halt) if recording.visit.exchanges.is_empty() => return Err(error(halt, system)),
             Err(halt) => write_out(&format!("The recording ended: {:#}\n", error(halt, system)))?,
         }
-        Ok(visit)
+        Ok(())
+    }
+
+    fn add_visit(&self, visit: &Visit, options: &ClientOptions, stop: &AtomicBool) -> Result<u8> {
+        let system = self.runner.system;
+        if visit.exchanges.is_empty() {
+            let gaps = visit.gaps();
+            ensure!(
+                !gaps.is_empty(),
+                "the visit has no successful requests besides assets, so nothing was saved"
+            );
+            write_out(&format!("Nothing was saved.\n\n{}", summary::incomplete(&gaps)))?;
+            return Ok(2);
+        }
+        let size: usize =
+            visit.exchanges.iter().map(|it| it.request.body.len() + it.response.body.len()).sum();
+        if size >= LARGE_VISIT {
+            write_out("Linking the requests to earlier responses...\n")?;
+        }
+        let machines: Vec<&str> = system.programs.iter().map(|it| it.name.as_str()).collect();
+        let sources = Sources::new(&visit.exchanges, stop);
+        let mut translations = Translations::new(sources, &machines, &options.secrets);
+        let tuned = tune(&mut |it| translations.translate(it), &|it| self.replay(it, visit));
+        let (mut translation, replay) = tuned.map_err(|halt| error(halt, system))?;
+        translation.draft.not_recorded =
+            visit.live_connections.iter().map(|it| redacted(it)).collect();
+        self.finish(translation, replay, visit, &options.source)
     }
 
     fn fetch_description(&self, path: &str) -> Result<ClientDraft> {
@@ -204,7 +255,8 @@ impl<'a> Bench<'a> {
         let to = system.target(machine).expect("it is one of the machines");
         let request = Request { method: "GET".into(), path: path.into(), ..Request::default() };
         let port = system.programs[system.program_of(to)].default_port().to_string();
-        let bytes = request.render(&port, &Cookies::new(), &|_| "".into());
+        let bytes =
+            request.render(Sender::new(system, &port, &CookieJar::default(), 0), &|_| "".into());
         let reply = self.runner.interact(0, |live| {
             let id = live.send(RawRequest { from: self.client, to, method: request.method, bytes });
             live.wait(id, system.recovery).map(|_| live.finish(id))
@@ -221,6 +273,7 @@ impl<'a> Bench<'a> {
     /// Replays the list as it will be read from the file.
     fn replay(&self, draft: &ClientDraft, visit: &Visit) -> Result<Replay, Halt> {
         let Destination { client, text, .. } = self.destination;
+        conceal(&draft.secrets(), &self.runner.system.file);
         _ = write_out("Replaying the list on a fresh system...\n");
         let parsed =
             config::parse(&format!("{text}{}", draft.to_toml(client))).map_err(Halt::error)?;
@@ -228,19 +281,20 @@ impl<'a> Bench<'a> {
         let Some(Builtin::Client(mut list)) = program.and_then(|it| it.builtin) else {
             unreachable!("a draft is a request list")
         };
-        for (path, contents) in list.requests.iter_mut().flat_map(|it| &mut it.content.files) {
-            let upload = draft.uploads.iter().find(|it| upload_path(client, it.0) == *path);
-            *contents = upload.map_or(&[][..], |it| it.1).into();
-        }
-        let credentials =
-            draft.credentials.iter().map(|(name, it)| (format!("env.{name}"), json!(it)));
+        let read = |path: &str| {
+            let upload = draft.uploads.iter().find(|(name, _)| upload_path(client, name) == path);
+            Ok(upload.map(|(_, bytes)| bytes.clone()).unwrap_or_default())
+        };
+        list.load_files(&read).map_err(|why| Halt::error(format!("{why:#}")))?;
+        let mut values = variable_values(&draft.credentials);
+        values.insert("id".into(), json!(client));
         let replayer = Replayer {
             system: self.runner.system,
             client: self.client,
             list: &list,
             recorded: &visit.exchanges,
-            values: credentials.chain([("id".into(), json!(client))]).collect(),
-            cookies: Cookies::new(),
+            values,
+            cookies: CookieJar::new(self.runner.system.behavior()),
         };
         let _heartbeat = Heartbeat::start("replaying the list");
         let replay = self.runner.interact(0, |live| replayer.run(live))?;
@@ -264,8 +318,20 @@ impl<'a> Bench<'a> {
         write_out(&summary::list(&translation, visit, client, &file))?;
         let replay =
             replay.map_err(|halt| error(halt, system).context("failed to replay the list"))?;
+        let kept = summary::kept_values(&translation, &file);
+        let gaps = visit.gaps();
+        if !gaps.is_empty() {
+            write_out(&summary::incomplete(&gaps))?;
+        }
         let Some(difference) = &replay.difference else {
-            write_out(&summary::success(&replay, visit, &file))?;
+            if !gaps.is_empty() {
+                write_out(&kept)?;
+                return Ok(2);
+            }
+            let success = summary::success(&replay, visit);
+            write_out(&format!(
+                "{success}{kept}\nNext, look for bugs:\n  splitbrain sim {file}\n"
+            ))?;
             return Ok(0);
         };
         let logs = Session::here(false).runs.with_file_name("logs");
@@ -289,6 +355,7 @@ impl<'a> Bench<'a> {
             logs.display()
         );
         write_out(&summary::difference(difference, &translation.draft, &advice))?;
+        write_out(&kept)?;
         Ok(2)
     }
 
@@ -298,6 +365,9 @@ impl<'a> Bench<'a> {
             if *latency > SECOND / 2 {
                 request["timeout"] = format!("{}s", (4 * latency).div_ceil(SECOND)).into();
             }
+        }
+        for position in &replay.streams {
+            draft.requests[*position]["stream"] = true.into();
         }
         // The user may have edited the file during the recording.
         let mut text = edit::without_client(&read_config(&system.file)?, client);
@@ -316,9 +386,12 @@ impl<'a> Bench<'a> {
             text.len() <= 1 << 20,
             "the list would make the file larger than its limit of 1 MiB; record a shorter visit"
         );
-        draft.save_files(&system.directory, client)?;
-        std::fs::write(&system.file, text)
-            .with_context(|| format!("failed to write {}", system.file.display()))
+        let mut changes = Changes::default();
+        draft.save_files(&mut changes, &system.directory, client)?;
+        changes.write(&system.file, text.as_bytes())?;
+        changes.commit()?;
+        self.is_saved.set(true);
+        Ok(())
     }
 }
 
@@ -333,6 +406,24 @@ fn read_config(file: &Path) -> Result<String> {
     let text =
         config::read_limited(file).with_context(|| format!("failed to read {}", file.display()));
     Ok(text?.replace("\r\n", "\n"))
+}
+
+/// Reads on another thread, because the JSON parser cannot be interrupted.
+fn read_har(file: &Path, stop: &AtomicBool) -> Result<Vec<Exchange>> {
+    let size = file.metadata().map_or(0, |metadata| metadata.len());
+    if size >= LARGE_VISIT as u64 && size <= har::BYTES_MAX {
+        write_out(&format!("Reading {} ({} MB)...\n", file.display(), size / 1_000_000))?;
+    }
+    let (sender, receiver) = mpsc::channel();
+    let file = file.to_owned();
+    std::thread::spawn(move || sender.send(har::read(&file)));
+    loop {
+        ensure!(!stop.load(Relaxed), "interrupted");
+        match receiver.recv_timeout(Duration::from_millis(50)) {
+            Err(RecvTimeoutError::Timeout) => {}
+            result => return result?,
+        }
+    }
 }
 
 fn read_description(path: &str, machine: &str) -> Result<ClientDraft> {

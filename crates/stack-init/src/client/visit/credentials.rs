@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 use splitbrain_stack_model::collect::map_of;
-use splitbrain_stack_model::messages::http::{Message, read_multipart, url_parts};
+use splitbrain_stack_model::messages::http::{Element, Message, read_multipart, url_parts};
+use splitbrain_stack_model::text::secrets::{Credential, passwords};
 use splitbrain_stack_run::record::bare;
 use splitbrain_stack_run::record::snapshot::words;
 
 use super::values::{
     is_credential, is_password, is_reference, is_usually_unique, singular_credential,
 };
+use crate::client::openapi::is_login_password;
 use crate::project::regex;
 
 /// A shorter value is usually a flag, as in `show_password=1`.
@@ -18,30 +20,116 @@ const LENGTH_MIN: usize = 4;
 /// The fields that say what the `value` next to them is.
 const LABELS: [&str; 7] = ["name", "key", "field", "type", "id", "path", "label"];
 
-/// For each credential, the name that shows it to be one.
+/// The names of the fields that a page's inputs or the user have declared to be secret.
 #[derive(Default)]
-pub(super) struct Credentials(BTreeMap<String, String>);
+pub(super) struct SecretFields(BTreeMap<String, &'static str>);
+
+#[derive(Default)]
+pub(super) struct Credentials {
+    /// For each credential, the name that shows it to be one.
+    names: BTreeMap<String, String>,
+    has_password: bool,
+}
+
+/// Searches one request.
+struct Search<'a> {
+    declared: &'a SecretFields,
+    found: Credentials,
+    /// What each field name means. A large body repeats the same few.
+    meanings: BTreeMap<String, Meaning>,
+}
+
+#[derive(Clone, Copy)]
+struct Meaning {
+    is_password: bool,
+    is_credential: bool,
+    is_collection: bool,
+}
+
+impl SecretFields {
+    pub(super) fn new<'a>(inputs: impl Iterator<Item = &'a Element>, chosen: &[String]) -> Self {
+        let mut fields = Self::default();
+        for input in inputs {
+            let role = match input.credential {
+                Some(Credential::Password) => "password",
+                Some(_) => "card_number",
+                None => continue,
+            };
+            fields.add(&input.name, role);
+            fields.add(&input.id, role);
+        }
+        for name in chosen {
+            fields.add(name, "secret");
+        }
+        fields
+    }
+
+    /// A name that says what the field holds, if it was declared.
+    pub(super) fn role(&self, name: &str) -> Option<&'static str> {
+        (!self.0.is_empty()).then(|| self.0.get(&last_key(name)).copied()).flatten()
+    }
+
+    fn add(&mut self, name: &str, role: &'static str) {
+        if !name.is_empty() {
+            self.0.insert(last_key(name), role);
+        }
+    }
+}
+
+/// `pin` for `user[pin]`, because a script may send that input as `{"user": {"pin": ...}}`.
+pub(super) fn last_key(name: &str) -> String {
+    let mut keys = name.split(['[', ']', '.']).filter(|key| !key.is_empty());
+    keys.next_back().unwrap_or(name).trim_start_matches('_').to_lowercase()
+}
 
 impl Credentials {
-    pub(super) fn of(request: &Message) -> Self {
+    pub(super) fn of(request: &Message, declared: &SecretFields) -> Self {
         let query = url_parts(&request.target).into_iter().filter(|it| it.is_parameter);
         let parts = read_multipart(request).into_iter().flatten();
         let parts = parts.filter_map(|it| Some((it.name, String::from_utf8(it.bytes).ok()?)));
-        let mut found = Self::default();
-        found.add("", &query.map(|it| (it.name, it.value())).collect());
-        found.add("", &parts.collect());
-        found.add("", &request.data());
-        found
+        let mut search = Search::new(declared);
+        search.add("", &query.map(|it| (it.name, it.value())).collect());
+        search.add("", &parts.collect());
+        let data = request.data();
+        search.add("", &data);
+        // These may be in a GraphQL query or in XML.
+        let text = data["query"].as_str().or(data.as_str()).unwrap_or("");
+        search.found.has_password |= passwords(text).next().is_some();
+        search.found
     }
 
-    pub(super) fn are_in(json: &Value) -> bool {
-        let mut found = Self::default();
-        found.add("", json);
-        !found.0.is_empty()
+    pub(super) fn are_in(json: &Value, declared: &SecretFields) -> bool {
+        let mut search = Search::new(declared);
+        search.add("", json);
+        !search.found.names.is_empty()
     }
 
     pub(super) fn name_of(&self, value: &str) -> Option<&str> {
-        self.0.get(value).map(String::as_str)
+        self.names.get(value).map(String::as_str)
+    }
+
+    pub(super) const fn has_password(&self) -> bool {
+        self.has_password
+    }
+}
+
+impl<'a> Search<'a> {
+    fn new(declared: &'a SecretFields) -> Self {
+        Self { declared, found: Credentials::default(), meanings: BTreeMap::new() }
+    }
+
+    fn meaning(&mut self, name: &str) -> Meaning {
+        if let Some(meaning) = self.meanings.get(name) {
+            return *meaning;
+        }
+        let role = self.declared.role(name).unwrap_or(name);
+        let meaning = Meaning {
+            is_password: is_password(role),
+            is_credential: names_credentials(role),
+            is_collection: singular_credential(role).is_some(),
+        };
+        self.meanings.insert(name.into(), meaning);
+        meaning
     }
 
     fn add(&mut self, name: &str, value: &Value) {
@@ -50,22 +138,25 @@ impl Credentials {
             Value::Object(fields) => self.add_fields(name, fields),
             Value::Null | Value::Bool(_) => {}
             value => {
-                let text = bare(value);
-                let is_secret = is_password(name) || value.is_string() && names_credentials(name);
-                if is_secret
-                    && text.len() >= LENGTH_MIN
-                    && !self.name_of(&text).is_some_and(is_password)
-                {
-                    self.0.insert(text, name.into());
+                let meaning = self.meaning(name);
+                if meaning.is_password || value.is_string() && meaning.is_credential {
+                    self.add_secret(name, bare(value));
                 }
             }
         }
     }
 
+    fn add_secret(&mut self, name: &str, value: String) {
+        let role = self.declared.role(name).unwrap_or(name);
+        self.found.has_password |= is_login_password(role) && !value.is_empty();
+        if value.len() >= LENGTH_MIN && !self.found.name_of(&value).is_some_and(is_password) {
+            self.found.names.insert(value, role.into());
+        }
+    }
+
     fn add_fields(&mut self, parent: &str, fields: &Map<String, Value>) {
-        let siblings = map_of(fields.iter().map(|it| (words(it.0).concat(), it.1)));
-        let (arguments, is_collection) =
-            (graphql_arguments(fields), singular_credential(parent).is_some());
+        let arguments = graphql_arguments(fields);
+        let is_collection = self.meaning(parent).is_collection;
         for (key, value) in fields {
             if key == "variables"
                 && let Value::Object(all) = nested_json(value).as_ref().unwrap_or(value)
@@ -76,9 +167,14 @@ impl Credentials {
                 }
                 continue;
             }
-            let name = if let Some(prefix) = words(key).concat().strip_suffix("value") {
+            let may_be_labeled = key.contains("alue") || key.contains("ALUE");
+            let joined = if may_be_labeled { words(key).concat() } else { String::new() };
+            let name = if let Some(prefix) = joined.strip_suffix("value") {
+                let siblings = map_of(fields.iter().map(|it| (words(it.0).concat(), it.1)));
                 let labels = LABELS.iter().filter_map(|it| siblings.get(&format!("{prefix}{it}")));
                 labels.filter_map(|it| it.as_str()).chain([parent]).find(|it| names_credentials(it))
+            } else if key == "number" && parent.to_lowercase().ends_with("card") {
+                Some("card_number")
             } else {
                 // `secrets.stripe` is a secret, but `credentials.username` is not.
                 let is_secret = is_collection && !is_credential(key) && !is_metadata(key);
@@ -101,7 +197,7 @@ fn is_metadata(key: &str) -> bool {
 
 /// The variables that a GraphQL query passes as credentials, as in `login(password: $p)`.
 fn graphql_arguments(fields: &Map<String, Value>) -> BTreeMap<&str, &str> {
-    let query = fields.get("query").and_then(Value::as_str).unwrap_or("");
+    let Some(query) = fields.get("query").and_then(Value::as_str) else { return BTreeMap::new() };
     let uses = regex!(r"(\w+)\s*:[\s\[]*\$(\w+)").captures_iter(query).map(|it| it.extract().1);
     uses.map(|[name, variable]| (variable, name)).filter(|it| names_credentials(it.1)).collect()
 }

@@ -1,29 +1,31 @@
 //! Serves a running system on `localhost`, and records the requests that pass through.
 //!
-//! Requests take turns, so that it is clear which one wrote to a table. Between requests, the
-//! system's clock follows the real one.
+//! Requests take turns, so that it is clear which one wrote to a table. Responses are passed on as
+//! they arrive, and WebSockets in both directions. Between requests, the system's clock follows the
+//! real one.
 
-use std::io::{self, Read as _, Write as _};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+mod listener;
+mod wire;
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use splitbrain_stack_model::config::{System, Target};
-use splitbrain_stack_model::ids::HostId;
-use splitbrain_stack_model::messages::http::{Message, Reader};
+use listener::{BrowserRequest, Incoming, Route};
+use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::time::{MS, SECOND};
 use splitbrain_stack_run::backend::RawRequest;
 use splitbrain_stack_run::run::{Halt, LiveSystem};
+use time::OffsetDateTime;
 
-use super::exchange::{Exchange, REQUESTS_MAX, Visit, is_stream};
-use crate::project::regex;
+use super::exchange::Exchange;
 
-const IDLE_STEP: u64 = 50 * MS;
+const STEP: u64 = 50 * MS;
 /// A request that takes longer may be a long poll, so the next one doesn't wait for it.
 const TURN_MAX: u64 = 2 * SECOND;
-const CONNECTION_HEADERS: [&str; 4] =
-    ["connection", "content-length", "keep-alive", "transfer-encoding"];
 
 pub(super) struct Proxy {
     /// Each machine with its local URL.
@@ -31,10 +33,34 @@ pub(super) struct Proxy {
     incoming: Receiver<Incoming>,
 }
 
-struct Incoming {
-    to: Target,
+pub(super) enum Event<'a> {
+    /// A WebSocket or an event stream has been opened.
+    Opened(&'a Exchange),
+    Finished(Exchange),
+    /// A request from this site was refused.
+    Foreign(String),
+    /// A request was refused because of its size.
+    TooLarge,
+}
+
+/// Receives each event, and decides whether the recording continues.
+pub(super) type Observer<'a> = &'a mut dyn FnMut(Event<'_>) -> ControlFlow<()>;
+
+struct Recorder<'a, 'system> {
+    live: &'a mut LiveSystem<'system>,
+    client: HostId,
+    connections: BTreeMap<u64, Connection>,
+    observer: Observer<'a>,
+    is_done: bool,
+}
+
+/// A request whose response has not ended yet.
+struct Connection {
+    id: ConnectionId,
     exchange: Exchange,
-    reply: Sender<Vec<u8>>,
+    browser: Sender<Vec<u8>>,
+    /// The start of the response, until its head is complete.
+    buffer: Vec<u8>,
 }
 
 impl Proxy {
@@ -44,131 +70,153 @@ impl Proxy {
         machines: &[String],
         mut port: Option<u16>,
     ) -> Result<Self> {
-        let ((sender, incoming), mut urls) = (channel(), Vec::new());
-        let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+        let (recorder, incoming) = channel();
+        let mut urls = Vec::new();
         for machine in machines {
             let to = system.target(machine).context("the machine is gone")?;
             let own = system.programs[system.program_of(to)].default_port();
-            let listener = match port.take() {
+            let listeners = match port.take() {
                 Some(port) => {
-                    bind(port).with_context(|| format!("cannot listen on port {port}"))?
+                    listener::bind(port).with_context(|| format!("cannot listen on port {port}"))?
                 }
-                None => bind(own).or_else(|_| bind(0))?,
+                None => listener::bind(own).or_else(|_| listener::bind(0))?,
             };
-            urls.push((
-                machine.clone(),
-                format!("http://localhost:{}", listener.local_addr()?.port()),
-            ));
-            let (sender, machine) = (sender.clone(), machine.clone());
-            std::thread::spawn(move || {
-                for stream in listener.incoming().flatten() {
-                    let (sender, machine) = (sender.clone(), machine.clone());
-                    _ = std::thread::Builder::new()
-                        .spawn(move || serve(stream, to, machine, &sender));
-                }
-            });
+            let port = listeners[0].local_addr()?.port();
+            urls.push((machine.clone(), format!("http://localhost:{port}")));
+            let route = Route { machine: machine.clone(), to, recorder: recorder.clone() };
+            for listener in listeners {
+                listener::accept(listener, route.clone());
+            }
         }
         Ok(Self { urls, incoming })
     }
 
-    /// Records until the run is cancelled or the visit is full.
-    pub(super) fn record(
+    /// Records until the run is canceled or the observer has had enough.
+    pub(super) fn record<'a>(
         self,
-        live: &mut LiveSystem<'_>,
-        from: HostId,
-        visit: &mut Visit,
-        on_response: &dyn Fn(&Exchange),
+        live: &'a mut LiveSystem<'_>,
+        client: HostId,
+        observer: Observer<'a>,
     ) -> Result<(), Halt> {
-        let mut pending = Vec::new();
-        while visit.exchanges.len() < REQUESTS_MAX {
-            if let Ok(incoming) = self.incoming.recv_timeout(Duration::from_nanos(IDLE_STEP)) {
-                let request = &incoming.exchange.request;
-                let (method, bytes) = (request.method.clone(), encode_request(request));
-                let id = live.send(RawRequest { from, to: incoming.to, method, bytes });
-                live.wait(id, TURN_MAX)?;
-                pending.push((id, incoming));
-            } else {
-                live.advance(IDLE_STEP)?;
-            }
-            for (id, mut incoming) in std::mem::take(&mut pending) {
-                if !live.wait(id, 0)? {
-                    pending.push((id, incoming));
-                    continue;
+        let connections = BTreeMap::new();
+        let mut recorder = Recorder { live, client, connections, observer, is_done: false };
+        let result = recorder.run(&self.incoming);
+        // A streamed response counts even if it is still open.
+        while let Some((_, connection)) = recorder.connections.pop_first() {
+            recorder.close(connection);
+        }
+        result
+    }
+}
+
+impl Recorder<'_, '_> {
+    fn run(&mut self, incoming: &Receiver<Incoming>) -> Result<(), Halt> {
+        while !self.is_done {
+            let start = Instant::now();
+            let next = incoming.recv_timeout(Duration::from_nanos(STEP));
+            let waited = u64::try_from(start.elapsed().as_nanos()).unwrap_or(STEP);
+            match next {
+                Ok(Incoming::Request(number, request)) => self.start(number, *request)?,
+                Ok(other) => {
+                    self.on_message(other);
+                    self.live.advance(waited.clamp(MS, STEP))?;
                 }
-                let (reply, exchange) = (live.finish(id), &mut incoming.exchange);
-                (exchange.response, exchange.tables) = (reply.response, reply.tables);
-                _ = incoming.reply.send(encode_response(exchange));
-                on_response(exchange);
-                visit.add(incoming.exchange);
+                Err(_) => self.live.advance(STEP)?,
             }
+            self.pass_on_responses();
         }
         Ok(())
     }
-}
 
-/// Handles one request, and closes the connection.
-fn serve(
-    mut stream: TcpStream,
-    to: Target,
-    machine: String,
-    sender: &Sender<Incoming>,
-) -> io::Result<()> {
-    let (mut reader, mut buffer) = (Reader::default(), vec![0; 64 << 10]);
-    stream.set_read_timeout(Some(Duration::from_secs(60)))?;
-    let request = loop {
-        match reader.next() {
-            Ok(Some(request)) => break request,
-            Ok(None) if reader.take_expectation() => {
-                stream.write_all(b"HTTP/1.1 100 Continue\r\n\r\n")?;
-            }
-            Ok(None) => match stream.read(&mut buffer)? {
-                0 => return Ok(()),
-                length => reader.push(&buffer[..length]),
-            },
-            Err(why) => return stream.write_all(&error(400, &why)),
+    fn start(&mut self, number: u64, request: BrowserRequest) -> Result<(), Halt> {
+        let BrowserRequest { to, exchange, reply } = request;
+        let is_tunnel = exchange.live_connection().is_some();
+        let method = exchange.request.method.clone();
+        let bytes = wire::encode_request(&exchange);
+        let id = self.live.forward(RawRequest { from: self.client, to, method, bytes }, is_tunnel);
+        let connection = Connection { id, exchange, browser: reply, buffer: Vec::new() };
+        self.connections.insert(number, connection);
+
+        let deadline = self.live.now() + if is_tunnel { STEP } else { TURN_MAX };
+        while self.connections.contains_key(&number) && self.live.now() < deadline {
+            self.live.wait(id, STEP)?;
+            self.pass_on_responses();
         }
-    };
-    // Checking the name keeps other sites from reading the app through DNS rebinding.
-    let host = request.header("host").unwrap_or("");
-    let is_local = regex!(r"(?i)^(([\w.-]+\.)?localhost|127\.0\.0\.1)(:\d+)?$").is_match(host);
-    if !is_local || !request.target.starts_with('/') {
-        return stream.write_all(&error(403, "only requests for localhost are recorded"));
-    } else if is_stream(&request) {
-        return stream.write_all(&error(501, "WebSockets and event streams cannot be recorded"));
+        Ok(())
     }
-    let (origin, (reply, response)) = (format!("http://{host}"), channel());
-    let exchange = Exchange { machine, origin, request, ..Exchange::default() };
-    _ = sender.send(Incoming { to, exchange, reply });
-    stream.write_all(&response.recv().unwrap_or_else(|_| error(503, "the recording has ended")))
-}
 
-/// Asks for a complete, uncompressed response, in which tokens and IDs can be found.
-fn encode_request(request: &Message) -> Vec<u8> {
-    let start = format!("{} {} HTTP/1.1", request.method, request.target);
-    encode(&start, request, &["accept-encoding", "if-none-match", "if-modified-since", "upgrade"])
-}
+    fn on_message(&mut self, message: Incoming) {
+        match message {
+            Incoming::Bytes(number, bytes) => {
+                let Some(connection) = self.connections.get_mut(&number) else { return };
+                connection.exchange.has_sent_messages |= wire::is_message(&bytes);
+                self.live.write(connection.id, bytes);
+            }
+            Incoming::Closed(number) => {
+                if let Some(connection) = self.connections.remove(&number) {
+                    self.close(connection);
+                }
+            }
+            Incoming::Foreign(site) => self.notify(Event::Foreign(site)),
+            Incoming::TooLarge => self.notify(Event::TooLarge),
+            Incoming::Request(..) => unreachable!("`run` starts requests"),
+        }
+    }
 
-/// A page that the browser takes from its cache would be missing from the list.
-fn encode_response(exchange: &Exchange) -> Vec<u8> {
-    let response = &exchange.response;
-    let start = format!("HTTP/1.1 {} ", response.status);
-    match response.status {
-        0 => error(502, "the service closed the connection, or sent more than 16 MiB"),
-        _ if exchange.is_asset() => encode(&start, response, &[]),
-        _ => encode(&format!("{start}\r\ncache-control: no-store"), response, &["cache-control"]),
+    fn pass_on_responses(&mut self) {
+        for (number, mut connection) in std::mem::take(&mut self.connections) {
+            let tap = self.live.read(connection.id);
+            let had_head = connection.exchange.answered.is_some();
+            let is_browser_gone = !connection.pass_on(tap.bytes);
+            if tap.is_closed || is_browser_gone {
+                self.close(connection);
+                continue;
+            }
+            let exchange = &connection.exchange;
+            if !had_head && exchange.answered.is_some() && exchange.live_connection().is_some() {
+                self.notify(Event::Opened(exchange));
+            }
+            self.connections.insert(number, connection);
+        }
+    }
+
+    fn close(&mut self, connection: Connection) {
+        let Connection { id, mut exchange, browser, .. } = connection;
+        self.live.end_stream(id);
+        let reply = self.live.finish(id);
+        if exchange.answered.is_none() {
+            _ = browser.send(wire::error_response(502, "the service closed the connection"));
+            exchange.answered = Some(OffsetDateTime::now_utc());
+        }
+        // A tunnel and an oversized response have only the head that `pass_on` has parsed.
+        if exchange.live_connection().is_none() && reply.read_error.is_none() {
+            exchange.response = reply.response;
+        }
+        exchange.tables = reply.tables;
+        exchange.read_error = reply.read_error;
+        self.notify(Event::Finished(exchange));
+    }
+
+    fn notify(&mut self, event: Event<'_>) {
+        self.is_done |= (self.observer)(event).is_break();
     }
 }
 
-fn error(status: u16, why: &str) -> Vec<u8> {
-    let message = Message { body: format!("splitbrain: {why}\n").into(), ..Message::default() };
-    encode(&format!("HTTP/1.1 {status} \r\ncontent-type: text/plain"), &message, &[])
-}
-
-fn encode(start: &str, message: &Message, without: &[&str]) -> Vec<u8> {
-    let is_kept = |name: &str| !without.contains(&name) && !CONNECTION_HEADERS.contains(&name);
-    let headers = message.headers.iter().filter(|it| is_kept(&it.0));
-    let headers = String::from_iter(headers.map(|(name, value)| format!("{name}: {value}\r\n")));
-    let length = message.body.len();
-    let head = format!("{start}\r\n{headers}connection: close\r\ncontent-length: {length}\r\n\r\n");
-    [head.as_bytes(), &message.body].concat()
+impl Connection {
+    /// Sends the next part of the response to the browser. Returns whether it is still there.
+    fn pass_on(&mut self, bytes: Vec<u8>) -> bool {
+        if bytes.is_empty() {
+            return true;
+        }
+        if self.exchange.answered.is_some() {
+            return self.browser.send(bytes).is_ok();
+        }
+        self.buffer.extend(bytes);
+        let Some(head) = wire::take_head(&mut self.buffer) else { return true };
+        self.exchange.response = wire::parse_head(&head);
+        self.exchange.answered = Some(OffsetDateTime::now_utc());
+        let mut start = wire::head_for_browser(&head, self.exchange.is_asset());
+        start.append(&mut self.buffer);
+        self.browser.send(start).is_ok()
+    }
 }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use splitbrain_check::show::visible::{listed, shown};
-use splitbrain_stack_model::config::{Cookies, Request, RequestList, System};
+use splitbrain_stack_model::config::{Request, RequestList, Sender, System};
 use splitbrain_stack_model::ids::HostId;
-use splitbrain_stack_model::messages::http::{Message, action, expand, split_origin};
+use splitbrain_stack_model::messages::http::{CookieJar, Message, action, expand, split_origin};
 use splitbrain_stack_run::backend::RawRequest;
 use splitbrain_stack_run::builtin::generated_id;
 use splitbrain_stack_run::races::tables::is_bookkeeping;
@@ -23,6 +23,8 @@ pub(super) struct Replay {
     /// The time that one pass takes, and the longest time that each request took.
     pub(super) duration: u64,
     pub(super) latencies: Vec<u64>,
+    /// The positions of the requests whose responses never end.
+    pub(super) streams: BTreeSet<usize>,
     /// The tables that were written, apart from sessions and logs.
     pub(super) tables: BTreeSet<String>,
     pub(super) logs: LogFiles,
@@ -44,7 +46,14 @@ pub(super) struct Replayer<'a> {
     /// Without a recording, every request just has to succeed.
     pub(super) recorded: &'a [Exchange],
     pub(super) values: BTreeMap<String, Value>,
-    pub(super) cookies: Cookies,
+    pub(super) cookies: CookieJar,
+}
+
+struct Sent {
+    reply: Reply,
+    /// The first placeholder that could not be captured.
+    missing: Option<String>,
+    has_ended: bool,
 }
 
 impl Replay {
@@ -60,21 +69,32 @@ impl Replayer<'_> {
         let mut replay = Replay { latencies: vec![0; requests.len()], ..Replay::default() };
         self.values.extend(live.placeholders(self.client));
         for pass in 1..=2 {
-            let start = live.now();
-            self.cookies.retain(|_, _| !self.list.starts_new_sessions);
+            let mut duration = 0;
+            if self.list.starts_new_sessions {
+                self.cookies.clear();
+            }
             for (index, request) in
                 requests.iter().enumerate().filter(|it| pass == 1 || !it.1.is_once)
             {
+                let previous = live.now();
                 live.wait_for_turn()?;
                 let sent = live.now();
-                let (reply, missing) = self.send(live, request, pass)?;
-                replay.latencies[index] = replay.latencies[index].max(live.now() - sent);
-                replay.duration = replay.duration.max(live.now() - start);
+                let Sent { reply, missing, has_ended } = self.send(live, request, pass)?;
+                let mut latency = live.now() - sent;
+                if has_ended {
+                    replay.latencies[index] = replay.latencies[index].max(latency);
+                } else {
+                    replay.streams.insert(index);
+                    latency = request.timeout;
+                }
+                duration += sent - previous + latency;
+                replay.duration = replay.duration.max(duration);
                 replay.tables.extend(data_tables(&reply.tables).into_iter().cloned());
                 let missing = missing.map(|it| (format!("a value for {{{it}}}"), "none".into()));
                 let difference = compare(request, self.recorded.get(index), &reply, pass);
                 if let Some((expected, actual)) = difference.or(missing) {
-                    let error = reply.error.or_else(|| complaint(&reply.response));
+                    let error =
+                        reply.read_error.or(reply.error).or_else(|| complaint(&reply.response));
                     let difference = Difference { pass, request: index, expected, actual, error };
                     return Ok(Replay {
                         difference: Some(difference),
@@ -87,13 +107,12 @@ impl Replayer<'_> {
         Ok(replay)
     }
 
-    /// Also returns the first placeholder that could not be captured.
     fn send(
         &mut self,
         live: &mut LiveSystem<'_>,
         request: &Request,
         pass: u64,
-    ) -> Result<(Reply, Option<String>), Halt> {
+    ) -> Result<Sent, Halt> {
         let lookup = &|name: &str| {
             let id = || {
                 generated_id(self.system, self.client, if request.is_once { 0 } else { pass }, name)
@@ -105,16 +124,21 @@ impl Replayer<'_> {
             from: self.client,
             to: self.system.target(&request.machine).expect("the parser checks names"),
             method: request.method.clone(),
-            bytes: request.render(&port, &self.cookies, lookup),
+            bytes: request
+                .render(Sender::new(self.system, &port, &self.cookies, live.now()), lookup),
         });
-        live.wait(id, self.system.recovery)?;
+        let has_ended = live.wait(id, self.system.recovery)?;
+        live.end_stream(id);
         let reply = live.finish(id);
-        request.keep_cookies(&reply.response, &mut self.cookies);
+        let date = self.system.unix_time(live.now());
+        request.keep_cookies(&reply.response, &mut self.cookies, date, lookup);
         for (name, value) in request.capture(&reply.response, lookup) {
-            let Some(value) = value else { return Ok((reply, Some(name.clone()))) };
+            let Some(value) = value else {
+                return Ok(Sent { reply, missing: Some(name.clone()), has_ended });
+            };
             self.values.insert(name.clone(), value);
         }
-        Ok((reply, None))
+        Ok(Sent { reply, missing: None, has_ended })
     }
 }
 

@@ -2,15 +2,23 @@
 //!
 //! Each expression is tried on the recorded response, and only used if it gives the same value. A
 //! short ID is ambiguous, because project 1 and task 1 look alike, so its name has to match too.
+//!
+//! Responses can hold millions of values, and requests send only a few hundred. So a lookup of a
+//! new value only notes it, and the responses are then searched for all such values at once.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use percent_encoding::percent_decode_str;
+use serde_json::Value;
 use splitbrain_core::SharedSort;
-use splitbrain_stack_model::messages::http::{Captures, ElementKind, UrlPart, escape, url_parts};
-use splitbrain_stack_run::races::vary::walk;
+use splitbrain_stack_model::messages::http::{
+    Captures, Element, ElementKind, JsonMatch, UrlPart, escape, url_parts,
+};
 use splitbrain_stack_run::record::bare;
 use splitbrain_stack_run::record::snapshot::words;
+use splitbrain_stack_run::run::Halt;
 
 use super::exchange::Exchange;
 use super::values::{
@@ -23,11 +31,20 @@ use crate::project::regex;
 const OCCURRENCES_MAX: usize = 20;
 
 pub(super) struct Sources<'a> {
-    exchanges: &'a [Exchange],
+    pub(super) exchanges: &'a [Exchange],
     responses: Vec<Captures<'a>>,
     first_write: usize,
     /// Where each value appears, in order.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
+    /// The values that were looked up, but are not in `occurrences` yet.
+    missed: RefCell<BTreeSet<String>>,
+    /// For each long value, the responses whose text contains it.
+    texts: RefCell<BTreeMap<String, Vec<usize>>>,
+    /// The result of each expression that has been tried on a response.
+    results: RefCell<BTreeMap<(usize, String), Option<Value>>>,
+    /// A JSON tree is many times larger than its text, so only the last one is kept.
+    last_json: RefCell<Option<(usize, Captures<'a>)>>,
+    stop: &'a AtomicBool,
 }
 
 struct Occurrence {
@@ -69,17 +86,66 @@ pub(super) struct Source {
 }
 
 impl<'a> Sources<'a> {
-    pub(super) fn new(exchanges: &'a [Exchange]) -> Self {
-        let responses = Vec::from_iter(exchanges.iter().map(|it| Captures::of(&it.response)));
-        let mut occurrences = BTreeMap::<_, Vec<_>>::new();
-        for (response, (exchange, parsed)) in exchanges.iter().zip(&responses).enumerate() {
-            list_values(exchange, parsed, &mut |value, place, name, nouns| {
-                let occurrence = Occurrence { response, place, name: name.into(), nouns };
-                occurrences.entry(value).or_default().push(occurrence);
+    pub(super) fn new(exchanges: &'a [Exchange], stop: &'a AtomicBool) -> Self {
+        Self {
+            exchanges,
+            responses: exchanges.iter().map(|it| Captures::of(&it.response)).collect(),
+            first_write: exchanges.iter().position(Exchange::is_write).unwrap_or(usize::MAX),
+            occurrences: BTreeMap::new(),
+            missed: RefCell::default(),
+            texts: RefCell::default(),
+            results: RefCell::default(),
+            last_json: RefCell::default(),
+            stop,
+        }
+    }
+
+    /// Searches the responses for the values that were missed. Returns whether any were found.
+    pub(super) fn index_missed_values(&mut self) -> Result<bool, Halt> {
+        let missed = self.missed.take();
+        if missed.is_empty() {
+            return Ok(false);
+        }
+        self.occurrences.extend(missed.iter().map(|value| (value.clone(), Vec::new())));
+        let mut has_found = false;
+        for (response, parsed) in self.responses.iter().enumerate() {
+            self.check_for_interrupt()?;
+            let exchange = &self.exchanges[response];
+            list_values(exchange, parsed, &missed, &mut |value, place, name, nouns| {
+                if missed.contains(&value) {
+                    let occurrence = Occurrence { response, place, name: name.into(), nouns };
+                    self.occurrences.entry(value).or_default().push(occurrence);
+                    has_found = true;
+                }
             });
         }
-        let first_write = exchanges.iter().position(Exchange::is_write).unwrap_or(usize::MAX);
-        Self { exchanges, responses, first_write, occurrences }
+        // `in_text` waits for the index too.
+        Ok(has_found || missed.iter().any(|value| is_random(value)))
+    }
+
+    pub(super) fn check_for_interrupt(&self) -> Result<(), Halt> {
+        if self.stop.load(Relaxed) { Err(Halt::Cancelled) } else { Ok(()) }
+    }
+
+    /// The form fields and links of all pages.
+    pub(super) fn elements(&self) -> impl Iterator<Item = &Element> {
+        let responses = self.responses.iter().take_while(|_| !self.stop.load(Relaxed));
+        responses.flat_map(Captures::elements)
+    }
+
+    fn evaluate(&self, response: usize, expression: String) -> Option<Value> {
+        let mut results = self.results.borrow_mut();
+        let result = results.entry((response, expression)).or_insert_with_key(|(_, expression)| {
+            if self.responses[response].json().is_none() {
+                return self.responses[response].get(expression);
+            }
+            let mut last = self.last_json.borrow_mut();
+            last.take_if(|(position, _)| *position != response);
+            let parse = || (response, Captures::of(&self.exchanges[response].response));
+            let (_, parsed) = last.get_or_insert_with(parse);
+            parsed.get(expression)
+        });
+        result.clone()
     }
 
     pub(super) fn find(&self, wanted: &Wanted<'_>) -> Option<Source> {
@@ -116,7 +182,8 @@ impl<'a> Sources<'a> {
         let response = self.responses[..request].iter().rposition(|page| {
             let is_html = page.message.header("content-type").is_some_and(|it| it.contains("html"));
             is_html && page.message.status == 200 && page.text.is_empty()
-                || page.get(expression).is_some_and(|it| is_random(&bare(&it)))
+                || !page.elements().is_empty()
+                    && page.get(expression).is_some_and(|it| is_random(&bare(&it)))
         })?;
         Some(Source { response, expression: escape(expression), is_number: false })
     }
@@ -135,6 +202,9 @@ impl<'a> Sources<'a> {
 
     fn earlier(&self, wanted: &Wanted<'_>) -> impl DoubleEndedIterator<Item = &Occurrence> {
         let all = self.occurrences.get(wanted.value).map_or(&[][..], Vec::as_slice);
+        if !self.occurrences.contains_key(wanted.value) {
+            self.missed.borrow_mut().insert(wanted.value.into());
+        }
         // The 1 of a checkbox such as `another_task` is not the ID of a task.
         let is_flag = move |it: &Occurrence| {
             let is_unrelated = wanted.value == "1" && it.name != wanted.name;
@@ -199,19 +269,48 @@ impl<'a> Sources<'a> {
         matches.into_iter().take(OCCURRENCES_MAX).find_map(|it| self.express(it, wanted))
     }
 
-    /// Finds a token in a script or attribute by the text around it.
+    /// Finds a token in a script, an attribute or a header by the text around it.
     fn in_text(&self, wanted: &Wanted<'_>) -> Option<Source> {
-        let earlier = (0..wanted.request).rev().filter(|_| is_random(wanted.value));
-        earlier.into_iter().find_map(|response| {
-            let (before, after) = self.responses[response].text.split_once(wanted.value)?;
-            let before = &before[before.floor_char_boundary(before.len().saturating_sub(60))..];
-            let end = String::from_iter(after.chars().take(1));
-            let starts = before.char_indices().rev().take_while(|it| !it.1.is_ascii_digit());
-            let starts = starts.filter(|it| !before[..it.0].ends_with(char::is_alphabetic));
-            let contexts = starts.map(|it| &before[it.0..]).filter(|it| letters(it).len() > 3);
-            let mut all = contexts.chain([""]).map(|it| format!("text {it}{{}}{end}"));
-            all.find_map(|it| self.confirm(response, &it, None, wanted))
+        let value = wanted.value;
+        if !self.occurrences.contains_key(value) || !is_random(value) {
+            return None;
+        }
+        let mut texts = self.texts.borrow_mut();
+        let with_value = texts.entry(value.into()).or_insert_with(|| {
+            let positions = 0..self.responses.len();
+            positions.filter(|response| self.responses[*response].around(value).is_some()).collect()
+        });
+        let mut bodies = with_value.iter().rev().filter(|response| **response < wanted.request);
+        let in_body = bodies.find_map(|&response| {
+            self.by_context(response, "text", self.responses[response].around(value)?, wanted)
+        });
+        in_body.or_else(|| {
+            (0..wanted.request).rev().find_map(|response| {
+                self.exchanges[response].response.headers.iter().find_map(|(name, text)| {
+                    let context = (text.len() > value.len()).then(|| text.split_once(value))??;
+                    self.by_context(response, &format!("header {name}"), context, wanted)
+                })
+            })
         })
+    }
+
+    fn by_context(
+        &self,
+        response: usize,
+        keyword: &str,
+        (before, after): (&str, &str),
+        wanted: &Wanted<'_>,
+    ) -> Option<Source> {
+        let before = &before[before.floor_char_boundary(before.len().saturating_sub(60))..];
+        let end = String::from_iter(after.chars().take(1));
+        let starts = before.char_indices().rev().take_while(|it| !it.1.is_ascii_digit());
+        let starts = starts.filter(|it| !before[..it.0].ends_with(char::is_alphabetic));
+        let contexts: Vec<&str> = starts.map(|it| &before[it.0..]).collect();
+        let (telling, vague): (Vec<&str>, Vec<&str>) =
+            contexts.into_iter().partition(|context| letters(context).len() > 3);
+        let contexts = telling.into_iter().chain(vague).chain([""]);
+        let mut all = contexts.map(|context| format!("{keyword} {context}{{}}{end}"));
+        all.find_map(|it| self.confirm(response, &it, None, wanted))
     }
 
     fn express(&self, occurrence: &Occurrence, wanted: &Wanted<'_>) -> Option<Source> {
@@ -262,7 +361,7 @@ impl<'a> Sources<'a> {
         wanted: &Wanted<'_>,
     ) -> Option<Source> {
         let (recorded, template) = label.map_or(("", ""), |it| (&it.value, &it.template));
-        let found = self.responses[response].get(&format!("{start}{recorded}"))?;
+        let found = self.evaluate(response, format!("{start}{recorded}"))?;
         let (expression, is_number) = (escape(start) + template, found.is_number());
         (bare(&found) == wanted.value).then_some(Source { response, expression, is_number })
     }
@@ -274,24 +373,24 @@ pub(super) fn subject(exchange: &Exchange) -> String {
     noun(&exchange.graphql().unwrap_or_else(|| Vec::from_iter(path).join("/")))
 }
 
+/// Calls `add` for each occurrence of a wanted value in a response, and for some others.
 fn list_values(
     exchange: &Exchange,
     parsed: &Captures<'_>,
+    wanted: &BTreeSet<String>,
     add: &mut impl FnMut(String, Place, &str, Vec<String>),
 ) {
     let (response, subject) = (&exchange.response, subject(exchange));
-    walk(parsed.data(), "", &mut |pointer, value| {
-        let Some((_, key)) =
-            pointer.rsplit_once('/').filter(|_| value.is_string() || value.is_number())
-        else {
-            return;
-        };
-        let mut nouns = vec![noun(pointer)];
-        let is_own = noun(key).is_empty() && ["", "item", "list", "row"].contains(&&*nouns[0]);
-        nouns.extend(is_own.then(|| subject.clone()));
-        nouns.retain(|_| is_id_name(key));
-        add(bare(value), Place::Json, &pointer[1..].replace('/', "."), nouns);
-    });
+    for JsonMatch { value, pointer } in parsed.find_in_json(wanted, OCCURRENCES_MAX) {
+        let key = pointer.rsplit('/').next().unwrap_or_default();
+        let mut nouns = Vec::new();
+        if is_id_name(key) {
+            nouns.push(noun(&pointer));
+            let is_own = noun(key).is_empty() && ["", "item", "list", "row"].contains(&&*nouns[0]);
+            nouns.extend(is_own.then(|| subject.clone()));
+        }
+        add(value, Place::Json, &pointer[1..].replace('/', "."), nouns);
+    }
     for (name, value) in response.cookies() {
         add(value.into(), Place::Head(format!("cookie.{name}")), name, vec![]);
         let decoded = percent_decode_str(value).decode_utf8_lossy().into();
@@ -304,14 +403,15 @@ fn list_values(
     for (part, name) in location.iter().zip(part_names(&location)) {
         add(part.value(), Place::Location, part.name, vec![noun(&name)]);
     }
-    for (index, element) in parsed.elements().iter().enumerate() {
+    for (index, value) in parsed.find_in_page(wanted, OCCURRENCES_MAX) {
+        let element = &parsed.elements()[index];
         if element.kind != ElementKind::Link {
-            let name = &element.name;
-            add(element.value.clone(), Place::Element(index), name, vec![noun(name)]);
+            add(value, Place::Element(index), &element.name, vec![noun(&element.name)]);
             continue;
         }
         let parts = url_parts(&element.value);
-        for (part, name) in parts.iter().zip(part_names(&parts)) {
+        for (part, name) in parts.iter().zip(part_names(&parts)).filter(|it| it.0.value() == value)
+        {
             add(part.value(), Place::Element(index), part.name, vec![noun(&name)]);
         }
     }

@@ -1,26 +1,24 @@
 //! What `init` prints while it records, and about the list that it has added.
 
 use serde_json::Value;
-use splitbrain_check::show::visible::{listed, plural, shown};
+use splitbrain_check::show::visible::{listed, plural, shown, width};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::METHODS;
-use splitbrain_stack_model::messages::http::action;
-use splitbrain_stack_model::text::secrets::Secrets;
+use splitbrain_stack_model::config::secrets::env_file;
+use splitbrain_stack_run::output::redacted;
 
 use super::exchange::{Exchange, Visit};
 use super::replay::{Difference, Replay, data_tables};
 use super::translate::Translation;
-use crate::client::client_draft::{ClientDraft, env_file};
+use crate::client::client_draft::ClientDraft;
 use crate::document::wrap;
+use crate::project::shell::quote;
 
 const NAMES_MAX: usize = 6;
 
 pub(super) fn exchange_line(exchange: &Exchange) -> String {
-    let Exchange { request, response, tables, .. } = exchange;
-    let action = action(&request.target, &String::from_utf8_lossy(&request.body));
-    // A path parameter may be a session ID.
-    let path = request.path().split(';').next().unwrap_or("");
-    let name = exchange.graphql().unwrap_or(format!("{} {path}{action}", request.method));
+    let Exchange { response, tables, .. } = exchange;
+    let name = redacted(&exchange.name());
     let writes = match names(data_tables(tables)) {
         tables if tables.is_empty() => tables,
         tables => format!(" wrote to {tables}"),
@@ -30,8 +28,18 @@ pub(super) fn exchange_line(exchange: &Exchange) -> String {
     format!("  {start}{gap}{}\n", shown(&writes, 73))
 }
 
+pub(super) fn live_line(exchange: &Exchange) -> String {
+    let kind = exchange.live_connection().unwrap_or_default();
+    // Socket.IO opens another long poll every few seconds.
+    if kind == "Socket.IO" && exchange.request.target.contains("sid=") {
+        return String::new();
+    }
+    let path = shown(&redacted(&exchange.public_path()), 30);
+    format!("  {} {kind} {path} works, but is not saved\n", exchange.response.status)
+}
+
 pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file: &str) -> String {
-    let Translation { draft, typed, fixed_ids } = translation;
+    let Translation { draft, typed, fixed_ids, .. } = translation;
     let captures = draft.requests.iter().filter_map(|it| it["capture"].as_object()).flatten();
     let dropped = visit.dropped.iter().map(|(reason, count)| format!("{reason} ({count})"));
     let explained = |names: String, rest: &str| if names.is_empty() { names } else { names + rest };
@@ -43,6 +51,7 @@ pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file:
         ("unique", names(typed.iter().filter(|it| it.is_unique).map(|it| &it.name))),
         ("fixed IDs", explained(names(fixed_ids), fixed)),
         ("secrets", explained(names(draft.credentials.keys()), &ignored)),
+        ("not saved", names(&draft.not_recorded)),
         ("left out", names(dropped)),
     ];
     let rows = rows.into_iter().chain(draft.notes.iter().map(|it| ("TODO", it.clone())));
@@ -51,7 +60,7 @@ pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file:
     format!("\nSaved {count} as [clients.{client}] in {file}.\n{rows}\n")
 }
 
-pub(super) fn success(replay: &Replay, visit: &Visit, file: &str) -> String {
+pub(super) fn success(replay: &Replay, visit: &Visit) -> String {
     let result = match &visit.exchanges[..] {
         [] => "every request succeeded",
         all if all.iter().all(|it| !it.is_write() || data_tables(&it.tables).is_empty()) => {
@@ -61,8 +70,39 @@ pub(super) fn success(replay: &Replay, visit: &Visit, file: &str) -> String {
     };
     let tables = Some(names(&replay.tables)).filter(|it| !it.is_empty());
     let tables = row("wrote to", tables.as_deref().unwrap_or("no table that splitbrain can see"));
+    format!("✓ Replayed the list twice, and {result}.\n{tables}")
+}
+
+pub(super) fn incomplete(gaps: &[String]) -> String {
+    let gaps: String = gaps.iter().map(|gap| wrap("  ", gap)).collect();
+    format!("? The list does not repeat your whole visit.\n{gaps}")
+}
+
+/// The typed values that are still in the list, so that the user can spot a secret among them.
+pub(super) fn kept_values(translation: &Translation, file: &str) -> String {
+    const SHOWN_MAX: usize = 24;
+    const WIDTH: usize = 78;
+    let kept = &translation.kept;
+    if kept.is_empty() {
+        return String::new();
+    }
+    let mut items: Vec<String> = kept
+        .iter()
+        .take(SHOWN_MAX)
+        .map(|(name, value)| format!("{}={}", shown(name, 36), shown(&redacted(value), 36)))
+        .collect();
+    items.extend((kept.len() > SHOWN_MAX).then(|| format!("and {} more", kept.len() - SHOWN_MAX)));
+    let mut lines: Vec<String> = Vec::new();
+    for item in items {
+        match lines.last_mut().filter(|line| width(line) + width(&item) + 3 <= WIDTH) {
+            Some(line) => line.extend(["   ", &item]),
+            None => lines.push(format!("  {item}")),
+        }
+    }
     format!(
-        "✓ Replayed the list twice, and {result}.\n{tables}\nNext, look for bugs:\n  splitbrain sim {file}\n"
+        "\nThese values stay in the list, which you will probably commit:\n{}\nIf one is a secret, move it out:\n  splitbrain init {} --secret NAME\n",
+        lines.join("\n"),
+        quote(file)
     )
 }
 
@@ -72,8 +112,7 @@ pub(super) fn difference(difference: &Difference, draft: &ClientDraft, advice: &
     let name = METHODS
         .iter()
         .find_map(|it| Some(format!("{} {}", it.to_uppercase(), fields[it].as_str()?)));
-    let mut secrets = Secrets::default();
-    draft.credentials.iter().for_each(|(name, value)| secrets.add_variable(name, value));
+    let secrets = draft.secrets();
     let rows = [
         ("request", name.unwrap_or_default()),
         ("expected", expected.clone()),
@@ -99,7 +138,7 @@ fn row(label: &str, text: &str) -> String {
 }
 
 fn names(all: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    let all = set_of(all.into_iter().map(|it| shown(it.as_ref(), 50)));
+    let all = set_of(all.into_iter().map(|it| shown(&redacted(it.as_ref()), 50)));
     let more = (all.len() > NAMES_MAX).then(|| format!("{} more", all.len() - NAMES_MAX));
     listed(&Vec::from_iter(all.into_iter().take(NAMES_MAX).chain(more)))
 }

@@ -1,16 +1,21 @@
 //! Made-up visits, and the lists that they must produce.
 
+mod fidelity;
+mod har;
+mod secrets;
+
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
 
 use splitbrain_stack_model::config::{self, Request};
 use splitbrain_stack_model::messages::http::Message;
 use splitbrain_stack_run::run::Reply;
 
+use super::edit;
 use super::exchange::{Exchange, Visit};
 use super::replay::compare;
 use super::sources::Sources;
-use super::{edit, translate::translate};
-use crate::client::har::Entry;
+use super::translate::{Translation, Translations};
 
 const SYSTEM: &str = "[machines]\nweb = 'serve'\n";
 
@@ -36,7 +41,13 @@ fn exchange(text: &str) -> Exchange {
     let (request, response) = text.split_once(" => ").unwrap();
     let (request, response) = (message(request), message(response));
     let (machine, origin) = ("web".into(), "http://shop.test".into());
-    Exchange { machine, origin, request, response, tables: BTreeSet::new() }
+    Exchange { machine, origin, request, response, ..Exchange::default() }
+}
+
+fn translate(exchanges: &[Exchange]) -> Translation {
+    let stop = AtomicBool::new(false);
+    let mut translations = Translations::new(Sources::new(exchanges, &stop), &["web"], &[]);
+    translations.translate(&BTreeSet::new()).ok().unwrap()
 }
 
 /// The list must contain each expected text, unless that starts with `!`.
@@ -44,8 +55,7 @@ fn exchange(text: &str) -> Exchange {
 fn check(exchanges: &[&str], expected: &[&str]) {
     let mut visit = Visit::default();
     exchanges.iter().for_each(|it| visit.add(exchange(it)));
-    let sources = Sources::new(&visit.exchanges);
-    let list = translate(&visit.exchanges, &sources, &["web"], &BTreeSet::new()).draft.to_toml("v");
+    let list = translate(&visit.exchanges).draft.to_toml("v");
     let text = format!("{SYSTEM}{list}");
     assert_eq!(config::config_error(&text), None, "{list}");
     assert_eq!(edit::without_client(&text, "v"), SYSTEM);
@@ -201,14 +211,15 @@ fn a_json_upload_is_sent_with_its_credentials_but_saved_without() {
             "POST /a|content-type: multipart/form-data; boundary=b|--b\r\nContent-Disposition: form-data; name=\"u\"; filename=\"blob\"\r\nContent-Type: application/json\r\n\r\n{json}\r\n--b--\r\n => 200"
         )),
     ];
-    let draft = translate(&exchanges, &Sources::new(&exchanges), &[], &BTreeSet::new()).draft;
+    let draft = translate(&exchanges).draft;
     let text = format!("{SYSTEM}{}", draft.to_toml("v"));
     assert!(draft.uploads.is_empty() && !text.contains("hunter"), "{text}");
     let builtin = config::parse(&text).unwrap().programs.into_iter().find_map(|it| it.builtin);
     let Some(config::Builtin::Client(list)) = builtin else { panic!("{text}") };
-    let (_, body) = list.requests[1].content.render(&[], &|name| {
-        name.strip_prefix("env.").map_or("8", |it| &draft.credentials[it]).into()
-    });
+    let (_, body) =
+        list.requests[1].content.render(&[], config::System::default().behavior(), &|name| {
+            name.strip_prefix("env.").map_or("8", |it| &draft.credentials[it]).into()
+        });
     let body = String::from_utf8(body).unwrap();
     assert!(body.contains(&json.replace('7', "8")) && body.contains("filename=\"blob\""), "{body}");
 }
@@ -228,7 +239,7 @@ fn ids_in_a_list_are_linked_or_reported() {
         let texts = [first, second, &format!("{request} => 200")];
         check(&texts, if fixed.is_empty() { &["{note}", "{note_2}"] } else { &["!{note_2}"] });
         let exchanges = texts.map(exchange);
-        let found = translate(&exchanges, &Sources::new(&exchanges), &[], &BTreeSet::new());
+        let found = translate(&exchanges);
         assert_eq!(Vec::from_iter(found.fixed_ids).join(" "), fixed);
     }
 }
@@ -236,7 +247,7 @@ fn ids_in_a_list_are_linked_or_reported() {
 #[test]
 fn fragments_and_pages_about_assets_are_kept() {
     check(
-        &["GET /assets/new => 200", "POST /assets|next=/%23/home&text=/close+%2312 => 200"],
+        &["GET /assets/new => 200", "POST /assets|next=%2F%23%2Fhome&text=%2Fclose+%2312 => 200"],
         &["/assets/new", "\"/#/home\"", "\"/close #12\""],
     );
 }
@@ -250,7 +261,7 @@ fn a_replay_notices_a_rejection_with_the_same_status() {
         (None, r#"200|{"success":false}"#),
     ] {
         let recorded = recorded.map(|it| exchange(&format!("POST / => {it}")));
-        let reply = Reply { response: message(response), tables: BTreeSet::new(), error: None };
+        let reply = Reply { response: message(response), ..Reply::default() };
         assert!(compare(&Request::default(), recorded.as_ref(), &reply, 2).is_some(), "{response}");
     }
 }
@@ -269,26 +280,6 @@ fn graphql_errors_and_assets_are_left_out() {
 }
 
 #[test]
-fn only_the_apps_own_origin_is_taken_from_a_har_file() {
-    let hosts = [
-        "www.shop.test",
-        "api.shop.test",
-        "api.shop.test",
-        "t.ads.test",
-        "t.ads.test",
-        "t.ads.test",
-    ];
-    let entries = hosts.map(|host| Entry {
-        origin: format!("https://{host}"),
-        request: message("POST /"),
-        response: message("200"),
-    });
-    let visit = Visit::from_har(entries.into(), None, "web").unwrap();
-    assert_eq!(visit.exchanges[0].origin, "https://api.shop.test");
-    assert_eq!(visit.dropped["other hosts"], 4);
-}
-
-#[test]
 fn a_replay_must_match_the_status_redirect_and_tables() {
     let tables = |names: &str| names.split_whitespace().map(String::from).collect();
     let recorded = exchange("POST /pay => 302|location: /orders/1|");
@@ -301,7 +292,8 @@ fn a_replay_must_match_the_status_redirect_and_tables() {
         ("302|location: /orders/new|", "orders tags", 1, true),
         ("200", "orders tags", 1, true),
     ] {
-        let reply = Reply { response: message(response), tables: tables(written), error: None };
+        let reply =
+            Reply { response: message(response), tables: tables(written), ..Reply::default() };
         let found = compare(&Request::default(), Some(&recorded), &reply, pass);
         assert_eq!(found.is_some(), differs, "{response} {written} {pass}");
     }
@@ -330,7 +322,7 @@ fn pages_that_share_a_path_are_told_apart() {
     assert!(super::summary::exchange_line(&writer).ends_with("save wrote to tasks\n"));
     for (query, differs) in [("action=show&id=2", false), ("action=login", true)] {
         let response = message(&format!("302|location: /?{query}|"));
-        let reply = Reply { response, tables: BTreeSet::new(), error: None };
+        let reply = Reply { response, ..Reply::default() };
         assert_eq!(compare(&Request::default(), Some(&recorded), &reply, 1).is_some(), differs);
     }
 }
@@ -339,5 +331,72 @@ fn pages_that_share_a_path_are_told_apart() {
 fn braces_in_a_key_are_not_a_placeholder() {
     for body in [r#"{"a{name}":1}"#, r#"[{"b":{"a{name}":null}}]"#, "a%7Bname%7D=1"] {
         check(&[&format!("POST /a|{body} => 200")], &["\"a{name}\""]);
+    }
+}
+
+#[test]
+fn a_long_value_is_linked_inside_any_other() {
+    const KEY: &str = "9f86d081884c7d659a2feaa0c55ad015";
+    for (response, expression) in [
+        (format!("<pre>http://{KEY}@a/events</pre>"), "text http://{}@"),
+        (format!(r#"{{"dsn":"http://{KEY}@a"}}"#), "text http://{}@"),
+        (format!("link: </next?c={KEY}>; rel=next|"), "header link next?c={}>"),
+    ] {
+        for request in [
+            format!("POST /a|x-client-auth: Client version=7, key={KEY}|"),
+            format!("POST /a|authorization: Custom user:{KEY}|"),
+            format!("GET /files/upload-{KEY}.txt"),
+            format!(r#"POST /a|{{"note":"see {KEY}, please"}}"#),
+        ] {
+            check(
+                &[&format!("POST /keys => 200|{response}"), &format!("{request} => 200")],
+                &[expression, "!9f86", "!{env."],
+            );
+        }
+    }
+}
+
+#[test]
+fn a_cookie_from_a_script_is_kept_unless_it_predates_the_visit() {
+    check(
+        &["GET /|cookie: old=1| => 200", "POST /a|cookie: old=1; zone=Europe/Oslo| => 200"],
+        &["cookies.zone = \"Europe/Oslo\"", "!old"],
+    );
+}
+
+#[test]
+fn only_a_stream_that_is_read_is_left_out() {
+    let mut visit = Visit::default();
+    for text in [
+        "GET /chat/9f86d081884c7d659a2f|upgrade: websocket| => 101",
+        "GET /events => 200|content-type: text/event-stream|",
+        "POST /ask|accept: text/event-stream|q=1 => 200|content-type: text/event-stream|",
+    ] {
+        visit.add(exchange(text));
+    }
+    assert_eq!(
+        Vec::from_iter(&visit.live_connections),
+        ["WebSocket /chat/***", "event stream /events"]
+    );
+    assert_eq!((visit.exchanges.len(), visit.gaps().len()), (1, 0));
+}
+
+#[test]
+fn a_visit_without_its_writes_has_a_gap() {
+    let socket = exchange("GET /chat|upgrade: websocket| => 101");
+    for (lost, reason) in [
+        (exchange("POST /a => 500"), "They failed"),
+        (exchange("PROPPATCH /a => 200"), "unsupported method"),
+        (Exchange { has_sent_messages: true, ..socket }, "through a socket"),
+        (
+            Exchange { read_error: Some("it is too large".into()), ..exchange("GET /b => 200") },
+            "GET /b",
+        ),
+    ] {
+        let mut visit = Visit::default();
+        visit.add(exchange("GET / => 200"));
+        assert!(visit.gaps().is_empty());
+        visit.add(lost);
+        assert!(visit.gaps().concat().contains(reason), "{reason}");
     }
 }

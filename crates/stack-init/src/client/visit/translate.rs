@@ -1,15 +1,22 @@
 //! Turns recorded requests into templates, with a placeholder for each value that changes.
 
+mod body;
 mod embedded;
 mod message;
+mod secrets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
-use splitbrain_stack_model::messages::http::{escape, split_origin, url_parts};
-use splitbrain_stack_run::record::snapshot::words;
+pub(super) use body::respell;
+use secrets::AllSecrets;
+use serde_json::json;
+use splitbrain_stack_model::messages::http::{escape, placeholders, split_origin, url_parts};
+use splitbrain_stack_model::text::secrets::{
+    is_encoded_file, is_unmistakable, keys_in, secret_shapes,
+};
+use splitbrain_stack_run::run::Halt;
 
-use super::credentials::Credentials;
+use super::credentials::{Credentials, SecretFields};
 use super::exchange::Exchange;
 use super::sources::{Label, Source, Sources, Wanted, part_names, subject};
 use super::values;
@@ -21,12 +28,18 @@ use crate::project::regex;
 const EMBEDDED_MIN: usize = 8;
 /// Limits the number of values that are searched for in every later one.
 const TYPED_MAX: usize = 500;
+/// A text this long is only searched for secrets.
+const LONG_TEXT_MIN: usize = 64 << 10;
+/// Each round may discover further values, inside those that it could not link.
+const ROUNDS_MAX: usize = 8;
 
 #[derive(Default)]
 pub(super) struct Translation {
     pub(super) draft: ClientDraft,
     /// The values that the user or their browser made up.
     pub(super) typed: Vec<Typed>,
+    /// The fields whose recorded text is still in the list, with their templates.
+    pub(super) kept: Vec<(String, String)>,
     /// The IDs in writes that no response explains.
     pub(super) fixed_ids: BTreeSet<String>,
 }
@@ -46,14 +59,23 @@ enum Position {
     Form,
     JsonString,
     JsonNumber,
+    /// A whole body, or part of a longer text.
+    Text,
 }
 
-struct Translator<'a> {
+struct Translator<'a, 'visit> {
     exchanges: &'a [Exchange],
-    sources: &'a Sources<'a>,
+    sources: &'a Sources<'visit>,
     /// The typed-in values for which the guess about uniqueness is reversed.
     reversed: &'a BTreeSet<String>,
+    secret_fields: &'a SecretFields,
+    all_secrets: &'a AllSecrets,
     result: Translation,
+    /// The variable for each secret, and how many variables have each name.
+    variables: BTreeMap<String, String>,
+    variable_counts: BTreeMap<String, usize>,
+    /// The size of the bodies that are written into the list.
+    inline_bytes: usize,
     names: Names,
     labels: Vec<Label>,
     /// The template for each value that is the same thing wherever it appears.
@@ -68,40 +90,115 @@ struct Translator<'a> {
     is_login: bool,
 }
 
-/// `machines` are the names that a capture must not take.
-pub(super) fn translate<'a>(
+/// What stays the same when a visit is translated again.
+pub(super) struct Translations<'a> {
     exchanges: &'a [Exchange],
-    sources: &'a Sources<'a>,
-    machines: &[&str],
-    reversed: &'a BTreeSet<String>,
-) -> Translation {
-    let (result, names, labels, known, captures, fixed, is_write, is_login) = Default::default();
-    let mut translator = Translator {
-        exchanges,
-        sources,
-        reversed,
-        result,
-        names,
-        labels,
-        known,
-        captures,
-        fixed,
-        credentials: Credentials::default(),
-        is_write,
-        is_login,
-    };
-    machines.iter().for_each(|it| _ = translator.names.add(it));
-    for exchange in exchanges {
-        let request = translator.request(exchange);
-        translator.result.draft.requests.push(request);
-    }
-    translator.result.draft.starts_new_sessions = true;
-    translator.result
+    sources: Sources<'a>,
+    /// The names that a capture must not take.
+    machines: &'a [&'a str],
+    secret_fields: SecretFields,
 }
 
-impl Translator<'_> {
+impl<'a> Translations<'a> {
+    /// `chosen` are the fields that the user has declared to be secret.
+    pub(super) fn new(sources: Sources<'a>, machines: &'a [&'a str], chosen: &[String]) -> Self {
+        let secret_fields = SecretFields::new(sources.elements(), chosen);
+        Self { exchanges: sources.exchanges, sources, machines, secret_fields }
+    }
+
+    /// `reversed` are the typed-in values whose uniqueness is the opposite of the usual guess.
+    pub(super) fn translate(&mut self, reversed: &BTreeSet<String>) -> Result<Translation, Halt> {
+        let first = self.with_all_sources(reversed, &AllSecrets::default())?;
+        if first.draft.credentials.is_empty() {
+            return Ok(first);
+        }
+        self.with_all_sources(reversed, &AllSecrets::of(&first.draft))
+    }
+
+    /// The responses are only indexed for the values that a translation has asked about.
+    fn with_all_sources(
+        &mut self,
+        reversed: &BTreeSet<String>,
+        all_secrets: &AllSecrets,
+    ) -> Result<Translation, Halt> {
+        for _ in 1..ROUNDS_MAX {
+            let translation = self.once(reversed, all_secrets)?;
+            if !self.sources.index_missed_values()? {
+                return Ok(translation);
+            }
+        }
+        self.once(reversed, all_secrets)
+    }
+
+    fn once(
+        &self,
+        reversed: &BTreeSet<String>,
+        all_secrets: &AllSecrets,
+    ) -> Result<Translation, Halt> {
+        let mut translator = Translator {
+            exchanges: self.exchanges,
+            sources: &self.sources,
+            reversed,
+            secret_fields: &self.secret_fields,
+            all_secrets,
+            result: Translation::default(),
+            variables: all_secrets.variables.clone(),
+            variable_counts: BTreeMap::new(),
+            inline_bytes: 0,
+            names: Names::default(),
+            labels: Vec::new(),
+            known: BTreeMap::new(),
+            captures: BTreeMap::new(),
+            fixed: BTreeSet::new(),
+            credentials: Credentials::default(),
+            is_write: false,
+            is_login: false,
+        };
+        for machine in self.machines {
+            translator.names.add(machine);
+        }
+        for exchange in self.exchanges {
+            self.sources.check_for_interrupt()?;
+            let request = translator.request(exchange);
+            translator.result.draft.requests.push(request);
+        }
+        translator.result.draft.starts_new_sessions = true;
+        Ok(translator.result)
+    }
+}
+
+impl Translator<'_, '_> {
     fn text(&mut self, name: &str, value: &str, position: Position) -> String {
-        self.template(name, value, position).unwrap_or_else(|| self.embedded(value))
+        match position {
+            Position::Text => self.embedded(value),
+            _ => self.template(name, value, position).unwrap_or_else(|| self.embedded(value)),
+        }
+    }
+
+    /// Translates a field of a body, and notes if its text stays in the list. Returns `None` if the
+    /// value has no placeholders.
+    fn field(&mut self, name: &str, value: &str, position: Position) -> Option<String> {
+        let template = match position {
+            Position::JsonNumber => self.template(name, value, position).unwrap_or(value.into()),
+            _ => self.text(name, value, position),
+        };
+        self.note_if_kept(name, value, &template);
+        Some(template).filter(|template| template != value && *template != escape(value))
+    }
+
+    fn note_if_kept(&mut self, name: &str, value: &str, template: &str) {
+        // Flags and small numbers would only crowd out the values that are worth a look.
+        let is_trivial = value.len() < 3 || ["true", "false"].contains(&value);
+        if is_trivial || value.len() >= LONG_TEXT_MIN || self.result.kept.len() >= TYPED_MAX {
+            return;
+        }
+        let is_replaced =
+            matches!(&placeholders(template)[..], [only] if only.len() + 2 == template.len());
+        let wanted = Wanted { request: self.current(), name, value, labels: &self.labels };
+        let field = (name.trim_start_matches('_').to_owned(), template.to_owned());
+        if !is_replaced && !self.sources.is_offered(&wanted) && !self.result.kept.contains(&field) {
+            self.result.kept.push(field);
+        }
     }
 
     fn url(&mut self, url: &str) -> String {
@@ -118,12 +215,15 @@ impl Translator<'_> {
                     return Some(self.credential("key", &value, position));
                 }
                 let has_fields = value.starts_with(['{', '[']) || value.contains("://");
-                has_fields.then(|| self.embedded(&value)).filter(|it| *it != escape(&value))
+                let template =
+                    if has_fields { self.embedded(&value) } else { self.plain_text(&value) };
+                Some(template).filter(|template| *template != escape(&value))
             });
+            if part.is_parameter {
+                self.note_if_kept(part.name, &value, found.as_deref().unwrap_or(&value));
+            }
             // A placeholder's value is escaped when it is sent, but the text around it is not.
-            let escapes = [("%", "%25"), ("&", "%26"), ("+", "%2B"), ("?", "%3F"), ("/", "%2F")];
-            let found =
-                found.map(|text| escapes.iter().fold(text, |text, it| text.replace(it.0, it.1)));
+            let found = found.map(|text| respell(&text, part.encoded, part.is_parameter));
             template += &found.unwrap_or_else(|| escape(part.encoded));
         }
         template + &self.embedded(url.find('#').map_or("", |at| &url[at..]))
@@ -134,6 +234,10 @@ impl Translator<'_> {
         let is_named = position != Position::Path;
         if ["", "true", "false", "on"].contains(&value) {
             return None;
+        } else if value.len() >= LONG_TEXT_MIN
+            || is_encoded_file(value) && !values::is_credential(name)
+        {
+            return self.only_secrets(value, position);
         } else if (!is_named || values::is_reference(name)) && values::has_several_ids(value) {
             return Some(self.list(name, value, position)).filter(|it| it != value);
         }
@@ -146,9 +250,9 @@ impl Translator<'_> {
         let may_be_plural = source.is_none() && position != Position::JsonNumber;
         let role =
             values::singular_credential(role).filter(|_| may_be_plural).unwrap_or(role.into());
-        if is_named && values::is_password(&role) && !(source.is_some() && values::is_random(value))
-        {
-            return Some(self.credential("password", value, position));
+        let is_generated = source.is_some() && values::is_random(value);
+        if is_named && values::is_password(&role) && !is_generated {
+            return Some(self.credential(&role, value, position));
         }
         let is_url = value.starts_with('/') && !values::is_random(value)
             || self.exchanges.iter().any(|it| it.origin == split_origin(value).0);
@@ -164,6 +268,8 @@ impl Translator<'_> {
             self.is_write && values::may_be_id(value) && !self.sources.is_preexisting(&wanted);
         if let Some(source) = source.filter(|_| !was_typed && !self.fixed.contains(&segment)) {
             return Some(self.capture(source, name, value, position));
+        } else if let Some(template) = self.secret(name, &role, value, position, is_offered) {
+            return Some(template);
         } else if !is_named {
             if is_unexplained && !values::is_uuid(value) {
                 self.result.fixed_ids.insert(segment);
@@ -171,14 +277,9 @@ impl Translator<'_> {
                 self.fixed.insert(segment);
             }
         }
-        let is_token = is_named && values::is_token_name(&role) && value.len() >= 4;
-        if is_token && !is_offered || regex!(r"^eyJ[\w-]+\.[\w-]+\.").is_match(value) {
-            return Some(self.credential(&role, value, position));
-        } else if values::url_secrets(value).next().is_some() {
-            return Some(self.embedded(value));
-        }
         let unique = (!is_offered && !was_typed).then(|| self.typed_in(name, value, position));
-        let is_account = is_named && self.is_login && values::is_account(name, value);
+        let is_account = is_named && self.is_login && values::is_account(name, value)
+            || is_unmistakable(value) && self.variables.contains_key(value);
         let template =
             unique.flatten().or_else(|| is_account.then(|| self.credential(name, value, position)));
         let template = template.or_else(|| self.known.get(value).cloned());
@@ -189,6 +290,49 @@ impl Translator<'_> {
         template
     }
 
+    /// The template for a value that no response has as a whole, if it is or contains a secret.
+    fn secret(
+        &mut self,
+        name: &str,
+        role: &str,
+        value: &str,
+        position: Position,
+        is_offered: bool,
+    ) -> Option<String> {
+        let is_token =
+            position != Position::Path && values::is_token_name(role) && value.len() >= 4;
+        let is_whole = Self::has_secret_shape(value);
+        let is_known = self.variables.get(value).is_some_and(|name| !name.starts_with("LOGIN"));
+        if is_known && is_unmistakable(value) || is_whole && !keys_in(value).is_empty() {
+            return Some(self.credential(role, value, position));
+        }
+        if self.linked_words(value).iter().any(|(range, _)| range.len() < value.len()) {
+            let template = self.plain_text(value);
+            let mut words = template.split(|letter: char| !letter.is_alphanumeric());
+            if !is_token || !words.any(values::is_distinctive) {
+                return Some(if is_token { template } else { self.embedded(value) });
+            }
+        }
+        if is_token && !is_offered {
+            return Some(self.credential(role, value, position));
+        } else if is_whole {
+            return self.random(name, value, position);
+        }
+        let has_secret = values::url_secrets(value).next().is_some()
+            || !secret_shapes(value).is_empty()
+            || !self.all_secrets.redactor.find(value).is_empty();
+        has_secret.then(|| self.embedded(value))
+    }
+
+    /// A random string is a secret, unless it turns out to be an ID that has to be new each time.
+    fn random(&mut self, name: &str, value: &str, position: Position) -> Option<String> {
+        if let Some(template) = self.known.get(value) {
+            return Some(template.clone());
+        }
+        let unique = self.typed_in(name, value, position);
+        Some(unique.unwrap_or_else(|| self.credential(name, value, position)))
+    }
+
     fn was_typed(&self, name: &str, value: &str) -> bool {
         let mut typed = self.result.typed.iter();
         typed.any(|it| it.value == value && (it.name == name || value.parse::<u32>().is_err()))
@@ -196,6 +340,9 @@ impl Translator<'_> {
 
     /// The name that decides whether a value is a credential.
     fn credential_name<'a>(&'a self, name: &'a str, value: &str) -> &'a str {
+        if let Some(role) = self.secret_fields.role(name) {
+            return role;
+        }
         let other = self.credentials.name_of(value);
         other
             .filter(|_| !values::is_password(name) && !values::is_usually_unique(name, ""))
@@ -272,55 +419,11 @@ impl Translator<'_> {
         if values::is_random(value) { self.remember(value, template) } else { template }
     }
 
-    fn credential(&mut self, name: &str, value: &str, position: Position) -> String {
-        let draft = &mut self.result.draft;
-        // Reports decide from a variable's name whether to redact it.
-        let base = match words(name).join("_").to_uppercase() {
-            _ if values::is_password(name) => "PASSWORD",
-            _ if values::is_account(name, value) => "LOGIN",
-            name if name.ends_with("KEY") => "API_KEY",
-            _ => "TOKEN",
-        };
-        let mut names = [base.into()].into_iter().chain((2..).map(|it| format!("{base}_{it}")));
-        let is_free = |it: &String| draft.credentials.get(it).is_none_or(|it| it == value);
-        let variable = names.find(is_free).expect("the list has no end");
-        if draft.credentials.insert(variable.clone(), value.into()).is_none()
-            && position == Position::JsonNumber
-        {
-            draft
-                .notes
-                .push(format!("{variable} was recorded as a number, but is sent as a string."));
-        }
-        self.remember(value, format!("{{env.{variable}}}"))
-    }
-
     fn remember(&mut self, value: &str, template: String) -> String {
         if value.len() >= EMBEDDED_MIN && self.known.len() < TYPED_MAX {
             self.known.insert(value.into(), template.clone());
         }
         template
-    }
-
-    fn json(&mut self, name: &str, value: &Value) -> Value {
-        match value {
-            Value::Array(items) => items.iter().map(|it| self.json(name, it)).collect(),
-            Value::Object(fields) => {
-                let fields = fields.iter().map(|(key, it)| {
-                    let is_vague =
-                        values::noun(key).is_empty() || ["first", "second"].contains(&&**key);
-                    let name = if is_vague { format!("{name}_{key}") } else { key.clone() };
-                    (key.clone(), self.json(&name, it))
-                });
-                fields.collect()
-            }
-            Value::String(_) if name == "operationName" => value.clone(),
-            Value::String(text) => self.text(name, text, Position::JsonString).into(),
-            Value::Number(number) => {
-                let template = self.template(name, &number.to_string(), Position::JsonNumber);
-                template.map_or_else(|| value.clone(), Value::from)
-            }
-            Value::Null | Value::Bool(_) => value.clone(),
-        }
     }
 
     const fn current(&self) -> usize {

@@ -16,18 +16,18 @@ const REPLAYS_MAX: usize = 10;
 /// Keeps each change that lets the replay get further. `translate` takes the values whose
 /// uniqueness is the opposite of its own guess.
 pub(super) fn tune(
-    translate: &dyn Fn(&BTreeSet<String>) -> Translation,
+    translate: &mut dyn FnMut(&BTreeSet<String>) -> Result<Translation, Halt>,
     replay: &dyn Fn(&ClientDraft) -> Result<Replay, Halt>,
-) -> (Translation, Result<Replay, Halt>) {
+) -> Result<(Translation, Result<Replay, Halt>), Halt> {
     let mut reversed = BTreeSet::new();
-    let (mut best, mut tried) = (translate(&reversed), set_of([reversed.clone()]));
+    let (mut best, mut tried) = (translate(&reversed)?, set_of([reversed.clone()]));
     let mut result = replay(&best.draft);
     while let Ok(current @ Replay { difference: Some(difference), .. }) = &result
         && tried.len() < REPLAYS_MAX
     {
         let mut untried = changes(&best.typed, difference).into_iter().map(|it| &it ^ &reversed);
         let Some(next) = untried.find(|it| tried.insert(it.clone())) else { break };
-        let translation = translate(&next);
+        let Ok(translation) = translate(&next) else { break };
         match replay(&translation.draft) {
             Ok(other) if other.progress() > current.progress() => {
                 (reversed, best, result) = (next, translation, Ok(other));
@@ -36,7 +36,7 @@ pub(super) fn tune(
             _ => {}
         }
     }
-    (best, result)
+    Ok((best, result))
 }
 
 /// In the first pass, a unique value may be invalid. In the second, a fixed one may be taken.

@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use splitbrain_stack_model::messages::http::escape;
-use splitbrain_stack_model::text::secrets::{Secrecy, field_secrecy};
+pub(super) use splitbrain_stack_model::text::secrets::is_uuid;
+use splitbrain_stack_model::text::secrets::{Credential, secret_shapes};
 use splitbrain_stack_run::record::snapshot::words;
 
 use crate::project::regex;
@@ -23,10 +24,6 @@ pub(super) fn is_distinctive(value: &str) -> bool {
 
 pub(super) fn is_random(value: &str) -> bool {
     value.len() >= 16 && is_distinctive(value) && regex!(r"^[\w.+/=%~-]+$").is_match(value)
-}
-
-pub(super) fn is_uuid(value: &str) -> bool {
-    regex!(r"^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$").is_match(value)
 }
 
 /// Whether part of a URL may be an ID, unlike `orders`, `v2` or `oauth2`.
@@ -95,17 +92,13 @@ pub(super) fn noun(name: &str) -> String {
     word.strip_suffix("ies").map_or(singular.into(), |stem| format!("{stem}y"))
 }
 
+/// Whether it names something that the user types and keeps to themselves.
 pub(super) fn is_password(name: &str) -> bool {
-    let name = words(name).join("_");
-    field_secrecy(&name) == Secrecy::All
-        || regex!(r"(^|_)(pw\d?|pass\d|pin|otp|totp|cvc|cvv|card_number|password_(again|repeat|first|second|new|old|current))$").is_match(&name)
+    matches!(Credential::named(name), Some(Credential::Password | Credential::Personal))
 }
 
 pub(super) fn is_token_name(name: &str) -> bool {
-    regex!(
-        r"(token|authorization|auth|(api|access|private)_?key|session(_?id)?|sessid|jwt|signature)$"
-    )
-    .is_match(&words(name).join("_"))
+    Credential::named(name) == Some(Credential::Token)
 }
 
 /// `api_key` for `apiKeys` or `api_keys[0]`, if the name is the plural of a credential's.
@@ -116,7 +109,7 @@ pub(super) fn singular_credential(name: &str) -> Option<String> {
 }
 
 pub(super) fn is_credential(name: &str) -> bool {
-    is_password(name) || is_token_name(name)
+    Credential::named(name).is_some()
 }
 
 /// Whether it says who is logging in.
@@ -135,8 +128,13 @@ pub(super) fn is_usually_unique(name: &str, value: &str) -> bool {
 
 /// A template for values that resemble this one, and so pass the same validation.
 pub(super) fn unique_template(value: &str) -> String {
+    const FILLER: &str = "abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefa";
     let (start, end) = match value.find('@') {
         Some(at) if is_email(value) => value.split_at(at),
+        // It could be a secret, so none of it is kept.
+        _ if is_random(value) && !secret_shapes(value).is_empty() => {
+            (&FILLER[..(value.len() - 9).min(FILLER.len())], "")
+        }
         _ if is_random(value) => (&value[..value.len() - 9], ""),
         _ => (value, ""),
     };

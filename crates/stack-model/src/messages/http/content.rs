@@ -12,11 +12,16 @@ use serde_json::Value;
 use splitbrain_core::SharedSort;
 use splitbrain_proxy::placeholders::{Syntax, Template};
 
+use super::json_text::{JsonStep, JsonText, json_children, json_scalar, map_json_scalars};
 use super::multipart::{self, Part};
+use super::{form, sorted_body};
+use crate::recipe::behavior::Behavior;
 
 const BINARY: &str = "application/octet-stream";
-const COMPONENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-const FIELD_NAME: &AsciiSet = &COMPONENT.remove(b'[').remove(b']');
+const JSON: &str = "application/json";
+const FORM: &str = "application/x-www-form-urlencoded";
+pub(super) const COMPONENT: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 const URL: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'#');
 
 /// Returns the value of a placeholder.
@@ -33,30 +38,73 @@ pub struct Content {
 
 #[derive(Clone, Debug)]
 pub enum Body {
-    Json(Value),
-    Form(Value),
+    Json(JsonText),
+    /// An object of fields.
+    Form(JsonText),
+    /// A form that is already encoded, apart from the values of its placeholders.
+    EncodedForm(String),
     Text(String),
-    /// Each field is a value, a table with a `file` or `body`, or a list of those.
-    Multipart(Value),
+    /// An object of fields, or an array of those. Each field is a value, a table with a `file`,
+    /// `body` or `value-file`, or a list of those.
+    Multipart(JsonText),
     File(String),
+    /// The path of a file that becomes one of the other kinds of body once it has been read.
+    Template(String),
+}
+
+impl Body {
+    /// Parses the text of a template file, whose extension says what it is.
+    pub fn from_template(path: &str, text: &str) -> Result<Self, serde_json::Error> {
+        Ok(match path.rsplit('.').next() {
+            Some("json") => Self::Json(JsonText::parse(text)?),
+            Some("form") => Self::EncodedForm(text.into()),
+            _ => Self::Text(text.into()),
+        })
+    }
+
+    /// The templates in a JSON or form body.
+    pub fn fields(&self) -> Option<Value> {
+        match self {
+            Self::Json(json) | Self::Form(json) => Some(json.value()),
+            Self::EncodedForm(text) => Some(form::decode_fields(text)),
+            _ => None,
+        }
+    }
+
+    /// Replaces the template at a JSON pointer into [`Body::fields`].
+    pub fn set_field(&mut self, pointer: &str, value: &Value) {
+        match self {
+            Self::Json(json) | Self::Form(json) => json.set(pointer, value),
+            Self::EncodedForm(text) => {
+                let name = pointer.trim_start_matches('/').replace("~1", "/").replace("~0", "~");
+                *text = form::replace_field(text, &name, &unquoted(value));
+            }
+            _ => {}
+        }
+    }
 }
 
 impl Content {
     /// The placeholders in the body, followed by those in the headers.
     pub fn placeholders(&self) -> Vec<String> {
         let body = match &self.body {
-            Some(Body::Json(value) | Body::Form(value) | Body::Multipart(value)) => {
-                placeholders_in_values(value)
+            Some(Body::Json(json) | Body::Form(json) | Body::Multipart(json)) => {
+                placeholders_in_values(&json.value())
             }
-            Some(Body::Text(text)) => placeholders(text),
-            Some(Body::File(_)) | None => Vec::new(),
+            Some(Body::Text(text) | Body::EncodedForm(text)) => placeholders(text),
+            Some(Body::File(_) | Body::Template(_)) | None => Vec::new(),
         };
         body.into_iter().chain(self.headers.iter().flat_map(|it| placeholders(&it.1))).collect()
     }
 
     /// Returns the message's header lines and its body. The declared headers replace `defaults`.
-    pub fn render(&self, defaults: &[(&str, &str)], lookup: Lookup<'_>) -> (String, Vec<u8>) {
-        let (content_type, body) = self.render_body(lookup);
+    pub fn render(
+        &self,
+        defaults: &[(&str, &str)],
+        behavior: Behavior,
+        lookup: Lookup<'_>,
+    ) -> (String, Vec<u8>) {
+        let (content_type, body) = self.render_body(!behavior.sends_like_a_browser, lookup);
         let defaults = defaults.iter().copied().chain([("Content-Type", &*content_type)]);
         let mut headers = Vec::from_iter(defaults.map(|(name, value)| (name, value.to_owned())));
         for (name, value) in &self.headers {
@@ -68,41 +116,63 @@ impl Content {
         (headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect(), body)
     }
 
-    fn render_body(&self, lookup: Lookup<'_>) -> (String, Vec<u8>) {
+    fn render_body(&self, is_sorted: bool, lookup: Lookup<'_>) -> (String, Vec<u8>) {
         let (content_type, text) = match &self.body {
-            Some(Body::Json(json)) => ("application/json", expand_json(json, lookup).to_string()),
-            Some(Body::Form(form)) => (
-                "application/x-www-form-urlencoded",
-                form_fields("", &expand_json(form, lookup)).join("&"),
-            ),
+            Some(Body::Json(json)) if is_sorted => (JSON, sorted_body::json(json, lookup)),
+            Some(Body::Json(json)) => (JSON, expand_json(json, lookup)),
+            Some(Body::Form(table)) if is_sorted => (FORM, sorted_body::form(table, lookup)),
+            Some(Body::Form(table)) => {
+                let mut fields = Vec::new();
+                form::encode_fields("", &expand_json(table, lookup), &mut fields);
+                (FORM, fields.join("&"))
+            }
+            Some(Body::EncodedForm(text)) => (FORM, form::expand_encoded(text, lookup)),
             Some(Body::Text(text)) => ("text/plain; charset=utf-8", expand(text, lookup)),
-            Some(Body::Multipart(form)) => {
-                return multipart::write(&self.parts(&expand_json(form, lookup)));
+            Some(Body::Multipart(table)) if is_sorted => {
+                let mut parts = Vec::new();
+                self.add_parts(None, &sorted_body::json(table, lookup), &mut parts);
+                parts.shared_sort_by_key(|part| part.file.is_some());
+                return multipart::write(&parts);
+            }
+            Some(Body::Multipart(table)) => {
+                let mut parts = Vec::new();
+                self.add_parts(None, &expand_json(table, lookup), &mut parts);
+                return multipart::write(&parts);
             }
             Some(Body::File(path)) => return (BINARY.into(), self.file(path)),
-            None => ("", String::new()),
+            Some(Body::Template(_)) | None => ("", String::new()),
         };
         (content_type.into(), text.into())
     }
 
-    fn parts(&self, form: &Value) -> Vec<Part> {
-        let mut parts = Vec::new();
-        for (name, field) in form.as_object().into_iter().flatten() {
-            for value in field.as_array().map_or(std::slice::from_ref(field), Vec::as_slice) {
-                let path = value["file"].as_str();
-                let body = value.get("body");
-                let file = path.or(body.map(|_| "blob")).map(|path| {
-                    let name = value["name"].as_str().or(path.rsplit('/').next()).unwrap_or("");
-                    (name.into(), value["type"].as_str().unwrap_or(BINARY).into())
-                });
-                let bytes =
-                    path.map_or_else(|| unquoted(body.unwrap_or(value)).into(), |it| self.file(it));
-                parts.push(Part { name: name.clone(), file, bytes });
+    /// Adds the parts of a field, or without a `name`, of the whole form.
+    fn add_parts(&self, name: Option<&str>, json: &str, parts: &mut Vec<Part>) {
+        if let Some(name) = name.filter(|_| !json.starts_with('[')) {
+            return parts.push(self.part(name, json));
+        }
+        for (step, value) in json_children(json) {
+            match (step, name) {
+                (JsonStep::Key(key), _) => self.add_parts(Some(&key), value, parts),
+                (JsonStep::Index(_), Some(name)) => parts.push(self.part(name, value)),
+                (JsonStep::Index(_), None) => self.add_parts(None, value, parts),
             }
         }
-        // A server that streams uploads needs the other fields first.
-        parts.shared_sort_by_key(|it| it.file.is_some());
-        parts
+    }
+
+    fn part(&self, name: &str, json: &str) -> Part {
+        let table: Value = serde_json::from_str(json).unwrap_or_default();
+        let path = table["file"].as_str();
+        let body = table.get("body");
+        let file = path.or(body.map(|_| "blob")).map(|path| {
+            let name = table["name"].as_str().or(path.rsplit('/').next()).unwrap_or("");
+            (name.into(), table["type"].as_str().unwrap_or(BINARY).into())
+        });
+        let bytes = match (path.or(table["value-file"].as_str()), body) {
+            (Some(path), _) => self.file(path),
+            (None, Some(body)) => unquoted(body).into(),
+            (None, None) => json_scalar(json).as_bytes().into(),
+        };
+        Part { name: name.into(), file, bytes }
     }
 
     fn file(&self, path: &str) -> Vec<u8> {
@@ -150,28 +220,20 @@ fn placeholders_in_values(json: &Value) -> Vec<String> {
 }
 
 /// A string that consists of a single placeholder takes the type of its value.
-fn expand_json(json: &Value, lookup: Lookup<'_>) -> Value {
-    match json {
-        Value::String(text) => match &placeholders(text)[..] {
-            [name] if *text == format!("{{{name}}}") => lookup(name),
-            _ => expand(text, lookup).into(),
-        },
-        Value::Array(items) => items.iter().map(|it| expand_json(it, lookup)).collect(),
-        Value::Object(fields) => {
-            fields.iter().map(|(name, it)| (name.clone(), expand_json(it, lookup))).collect()
+fn expand_json(template: &JsonText, lookup: Lookup<'_>) -> String {
+    let in_string = |name: &str| {
+        let literal = Value::from(unquoted(&lookup(name))).to_string();
+        Value::from(&literal[1..literal.len() - 1])
+    };
+    map_json_scalars(template.as_str(), &mut |_, literal| {
+        if !literal.contains('{') {
+            return None;
         }
-        other => other.clone(),
-    }
-}
-
-/// A nested table becomes `outer[inner]=value`, and a list repeats its name.
-fn form_fields(name: &str, value: &Value) -> Vec<String> {
-    let nested = |key: &str| if name.is_empty() { key.into() } else { format!("{name}[{key}]") };
-    match value {
-        Value::Object(all) => all.iter().flat_map(|it| form_fields(&nested(it.0), it.1)).collect(),
-        Value::Array(items) => items.iter().flat_map(|it| form_fields(name, it)).collect(),
-        _ => vec![format!("{}={}", utf8_percent_encode(name, FIELD_NAME), escaped(value))],
-    }
+        Some(match &placeholders(literal)[..] {
+            [name] if literal == format!("\"{{{name}}}\"") => lookup(name).to_string(),
+            _ => expand(literal, &in_string),
+        })
+    })
 }
 
 fn template(text: &str) -> Template<&str> {
@@ -179,10 +241,10 @@ fn template(text: &str) -> Template<&str> {
     template
 }
 
-fn escaped(value: &Value) -> String {
+pub(super) fn escaped(value: &Value) -> String {
     utf8_percent_encode(&unquoted(value), COMPONENT).to_string()
 }
 
-fn unquoted(value: &Value) -> String {
+pub(super) fn unquoted(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), String::from)
 }

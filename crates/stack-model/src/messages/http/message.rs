@@ -1,13 +1,13 @@
 //! Reads HTTP/1 messages from a byte stream, and finds values in them.
 
 use httparse::{EMPTY_HEADER, Status};
-use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 use splitbrain_check::show::visible::shown;
 
+use super::form::form_decode;
 use super::framing::{Framing, HEADERS_MAX, is_bodiless};
 
-const MESSAGE_MAX: usize = 16 << 20;
+pub const MESSAGE_MAX: usize = 16 << 20;
 
 /// A request has no status, and a response has no method or target.
 #[derive(Clone, Default, Debug)]
@@ -93,9 +93,8 @@ impl Message {
 }
 
 fn form(text: &str) -> Value {
-    let decode = |it: &str| percent_decode_str(&it.replace('+', " ")).decode_utf8_lossy().into();
     let pairs = text.split('&').filter_map(|it| it.split_once('='));
-    Map::from_iter(pairs.map(|(name, value)| (decode(name), Value::String(decode(value))))).into()
+    Map::from_iter(pairs.map(|(name, value)| (form_decode(name), form_decode(value).into()))).into()
 }
 
 /// `a.b` and `a[b]` mean the same, because forms spell nested fields with brackets.
@@ -129,6 +128,11 @@ impl Reader {
     pub fn take_expectation(&mut self) -> bool {
         let headers = self.partial.as_mut().map(|(message, _)| &mut message.headers);
         headers.is_some_and(|all| all.extract_if(.., |it| it.0 == "expect").count() > 0)
+    }
+
+    /// The message whose head has arrived, with as much of its body as there is so far.
+    pub fn take_partial(&mut self) -> Option<Message> {
+        self.partial.take().map(|(message, _)| message)
     }
 
     /// The next complete message. After an error, the rest of the stream cannot be read.

@@ -4,6 +4,8 @@ use std::rc::Rc;
 
 use html5gum::{DefaultEmitter, StartTag, Token, Tokenizer};
 
+use crate::text::secrets::Credential;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ElementKind {
     HiddenInput,
@@ -22,6 +24,10 @@ pub struct Element {
     pub value: String,
     /// The `action` of the form that contains it.
     pub action: Rc<str>,
+    /// What its `type` or `autocomplete` attribute says that it holds.
+    pub credential: Option<Credential>,
+    /// For such an input, its `id`, which a script may use as the field's name.
+    pub id: String,
     /// The byte offset of its tag.
     pub(super) offset: usize,
 }
@@ -38,7 +44,12 @@ pub(super) fn elements(html: &str) -> Vec<Element> {
         }
         let mut add = |kind, name, value| {
             let (action, offset) = (action.clone(), tag.span.start);
-            elements.push(Element { kind, name, value, action, offset });
+            let credential = match kind {
+                ElementKind::TextInput => Credential::of_input(&get("type"), &get("autocomplete")),
+                _ => None,
+            };
+            let id = credential.map(|_| get("id")).unwrap_or_default();
+            elements.push(Element { kind, name, value, action, credential, id, offset });
         };
         match (&tag.name[..], &*get("type").to_ascii_lowercase()) {
             (b"input", "hidden") => add(ElementKind::HiddenInput, get("name"), get("value")),

@@ -41,13 +41,17 @@ fn values_survive_a_round_trip_through_every_part_of_a_request() {
     let value = "é &a=b/\"+%41{x}\r\nX: y";
     let lookup: Lookup<'_> = &|_| value.into();
     let (data, route) = (json!({ "a": { "b": "{x}" } }), Route::parse("PUT /*/{p}").unwrap());
-    for body in [Body::Json(data.clone()), Body::Form(data)] {
+    for body in [Body::Json(data.clone().into()), Body::Form(data.into())] {
         let content = Content {
             headers: vec![("Key".into(), "{x}".into())],
             body: Some(body),
             ..Content::default()
         };
-        let (headers, body) = content.render(&[("key", "default")], lookup);
+        let (headers, body) = content.render(
+            &[("key", "default")],
+            crate::config::System::default().behavior(),
+            lookup,
+        );
         let url = expand_url("/a b/{x}?q={x}", lookup);
         let text =
             format!("PUT {url} HTTP/1.1\r\n{headers}\r\n{}", String::from_utf8(body).unwrap());

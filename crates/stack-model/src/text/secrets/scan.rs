@@ -3,7 +3,10 @@
 
 use std::ops::Range;
 
-use super::names::{Secrecy, field_secrecy, is_word, keywords, strip};
+use percent_encoding::percent_decode_str;
+
+use super::classify::Credential;
+use super::names::{Secrecy, field_secrecy, is_word, keywords, secrecy, strip};
 
 /// How far a name, or a list of column names, extends from its keyword.
 const NAME_MAX: usize = 1 << 10;
@@ -30,6 +33,43 @@ pub(super) fn find(text: &str) -> Vec<Found> {
                     end.max(start + unquoted(head(&text[start..], VALUE_MAX), inner.secrecy).len());
             }
             found.push(Found { range: start..end, ..inner });
+        }
+    }
+    found
+}
+
+/// Finds the values whose name only the classifier knows, as in `cvc=123` or `"senha": "x"`.
+pub(super) fn find_classified(text: &str) -> Vec<Found> {
+    const FIELD_MAX: usize = 60;
+    let is_in_name = |letter: &char| letter.is_alphanumeric() || "_-[]%".contains(*letter);
+    let mut found = Vec::new();
+    let mut done = 0;
+    for separator in memchr::memchr2_iter(b'=', b':', text.as_bytes()) {
+        let Some(before) = text.get(done..separator) else { continue };
+        done = separator;
+        let before = before.trim_end().trim_end_matches(QUOTES);
+        let letters = before.chars().rev().take(FIELD_MAX).take_while(is_in_name);
+        let field = &before[before.len() - letters.map(char::len_utf8).sum::<usize>()..];
+        // `pin:7` is a Redis key, whereas `pin: 7` and `"pin":7` are fields.
+        let is_key = text[separator..].starts_with(':')
+            && text[..separator].ends_with(field)
+            && !text[separator..].starts_with(": ");
+        if is_key || secrecy(field) != Secrecy::None || !field.contains(char::is_alphabetic) {
+            continue;
+        }
+        let credential = Credential::named(&percent_decode_str(field).decode_utf8_lossy());
+        // A session ID or a signature helps to explain a run, and `pass` is a test runner's word.
+        if credential.is_none_or(|it| it == Credential::Token) || field.eq_ignore_ascii_case("pass")
+        {
+            continue;
+        }
+        let after = head(&text[separator..], VALUE_MAX);
+        let name = Name { before: "", text: field, after, secrecy: Secrecy::All };
+        let is_value = |value: &&str| !value.starts_with(['$', '?', '*']) && !value.is_empty();
+        if let Some(value) = name.assigned().filter(is_value) {
+            let start = value.as_ptr().addr() - text.as_ptr().addr();
+            done = start + value.len();
+            found.push(Found { range: start..done, secrecy: Secrecy::All, is_certain: true });
         }
     }
     found

@@ -126,3 +126,41 @@ fn short_secrets_and_keywords_are_not_redacted_elsewhere() {
     check("pwd=abcd abcd", "pwd=*** ***");
     check("pwd=null null", "pwd=*** null");
 }
+
+#[test]
+fn a_declared_secret_is_hidden_in_every_encoding() {
+    let mut secrets = Secrets::default();
+    secrets.declare("Tü'l\"ip &+/7");
+    for spelling in [
+        "T%C3%BC%27l%22ip+%26%2B%2F7",
+        "T%c3%bc'l%22ip%20%26%2b/7",
+        "T%FC%27l%22ip+%26%2B%2F7",
+        "T%25C3%25BC%2527l%2522ip%2B%2526%252B%252F7",
+        r#"T\u00fc'l\"ip \u0026+\/7"#,
+        r#"T%5Cu00fc%27l%5C%22ip+%26%2B%2F7"#,
+        "T&#252;&#x27;l&quot;ip &amp;+/7",
+        "Tü''l\"ip\n    &+/7",
+        "54c3bc276c22697020262b2f37",
+    ] {
+        let mut text = format!("a {spelling} b");
+        secrets.hide(&mut text);
+        assert_eq!(text, "a *** b", "{spelling}");
+    }
+    for (text, expected) in
+        [("x=T%C3%BC%27l%2…", "x=***…"), ("YW5uOlTDvCdsImlwICYrLzc=", "YW5uOl***c=")]
+    {
+        let mut text = text.to_owned();
+        secrets.hide(&mut text);
+        assert_eq!(text, expected);
+    }
+}
+
+#[test]
+fn reports_hide_more_than_the_digest_of_a_run_sees() {
+    let line = "cvc=123&user%5Bsenha%5D=abc {\"pin\":4321} GET pin:7 pin = $1";
+    let [mut in_report, mut in_run] = [line; 2].map(String::from);
+    Secrets::default().hide(&mut in_report);
+    Secrets::default().hide_in_log(&mut in_run);
+    assert_eq!(in_report, "cvc=***&user%5Bsenha%5D=*** {\"pin\":***} GET pin:7 pin = $1");
+    assert_eq!(in_run, line);
+}

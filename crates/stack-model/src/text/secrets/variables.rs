@@ -1,6 +1,9 @@
 //! The rule for which environment variables are secret, wherever they are defined.
 
+use super::classify::Credential;
 use super::names::{Secrecy, secrecy};
+use super::shapes::secret_shapes;
+use super::{is_unmistakable, passwords};
 
 /// The words that make a name secret, in addition to those such as `password` and `token`.
 const SECRET_WORDS: [&str; 9] =
@@ -25,7 +28,26 @@ const PASSWORDS: [&str; 6] = ["PASSWORD", "PASS", "PW", "PIN", "SIGNING", "ENCRY
 const RANDOM_MIN: usize = 20;
 const BASE64_MIN: usize = 32;
 
+/// Any kind of key counts in a variable's name, unlike in a field such as `sort_key`.
 pub fn is_secret_name(name: &str) -> bool {
+    is_hidden_in_runs(name) || Credential::named(name).is_some()
+}
+
+/// The parts of a variable's value that reports redact.
+pub(super) fn secret_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+    let mut parts = parts_hidden_in_runs(name, value);
+    parts.extend(secret_shapes(value).into_iter().map(|range| &value[range]));
+    parts.extend(passwords(value).filter(|password| is_unmistakable(password)));
+    let is_secret = match Credential::named(name) {
+        Some(Credential::Password | Credential::Personal) if !is_hidden_in_runs(name) => true,
+        Some(_) => is_unmistakable(value),
+        None => false,
+    };
+    parts.extend(is_secret.then_some(value));
+    parts
+}
+
+fn is_hidden_in_runs(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
     let is_key = name.split(['_', '.', '-']).any(|word| {
         SECRET_WORDS.contains(&word)
@@ -37,8 +59,9 @@ pub fn is_secret_name(name: &str) -> bool {
         && !SETTINGS.iter().any(|it| words.contains(&format!("_{it}")))
 }
 
-/// The parts of a variable's value to redact. A program may use only one part of a URL or list.
-pub(super) fn secret_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+/// The parts that are already redacted during a run, which makes this rule part of its digest. A
+/// program may use only one part of a URL or list.
+pub(super) fn parts_hidden_in_runs<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     let has_digit = |it: &str| it.contains(|it: char| it.is_ascii_digit());
     let is_mixed = |it: &str| has_digit(it) && it.contains(char::is_alphabetic);
     let words = value.split(|it: char| !it.is_ascii_alphanumeric());
@@ -48,7 +71,7 @@ pub(super) fn secret_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
         && value.chars().all(|it| it.is_ascii_alphanumeric() || "+/=".contains(it))
         && value.contains(char::is_uppercase)
         && has_digit(value);
-    if is_secret_name(name) || is_base64 || !parts.is_empty() && !value.contains(['/', ' ']) {
+    if is_hidden_in_runs(name) || is_base64 || !parts.is_empty() && !value.contains(['/', ' ']) {
         let is_password = name.to_ascii_uppercase().split('_').any(|it| PASSWORDS.contains(&it));
         parts.extend(Some(value).filter(|it| is_password || it.len() >= WORD_MIN || is_mixed(it)));
         let pieces = value.split(|it: char| it.is_whitespace() || "/:@?&=,;\"".contains(it));

@@ -14,12 +14,13 @@ use crate::check::cause;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::Halt;
 use crate::run::startup_errors::with_logs;
-use crate::run::world::TICK;
+use crate::run::world::{TICK, Tap};
 
 pub struct LiveSystem<'a> {
     run: Run<'a>,
 }
 
+#[derive(Default)]
 pub struct Reply {
     /// The status is 0 if there was no response.
     pub response: Message,
@@ -27,6 +28,8 @@ pub struct Reply {
     pub tables: BTreeSet<String>,
     /// The last error that a server reported to the service.
     pub error: Option<String>,
+    /// Why the response could not be read.
+    pub read_error: Option<String>,
 }
 
 /// Starts the machines, with their wall clocks this far ahead.
@@ -67,6 +70,27 @@ impl LiveSystem<'_> {
         self.run.world.request(request)
     }
 
+    /// Like `send`, but the response's bytes are also available as they arrive. A tunnel is not
+    /// parsed, and can be written to.
+    pub fn forward(&mut self, request: RawRequest, is_tunnel: bool) -> ConnectionId {
+        let id = self.send(request);
+        self.run.world.requests.start_tap(id, is_tunnel);
+        id
+    }
+
+    pub fn read(&mut self, id: ConnectionId) -> Tap {
+        self.run.world.requests.drain_tap(id)
+    }
+
+    pub fn write(&mut self, id: ConnectionId, bytes: Vec<u8>) {
+        self.run.world.requests.write(id, bytes);
+    }
+
+    /// Stops waiting for the rest of a response, so that `finish` returns its beginning.
+    pub fn end_stream(&mut self, id: ConnectionId) {
+        self.run.world.requests.end_stream(id);
+    }
+
     /// Returns whether the request has ended.
     pub fn wait(&mut self, id: ConnectionId, timeout: u64) -> Result<bool, Halt> {
         self.run.until(timeout, |run| run.world.requests.get(id).response.is_some())
@@ -91,7 +115,8 @@ impl LiveSystem<'_> {
             }
         }
         error.iter_mut().for_each(|it| record.secrets.hide(it));
-        Reply { response, tables, error }
+        let read_error = world.requests.get(id).error.clone();
+        Reply { response, tables, error, read_error }
     }
 
     pub fn logs(&self) -> crate::record::logs::LogFiles {

@@ -73,7 +73,7 @@ pub(crate) fn warm_up_separately(
 }
 
 fn behavior(system: &System) -> Behavior {
-    Behavior::of(system.replayed_version.unwrap_or(Recipe::VERSION)).during_setup()
+    system.behavior().during_setup()
 }
 
 fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {

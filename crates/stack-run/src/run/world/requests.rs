@@ -1,4 +1,4 @@
-//! Sends requests on behalf of a host, for race trials and webhooks.
+//! Sends requests on behalf of a host, for race trials, webhooks and the recorder.
 
 use std::collections::VecDeque;
 
@@ -22,6 +22,19 @@ pub(crate) struct Exchange {
     pub call: Option<CallId>,
     /// The status is 0 if the connection failed.
     pub response: Option<Message>,
+    /// Why the response could not be read.
+    pub error: Option<String>,
+    tap: Option<Tap>,
+}
+
+/// A copy of a response's bytes, for passing them on as they arrive.
+#[derive(Default)]
+pub struct Tap {
+    pub bytes: Vec<u8>,
+    /// Whether no more will arrive.
+    pub is_closed: bool,
+    /// Whether the connection is not parsed, and stays open until either side closes it.
+    is_tunnel: bool,
 }
 
 impl OwnRequests {
@@ -42,6 +55,37 @@ impl OwnRequests {
         })
     }
 
+    /// Takes what has arrived of a response that may never end as the whole response.
+    pub(crate) fn end_stream(&mut self, id: ConnectionId) {
+        let exchange = self.exchanges.entry(id).or_default();
+        if let Some(partial) = exchange.reader.take_partial() {
+            exchange.response = Some(partial);
+            self.send(id, Packet::Fin);
+        }
+    }
+
+    pub(crate) fn start_tap(&mut self, id: ConnectionId, is_tunnel: bool) {
+        self.exchanges.entry(id).or_default().tap = Some(Tap { is_tunnel, ..Tap::default() });
+    }
+
+    /// The bytes that have arrived since the last call.
+    pub(crate) fn drain_tap(&mut self, id: ConnectionId) -> Tap {
+        let Some(tap) = &mut self.exchanges.entry(id).or_default().tap else {
+            return Tap::default();
+        };
+        Tap { bytes: std::mem::take(&mut tap.bytes), ..*tap }
+    }
+
+    /// Sends more bytes through a tunnel.
+    pub(crate) fn write(&mut self, id: ConnectionId, bytes: Vec<u8>) {
+        let exchange = self.exchanges.entry(id).or_default();
+        if !exchange.unsent.is_empty() {
+            exchange.unsent.extend(bytes);
+        } else if exchange.response.is_none() {
+            self.send(id, Packet::Data(bytes));
+        }
+    }
+
     pub(super) fn on_sent(&mut self, id: ConnectionId, calls: &[CallId]) {
         self.exchanges.entry(id).and_modify(|it| it.call = it.call.or(calls.first().copied()));
     }
@@ -49,28 +93,54 @@ impl OwnRequests {
     pub(super) fn on_packet(&mut self, id: ConnectionId, packet: &Packet) {
         let exchange = self.exchanges.get_mut(&id).filter(|it| it.response.is_none());
         let Some(exchange) = exchange else { return };
-        match packet {
+        let bytes = match packet {
             Packet::SynAck => {
                 let bytes = std::mem::take(&mut exchange.unsent);
                 return self.send(id, Packet::Data(bytes));
             }
-            Packet::Data(bytes) => exchange.reader.push(bytes),
-            Packet::Fin => exchange.reader.close(),
-            Packet::Reset => {}
+            Packet::Data(bytes) => Some(bytes),
+            Packet::Fin | Packet::Reset => None,
             _ => return,
+        };
+        let response = exchange.read(packet);
+        let is_done = response.is_some() || bytes.is_none();
+        if let Some(tap) = &mut exchange.tap {
+            tap.bytes.extend(bytes.into_iter().flatten());
+            tap.is_closed = is_done;
         }
-        match (exchange.reader.next(), packet) {
-            (Ok(None), Packet::Data(bytes)) => self.send(id, Packet::Window(bytes.len())),
-            (result, _) => {
-                exchange.response = Some(result.ok().flatten().unwrap_or_default());
-                exchange.reader = Reader::default();
-                self.send(id, Packet::Fin);
-            }
+        if is_done {
+            exchange.response = Some(response.unwrap_or_default());
+            exchange.reader = Reader::default();
+            self.send(id, Packet::Fin);
+        } else {
+            self.send(id, Packet::Window(bytes.map_or(0, Vec::len)));
         }
     }
 
     fn send(&mut self, connection: ConnectionId, kind: Packet) {
         self.events.push_back(Event::Packet { connection, side: Side::Caller, kind });
+    }
+}
+
+impl Exchange {
+    /// Returns the response once it is complete, or an empty one if it cannot be read.
+    fn read(&mut self, packet: &Packet) -> Option<Message> {
+        if self.tap.as_ref().is_some_and(|tap| tap.is_tunnel) {
+            return None;
+        }
+        match packet {
+            Packet::Data(bytes) => self.reader.push(bytes),
+            Packet::Fin => self.reader.close(),
+            _ => {}
+        }
+        self.reader.next().unwrap_or_else(|why| {
+            self.error = Some(why);
+            self.reader = Reader::default();
+            // A browser can still use the rest.
+            let Some(tap) = &mut self.tap else { return Some(Message::default()) };
+            tap.is_tunnel = true;
+            None
+        })
     }
 }
 

@@ -14,6 +14,7 @@ use splitbrain_runner::Error;
 use splitbrain_runner::campaign::{Finish, Job, Show};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_run::output::redacted_json;
 use splitbrain_stack_run::run::{Halt, SetupResult};
 use splitbrain_stack_run::runner::Runner;
 
@@ -115,7 +116,7 @@ impl<'a> SystemJob<'a> {
                 finding.id, finding.sentence
             ))
         }));
-        Ok(Some(CycleResult {
+        let result = CycleResult {
             identity: self.identity.clone(),
             seeds: seeds.clone(),
             wanted: self.seeds.clone(),
@@ -125,7 +126,9 @@ impl<'a> SystemJob<'a> {
             warnings: warnings.collect(),
             undecided: verdict.obligations.reasons(),
             not_tested: verdict.not_tested,
-        }))
+        };
+        // The campaign engine saves the result, or sends it to the queue.
+        Ok(Some(serde_json::from_str(&redacted_json(&serde_json::to_string(&result)?))?))
     }
 }
 

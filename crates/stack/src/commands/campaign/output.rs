@@ -2,15 +2,16 @@
 //!
 //! All text from result files goes through `shown` or `wrapped`, which escape control characters.
 
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
 use anyhow::Result;
 use serde_json::json;
 use splitbrain_check::show::visible::{plural, shown, wrapped};
 use splitbrain_core::Validity;
-use splitbrain_lab::{Session, write_err, write_out};
+use splitbrain_lab::Session;
 use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_run::output::{write_err, write_file, write_json, write_json_out, write_out};
 
 use super::merged::{Merged, ranges};
 use super::result_file::Outcome;
@@ -47,18 +48,19 @@ pub(super) fn print(merged: &Merged, file: &Path, session: &Session) -> Result<u
     }
     if session.json {
         write_err(&text)?;
-        text = format!("{:#}\n", merged.json());
+        write_json_out(&format!("{:#}", merged.json()))?;
+    } else {
+        write_out(&text)?;
     }
-    write_out(&text)?;
     Ok(merged.validity().exit_status())
 }
 
 fn save(directory: &Path, recipe: &Recipe, report: &str) -> io::Result<()> {
     let program = recipe.file.display().to_string();
     let verdict = json!({ "verdict": Validity::Invalid, "program": program, "seed": recipe.seed });
-    fs::write(directory.join("verdict.json"), format!("{verdict:#}\n"))?;
-    fs::write(directory.join(RECIPE), serde_json::to_string_pretty(recipe)? + "\n")?;
-    fs::write(directory.join(STORY), format!("Found by 'splitbrain campaign'.\n\n{report}"))
+    write_json(&directory.join("verdict.json"), &verdict)?;
+    write_json(&directory.join(RECIPE), recipe)?;
+    write_file(&directory.join(STORY), &format!("Found by 'splitbrain campaign'.\n\n{report}"))
 }
 
 fn summary(merged: &Merged, findings: &[String]) -> String {

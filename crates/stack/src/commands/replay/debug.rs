@@ -3,10 +3,10 @@
 use std::cell::Cell;
 
 use anyhow::Result;
-use splitbrain_lab::write_err;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::observers::Observers;
+use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::{Focus, Halt, Mode};
 use splitbrain_stack_run::runner::Runner;
 

@@ -7,11 +7,11 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use splitbrain_core::Validity;
-use splitbrain_lab::write_out;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::check::{Failure, series};
+use splitbrain_stack_run::output::{write_json, write_out};
 use splitbrain_stack_run::races::points::is_write;
 use splitbrain_stack_run::record::{Call, EntryKind};
 use splitbrain_stack_run::run::{Halt, Mode, RunResult};
@@ -119,6 +119,6 @@ fn key_requests(system: &System, run: &RunResult) -> BTreeSet<String> {
 
 fn save(file: &Path, test: &Value) -> Result<()> {
     let directory = file.parent().map_or(Ok(()), fs::create_dir_all);
-    let written = directory.and_then(|()| fs::write(file, format!("{test:#}\n")));
+    let written = directory.and_then(|()| write_json(file, test));
     written.with_context(|| format!("failed to write {}", file.display()))
 }

@@ -5,10 +5,11 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use anyhow::Result;
-use splitbrain_lab::{Session, write_err, write_out};
+use splitbrain_lab::Session;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_run::check::{CHECK, LOST};
+use splitbrain_stack_run::output::{write_err, write_out};
 use splitbrain_stack_run::run::{Halt, Mode, RunResult, SetupResult};
 use splitbrain_stack_run::runner::Runner;
 

@@ -10,8 +10,8 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, poll};
 use splitbrain_check::show::visible::{listed, shown, wrapped};
-use splitbrain_lab::write_err;
 use splitbrain_stack_model::time::{SECOND, duration};
+use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::{CommandEvent, Halt, PausedSystem};
 
 use crate::commands::test::terminal_width;

@@ -10,12 +10,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use splitbrain_lab::write_err;
 use splitbrain_machine::wire::NOTICES_MAX;
 use splitbrain_runner::COULD_NOT_RUN;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_run::backend::{Listing, list_files};
+use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::Halt;
 use splitbrain_stack_run::runner::Runner;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{io, thread};
 
 use serde_json::{Value, json};
-use splitbrain_lab::write_out;
+use splitbrain_stack_run::output::write_json_out;
 use splitbrain_stack_run::run::{Halt, LiveRequest, LiveRun};
 
 use crate::report::TelemetryFeed;
@@ -40,5 +40,5 @@ pub(super) fn serve(run: &mut LiveRun<'_>, stop: &AtomicBool) -> Result<(), Halt
 
 fn send(run: &LiveRun<'_>, mut response: Value) -> Result<(), Halt> {
     response["now_us"] = ((run.record().now - run.record().begin) / 1_000).into();
-    write_out(&format!("{response}\n")).map_err(Halt::because)
+    write_json_out(&response.to_string()).map_err(Halt::because)
 }

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use litemap::LiteMap;
 use serde_json::Value;
 use splitbrain_stack_model::collect::map_of;
-use splitbrain_stack_model::config::{Builtin, Cookies, Request, Target};
+use splitbrain_stack_model::config::{Builtin, Request, Sender, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, ProgramId};
-use splitbrain_stack_model::messages::http::{Message, placeholders};
+use splitbrain_stack_model::messages::http::{CookieJar, Message, placeholders};
 use splitbrain_stack_model::recipe::pair::Pair;
 use splitbrain_stack_model::time::MS;
 
@@ -57,17 +57,14 @@ pub(super) struct User {
     /// The first ID and its label, for ordinary requests and for those with `once = true`.
     blocks: [(u64, &'static str); 2],
     pub(super) values: BTreeMap<String, Value>,
-    cookies: Cookies,
+    cookies: CookieJar,
     pub(super) webhooks: Vec<RawRequest>,
 }
 
 impl User {
     /// Whether it has gained no values or cookies since an earlier copy was made.
     pub(super) fn knows_only(&self, earlier: &Self) -> bool {
-        let is_old = |(key, value): (_, &String)| {
-            earlier.cookies.get(key) == Some(value) || value.trim_matches('"').is_empty()
-        };
-        self.values == earlier.values && self.cookies.iter().all(is_old)
+        self.values == earlier.values && self.cookies.has_only_values_of(&earlier.cookies)
     }
 
     /// Keeps this user's login, but takes over the other one's IDs.
@@ -115,7 +112,14 @@ impl<'r, 'a> Driver<'r, 'a> {
         let first = FIRST_ID + self.users * IDS_PER_USER;
         let labels = if side == A { ["", " at login"] } else { [" of B", " of B at login"] };
         let blocks = [(first, labels[0]), (first + IDS_PER_USER - 2, labels[1])];
-        User { host, side, blocks, values, cookies: Cookies::new(), webhooks: Vec::new() }
+        User {
+            host,
+            side,
+            blocks,
+            values,
+            cookies: CookieJar::new(self.run.system.behavior()),
+            webhooks: Vec::new(),
+        }
     }
 
     /// Sends a step or a variant of it. Returns `None` if the user lacks one of its values.
@@ -134,8 +138,8 @@ impl<'r, 'a> Driver<'r, 'a> {
             let values = values.collect::<Option<BTreeMap<_, _>>>()?;
             let to = system.target(&request.machine)?;
             let port = system.programs[system.program_of(to)].default_port().to_string();
-            let bytes = request
-                .render(&port, &user.cookies, &|it| values.get(it).cloned().unwrap_or_default());
+            let sender = Sender::new(system, &port, &user.cookies, self.run.world.now());
+            let bytes = request.render(sender, &|it| values.get(it).cloned().unwrap_or_default());
             RawRequest { from: user.host, to, method: request.method.clone(), bytes }
         };
         let instances = system.hosts_of(raw.to);
@@ -151,9 +155,13 @@ impl<'r, 'a> Driver<'r, 'a> {
         step: usize,
         id: ConnectionId,
     ) -> Result<(Reply, Message), Halt> {
-        self.run
-            .until(self.run.system.recovery, |run| run.world.requests.get(id).response.is_some())?;
-        let (request, requests) = (&self.steps[step].request.clone(), &mut self.run.world.requests);
+        let request = &self.steps[step].request.clone();
+        let patience = request.patience(self.run.system);
+        self.run.until(patience, |run| run.world.requests.get(id).response.is_some())?;
+        let requests = &mut self.run.world.requests;
+        if request.is_stream {
+            requests.end_stream(id);
+        }
         let mut response = requests.finish(id);
         if request.hidden_error(&response).is_some() {
             response.status = GRAPHQL_ERROR;
@@ -165,10 +173,12 @@ impl<'r, 'a> Driver<'r, 'a> {
             shape: shape(&response),
             is_allowed: request.allows(response.status),
         };
-        request.keep_cookies(&response, &mut user.cookies);
         let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
+        let uses = uses.chain(placeholders(&request.path));
         let ids = map_of(uses.map(|it| (it.clone(), self.value(user, request, &it))));
         let lookup = |name: &str| ids.get(name).cloned().flatten().unwrap_or_default();
+        let date = self.run.system.unix_time(self.run.world.now());
+        request.keep_cookies(&response, &mut user.cookies, date, &lookup);
         let client = &self.run.system.programs[self.steps[step].client].builtin;
         let has_values = reply.is_success()
             || self.run.recipe.behavior().captures_from_errors

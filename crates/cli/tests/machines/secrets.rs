@@ -1,0 +1,214 @@
+//! Plants generated secrets in a visit, an env file and a Compose file, and then searches
+//! everything that splitbrain prints or writes for them.
+//!
+//! The search covers every file in the project's directory, so a new kind of file needs no change
+//! here. `cargo xtask tidy` makes sure that a new message passes through the same redactor.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use serde_json::{Value, json};
+use splitbrain_core::Rng;
+
+use super::stack::{read, write};
+use super::{SPLITBRAIN, folder, told};
+
+const SYSTEM: &str = r#"
+[machines]
+db = "postgres"
+web = { run = "/usr/bin/python3 app.py", env-file = ".env", env.DB = "{db}" }
+[setup]
+schema = "psql {db} -c 'create table notes (body text)'"
+[checks]
+no-notes.sql = "select body from notes"
+[test]
+time = "100ms"
+"#;
+/// The user's own files, and the one that `init` keeps the visit's secrets in.
+const PRIVATE: [&str; 4] = [".env", ".env.visitor", "compose.yaml", "visit.har"];
+const COMMANDS: [(&str, i32); 8] = [
+    ("init draft.toml", 0),
+    ("init system.toml --har visit.har", 0),
+    ("sim system.toml --seed 0 --observe --junit junit.xml", 1),
+    ("sim system.toml --seed 0 --json", 1),
+    ("replay latest", 1),
+    ("replay latest --keep planted", 0),
+    ("campaign system.toml --seeds 0..1 --out results", 1),
+    ("merge results --json", 1),
+];
+
+/// Each secret has a core of letters and digits, which every kind of escaping leaves readable.
+struct Planter {
+    rng: Rng,
+    cores: Vec<String>,
+}
+
+impl Planter {
+    fn core(&mut self, length: usize) -> String {
+        let alphabets = ["ABCDEFGHJK", "23456789", "mnpqrstuvw"];
+        let letter = |at: usize| char::from(*self.rng.pick(alphabets[at % 3].as_bytes()));
+        let core: String = (0..length).map(letter).collect();
+        self.cores.push(core.clone());
+        core
+    }
+
+    /// A secret that only its name or its input element gives away.
+    fn password(&mut self) -> String {
+        let punctuation = ["", " ", "\"", "&", "+", "/", "%41", "<", "é", "\\", "'", "=", "#"];
+        let [first, second, third] = [(); 3].map(|()| *self.rng.pick(&punctuation));
+        format!("p{first}{}{second}x{third}y", self.core(9))
+    }
+
+    /// A secret that only its value gives away.
+    fn key(&mut self) -> String {
+        match *self.rng.pick(&["ghp_", "whsec_", "xoxb-", ""]) {
+            "" => self.core(24),
+            prefix => format!("{prefix}{}", self.core(9)),
+        }
+    }
+
+    fn name(&mut self) -> &'static str {
+        *self.rng.pick(&["password", "user[pwd]", "Passwort", "recoveryCode", "api_key", "iban"])
+    }
+}
+
+fn form(fields: &[(&str, &str)]) -> String {
+    let encode = |text: &str| -> String {
+        let byte = |byte: u8| match byte {
+            b' ' => "+".into(),
+            _ if byte.is_ascii_alphanumeric() => char::from(byte).into(),
+            _ => format!("%{byte:02X}"),
+        };
+        text.bytes().map(byte).collect()
+    };
+    let fields = fields.iter().map(|(name, value)| format!("{}={}", encode(name), encode(value)));
+    fields.collect::<Vec<_>>().join("&")
+}
+
+fn post(path: &str, media_type: &str, body: &str, extra: &str) -> Value {
+    json!({
+        "request": {
+            "method": "POST",
+            "url": format!("http://localhost:3000{path}"),
+            "headers": [{ "name": "X-Extra", "value": extra }],
+            "postData": { "mimeType": media_type, "text": body },
+        },
+        "response": { "status": 200 },
+    })
+}
+
+fn visit(planter: &mut Planter) -> Value {
+    let inputs =
+        r#"<input type="password" name="tajne"><input name="nr" autocomplete="cc-number">"#;
+    let page = json!({
+        "request": { "method": "GET", "url": "http://localhost:3000/" },
+        "response": { "status": 200, "content": { "mimeType": "text/html", "text": inputs } },
+    });
+    let [typed, card, named, in_json] = [(); 4].map(|()| planter.password());
+    let fields = [("tajne", &*typed), ("nr", &*card), (planter.name(), &*named)];
+    let document = json!({
+        planter.name(): in_json,
+        "memo": format!("it was {typed}, I think"),
+        "url": format!("https://hooks.test/{}", planter.key()),
+    });
+    let path =
+        format!("/hooks/{}?{}", planter.key(), form(&[(planter.name(), &planter.password())]));
+    json!({ "log": { "entries": [
+        page,
+        post("/login", "application/x-www-form-urlencoded", &form(&fields), "none"),
+        post(&path, "application/json", &document.to_string(), &format!("v1 {}", planter.key())),
+    ] } })
+}
+
+fn write_project(here: &Path, planter: &mut Planter) {
+    let password = planter.password().replace('\\', "\\\\").replace('"', "\\\"");
+    let [hook, literal] = [(); 2].map(|()| planter.core(9));
+    let [key, in_command] = [(); 2].map(|()| planter.key());
+    let env = format!(
+        "PLANTED='SENHA MAPS HOOK_SECRET'\nSENHA=\"{password}\"\nMAPS={key}\nHOOK_SECRET={hook}\n"
+    );
+    let compose = format!(
+        "services:
+  web:
+    build: .
+    ports: ['8000:8000']
+    env_file: .env
+    command: python app.py --maps ${{MAPS}} --other {in_command} --same {literal}
+    environment:
+      API_TOKEN: {literal}
+      CALLBACK: http://web:8000/hook/${{HOOK_SECRET}}?again={literal}
+      DATABASE_URL: postgres://ann:${{HOOK_SECRET}}@db/shop?application_name=${{MAPS}}
+      NOTE: {hook}
+  db:
+    image: postgres:16
+"
+    );
+    write(here, ".env", &env);
+    write(here, "compose.yaml", &compose);
+    write(here, "Dockerfile", "FROM python:3.12\nCOPY . .\n");
+    write(here, "requirements.txt", "");
+    write(here, "app.py", include_str!("secrets/app.py"));
+    write(here, "system.toml", SYSTEM);
+    write(here, "visit.har", &visit(planter).to_string());
+}
+
+/// The core itself, its hex, and what its Base64 looks like at each of the three offsets.
+fn traces(core: &str) -> Vec<String> {
+    let mut hex = String::new();
+    for byte in core.bytes() {
+        _ = write!(hex, "{byte:02x}");
+    }
+    let in_base64 = (0..3).map(|skipped| STANDARD_NO_PAD.encode(&core[skipped..skipped + 6]));
+    [core.into(), hex].into_iter().chain(in_base64).collect()
+}
+
+fn files(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let entries = entries.filter(|path| !path.is_symlink());
+    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+}
+
+fn leaks(text: &str, cores: &[String]) -> Vec<String> {
+    let has_trace =
+        |line: &&str| cores.iter().flat_map(|core| traces(core)).any(|it| line.contains(&it));
+    text.lines().filter(has_trace).map(|line| line.chars().take(600).collect()).take(3).collect()
+}
+
+#[test]
+fn planted_secrets_reach_no_output() {
+    for seed in 0..3 {
+        let here = folder(&format!("secrets-{seed}"));
+        let mut planter = Planter { rng: Rng::new(seed), cores: Vec::new() };
+        write_project(&here, &mut planter);
+
+        let mut outputs = Vec::new();
+        for (words, expected) in COMMANDS {
+            let mut command = Command::new(SPLITBRAIN);
+            command.args(words.split(' ')).current_dir(&here);
+            let (status, text) =
+                told(command.env("GITHUB_ACTIONS", "true").env("GITHUB_WORKSPACE", &here));
+            assert_eq!(status, expected, "seed {seed}: {words}: {text}");
+            outputs.push((words.to_owned(), text));
+        }
+        for path in files(&here).iter().filter(|path| !PRIVATE.iter().any(|it| path.ends_with(it)))
+        {
+            let text = String::from_utf8_lossy(&fs::read(path).unwrap()).into_owned();
+            outputs.push((path.display().to_string(), text));
+        }
+
+        let all_leaks: Vec<_> = outputs
+            .iter()
+            .map(|(name, text)| (name, leaks(text, &planter.cores)))
+            .filter(|(_, lines)| !lines.is_empty())
+            .collect();
+        assert!(all_leaks.is_empty(), "seed {seed}, {:?}: {all_leaks:#?}", planter.cores);
+        // The search would have found them, and the reports did show the places where they were.
+        assert!(!leaks(&read(here.join(".env.visitor")), &planter.cores).is_empty());
+        assert!(read(here.join(".splitbrain/runs/latest/bug-report.md")).contains("***"));
+        assert!(read(here.join(".splitbrain/.gitignore")).starts_with("*\n"));
+    }
+}

@@ -1,0 +1,67 @@
+//! Checks that the `system.toml` commands print and save text only through the redactor.
+
+use anyhow::Result;
+
+use super::Complaint;
+use crate::tree::Tree;
+
+const BYPASSES: [&str; 9] = [
+    "File::create",
+    "OpenOptions",
+    "eprint",
+    "fs::write(",
+    "io::stderr()",
+    "io::stdout()",
+    "print!",
+    "println!",
+    "splitbrain_lab::write_",
+];
+
+/// The files that may bypass it, by the start of their paths.
+const EXCEPTIONS: [&str; 7] = [
+    "crates/stack-run/src/output.rs",
+    // The programs' own disks and terminals, and the private setup cache.
+    "crates/stack-run/src/backend/",
+    "crates/stack-run/src/runner/setup_cache.rs",
+    // What the user's own shell command prints.
+    "crates/stack/src/commands/replay/shell.rs",
+    // The binary trace, which is made from the redacted record.
+    "crates/stack/src/report/files.rs:trace_file::write",
+    // The private backup of a visit.
+    "crates/stack-init/src/client/visit/journal.rs",
+    "crates/stack/src/testing.rs",
+];
+
+pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {
+    let is_product = |file: &&str| file.starts_with("crates/stack") && !file.contains("tests");
+    let mut complaints = Vec::new();
+    for file in tree.ending(".rs").filter(is_product) {
+        let text = tree.text(file)?;
+        let code = text.split("\n#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        for (number, line) in (1..).zip(code.lines()) {
+            let place = format!("{file}:{}", line.trim_start());
+            if bypasses(line) && !EXCEPTIONS.iter().any(|start| place.starts_with(start)) {
+                let advice = "use splitbrain_stack_run::output, which redacts secrets";
+                complaints.push(Complaint::new(file, number, advice));
+            }
+        }
+    }
+    Ok(complaints)
+}
+
+fn bypasses(line: &str) -> bool {
+    let is_import = line.starts_with("use splitbrain_lab::{") && line.contains("write_");
+    is_import || BYPASSES.iter().any(|call| line.replace("().is_terminal", "").contains(call))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_writing_is_a_bypass() {
+        assert!(bypasses("use splitbrain_lab::{Session, write_out};"));
+        assert!(bypasses("    fs::write(path, text)?;"));
+        assert!(!bypasses("    let is_watched = io::stdout().is_terminal();"));
+    }
+}
