@@ -176,7 +176,8 @@ impl Package<'_> {
         for part in parts {
             let (path, rest) = part.split_once('"').context("a text that does not end")?;
             let target = resolved(&Path::new(self.folder).join(folder).join("..").join(path));
-            if target.starts_with(&format!("{}/", self.folder)) || !self.carry(&target)? {
+            let is_inside = Path::new(&target).starts_with(self.folder);
+            if is_inside || !self.carry(&target)? {
                 changed += &format!("\"../{part}");
                 continue;
             }
@@ -333,6 +334,7 @@ mod tests {
             assert_eq!(package.carrying(name, &text).unwrap(), format!("a({expected:?}, b)"));
         };
         check("src/a/b.rs", "../../../../scenarios/", "../../carried/scenarios/");
+        check("src/a.rs", "../", "../");
         check("build.rs", "../builder/src/patch.rs", "carried/crates/builder/src/patch.rs");
         check("src/a/b.rs", "../main.rs", "../main.rs");
         check("src/a/b.rs", "../../../../unheard-of", "../../../../unheard-of");

@@ -27,8 +27,8 @@ In a clone, `cargo splitbrain COMMAND` runs the program without installing it. `
 
 | environment variable | effect |
 |---|---|
-| `NO_COLOR` | no colours |
-| `TERM=dumb` | no colours, no progress line |
+| `NO_COLOR` | no colors |
+| `TERM=dumb` | no colors, no progress line |
 
 Failing runs are saved in `.splitbrain/runs` under the current directory: see [Run files](run-files.md).
 ";

@@ -55,7 +55,7 @@ pub(crate) fn replay(
     }
     ensure!(
         incident == course::IncidentReplay::default(),
-        "--without, --original and --drill need an incident, as in 'splitbrain replay shop-billed'"
+        "--without, --original and --drill need an incident, as in 'splitbrain replay shop-billed'. Check its name with 'splitbrain progress'"
     );
     of_a_saved_run(&words, system, library)
 }

@@ -37,11 +37,12 @@ const COMMANDS: [(&str, i32); 8] = [
     ("sim system.toml --seed 0 --json", 1),
     ("replay latest", 1),
     ("replay latest --keep planted", 0),
-    ("campaign system.toml --seeds 0..1 --out results", 1),
+    ("campaign system.toml --seeds 0..1 --shrink 0 --short-runs --out results", 1),
     ("merge results --json", 1),
 ];
 
-/// Each secret has a core of letters and digits, which every kind of escaping leaves readable.
+/// Each secret has cores of letters and digits, which every kind of escaping leaves readable. A
+/// password has two, so that hiding only a part of it is noticed.
 struct Planter {
     rng: Rng,
     cores: Vec<String>,
@@ -60,7 +61,7 @@ impl Planter {
     fn password(&mut self) -> String {
         let punctuation = ["", " ", "\"", "&", "+", "/", "%41", "<", "é", "\\", "'", "=", "#"];
         let [first, second, third] = [(); 3].map(|()| *self.rng.pick(&punctuation));
-        format!("p{first}{}{second}x{third}y", self.core(9))
+        format!("p{first}{}{second}{}{third}y", self.core(9), self.core(5))
     }
 
     /// A secret that only its value gives away.
@@ -162,7 +163,8 @@ fn traces(core: &str) -> Vec<String> {
     for byte in core.bytes() {
         _ = write!(hex, "{byte:02x}");
     }
-    let in_base64 = (0..3).map(|skipped| STANDARD_NO_PAD.encode(&core[skipped..skipped + 6]));
+    let stretches = (0..3).filter_map(|skipped| core.get(skipped..skipped + 6));
+    let in_base64 = stretches.map(|stretch| STANDARD_NO_PAD.encode(stretch));
     [core.into(), hex].into_iter().chain(in_base64).collect()
 }
 
@@ -208,7 +210,10 @@ fn planted_secrets_reach_no_output() {
         assert!(all_leaks.is_empty(), "seed {seed}, {:?}: {all_leaks:#?}", planter.cores);
         // The search would have found them, and the reports did show the places where they were.
         assert!(!leaks(&read(here.join(".env.visitor")), &planter.cores).is_empty());
-        assert!(read(here.join(".splitbrain/runs/latest/bug-report.md")).contains("***"));
+        assert!(
+            read(here.join(format!(".splitbrain/runs/0001-secrets-{seed}/bug-report.md")))
+                .contains("***")
+        );
         assert!(read(here.join(".splitbrain/.gitignore")).starts_with("*\n"));
     }
 }

@@ -39,8 +39,8 @@ pub struct Behavior {
     pub names_actions: bool,
     /// Whether bodies keep their order and spelling, and cookies their paths and expiry.
     pub sends_like_a_browser: bool,
-    /// Whether encoded secrets and API keys are redacted in the names of calls.
-    pub redacts_encoded_names: bool,
+    /// Whether encoded secrets and API keys are redacted in call names and logs during a run.
+    pub redacts_encodings_at_once: bool,
 }
 
 impl Recipe {
@@ -77,7 +77,7 @@ impl Behavior {
             captures_from_errors: version >= 6,
             names_actions: version >= 7,
             sends_like_a_browser: version >= 9,
-            redacts_encoded_names: version >= 9,
+            redacts_encodings_at_once: version >= 9,
         }
     }
 

@@ -31,16 +31,16 @@ use crate::text::segment::is_word;
 
 #[derive(Clone, Default, Debug)]
 pub struct Secrets {
-    /// The secrets that are redacted during a run. A run's digest depends on this set.
+    /// The secrets that are redacted during every run. A run's digest depends on this set.
     known: Known,
-    /// Further secrets and spellings, which reports redact too.
+    /// The secrets and spellings that recipe version 9 has added to that set.
     further: Known,
     /// Whether any secret has a character that an encoder might escape.
     has_punctuation: bool,
     /// For a value that may just be the name of a Redis key, its variable, such as `QUEUE_KEY`.
     labels: BTreeMap<String, String>,
-    /// Whether the names of calls keep the further secrets, as they do in older recipes.
-    pub spares_call_names: bool,
+    /// Whether the further secrets are only redacted after the run, as in older recipes.
+    pub defers_further: bool,
 }
 
 /// The values that a text names as passwords, not counting tokens and keys.
@@ -159,9 +159,8 @@ impl Secrets {
 
     /// Redacts the secrets that a text names, and all known ones.
     pub fn hide(&self, text: &mut String) {
-        let mut ranges = self.find_in_run(text);
-        ranges.extend(scan::find_classified(text).into_iter().map(|found| found.range));
-        self.find_further(text, &mut ranges);
+        let mut ranges = named_secrets(text);
+        ranges.extend(self.find(text));
         replace(text, ranges, &BTreeMap::new());
     }
 
@@ -185,11 +184,7 @@ impl Secrets {
 
     /// Like `hide`, but keeps calls to different keys apart, because verdicts depend on that.
     pub fn hide_in_call_name(&self, name: &mut String) {
-        let mut ranges = self.find_in_run(name);
-        if !self.spares_call_names {
-            self.find_further(name, &mut ranges);
-        }
-        replace(name, ranges, &self.labels);
+        replace(name, self.find_in_run(name), &self.labels);
     }
 
     pub(crate) fn has_label_for(&self, name: &str) -> bool {
@@ -199,6 +194,9 @@ impl Secrets {
     fn find_in_run(&self, text: &str) -> Vec<Range<usize>> {
         let mut ranges = Vec::from_iter(scan::find(text).into_iter().map(|it| it.range));
         self.known.find(text, &mut ranges);
+        if !self.defers_further {
+            self.find_further(text, &mut ranges);
+        }
         ranges
     }
 

@@ -1,6 +1,6 @@
 //! The backend of `splitbrain sim`: each host is a simulated machine.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
@@ -37,7 +37,7 @@ pub(crate) struct Simulated<'a> {
     hosts: TiVec<HostId, Host>,
     /// The connections, and an index by the calling machine and its connection number.
     connections: TiVec<ConnectionId, Connection>,
-    numbers: LiteMap<(u16, u32), ConnectionId>,
+    numbers: BTreeMap<(u16, u32), ConnectionId>,
     events: VecDeque<Event>,
     terminal: Terminal,
     _core: Core,

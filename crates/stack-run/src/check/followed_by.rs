@@ -15,6 +15,9 @@ use splitbrain_stack_model::recipe::side_effect::{Expectation, Finder, SideEffec
 use super::failure::{CHECK, CheckResult, Failure};
 use crate::record::{Call, EntryKind, Record};
 
+/// A `DEL` of a key that is not cached has done its job, unlike a `SET … XX` that stored nothing.
+const DONE_EITHER_WAY: [&str; 11] =
+    ["DEL", "GETDEL", "HDEL", "LREM", "PFADD", "SADD", "SREM", "UNLINK", "XACK", "XDEL", "ZREM"];
 const NAMES_MAX: usize = 12;
 const NAME_BYTES_MAX: usize = 100;
 
@@ -111,9 +114,10 @@ pub fn side_effects(
             // The check asks for a call to a script, whatever that script does.
             (Effect::Unknown, Some(response)) => response.outcome == Outcome::Success,
             (Effect::Unknown, None) => arrived.contains(&id),
-            // A `DEL` of a key that is not cached has done its job, unlike an `INSERT` of no rows.
             (Effect::Unchanged, Some(response)) => {
-                response.outcome == Outcome::Success && response.rows.is_none()
+                let verb = call.kind.signature.verb.as_str();
+                let had_nothing_to_do = call.is_commit() || DONE_EITHER_WAY.contains(&verb);
+                response.outcome == Outcome::Success && response.rows.is_none() && had_nothing_to_do
             }
             (Effect::Read | Effect::Unchanged | Effect::RolledBack, _) => false,
         };

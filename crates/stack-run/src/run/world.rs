@@ -123,7 +123,7 @@ impl<'a> World<'a> {
         let mut network = Network::new(settings.seed);
         network.regions = system.regions.clone();
         let mut record = Record::default();
-        record.secrets.spares_call_names = !settings.behavior.redacts_encoded_names;
+        record.secrets.defers_further = !settings.behavior.redacts_encodings_at_once;
         if settings.behavior.redacts_variables_at_once {
             record.secrets.extend(&system.secrets);
         }

@@ -76,7 +76,9 @@ fn every_link_leads_somewhere() {
         let is_html = page.contains("Content-Type: text/html");
         for link in in_manual.chain(others.into_iter().map(String::from)).filter(|_| is_html) {
             let link = link.as_str();
-            if link.contains(':') || link.starts_with("../docs/") {
+            if link.contains(':')
+                || ["../docs/", "../crates/", "../nodes/"].iter().any(|it| link.starts_with(it))
+            {
                 continue;
             }
             let folder = &path[..=path.rfind('/').unwrap_or(0)];

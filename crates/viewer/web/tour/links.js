@@ -50,7 +50,7 @@ function noteFor(link) {
   const isOnDisk = location.protocol === 'file:';
   const file = isOnDisk ? h('a', { href: link.href }, path) : h('code', null, path);
   const command = h('code', null, `splitbrain view ${manual.split('#')[0]}`);
-  return ['This is in the manual of the splitbrain command. Its Markdown is in ', file,
+  return ['This is in the manual of the splitbrain command. Its source is in ', file,
     ', and ', command, ' shows it as a page.'];
 }
 

@@ -152,7 +152,7 @@ impl Pipeline {
             }
             (Query(portal) | Execute(portal), Message::CommandComplete(body)) => {
                 let statement = portal.statement.query.statements.get(step.completed);
-                self.reply.on_complete(statement.map(|it| it.effect), body.tag()?);
+                self.reply.on_complete(statement, body.tag()?);
                 step.completed += 1;
             }
             _ => {}

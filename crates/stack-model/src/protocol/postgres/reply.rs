@@ -10,7 +10,8 @@ use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, RowDes
 
 use super::values;
 use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, text_of};
-use crate::protocol::sql::{Column, Effect, Query, Rows};
+use crate::protocol::effect::Effect as CallEffect;
+use crate::protocol::sql::{Column, Effect, Query, Rows, Statement};
 use crate::text::secrets::Secrecy;
 
 /// The SQLSTATE classes for connection, resource, operator, system and internal errors.
@@ -40,6 +41,8 @@ pub(super) struct Reply {
     /// The last command tag, and the sum of the row counts in all tags.
     tag: String,
     counted: Option<u64>,
+    /// What the write that the call is named after did.
+    first_write: Option<CallEffect>,
     is_commit_rejected: bool,
     error: Option<Response>,
 }
@@ -78,6 +81,18 @@ fn row_count(tag: &str) -> Option<u64> {
     tag.rsplit_once(' ')?.1.parse().ok()
 }
 
+/// The tag of a statement whose write is in a CTE only counts the rows of the outer query.
+fn write_effect(write: &Statement, tag: &str) -> CallEffect {
+    let verb = write.signature.verb.as_str();
+    let is_in_cte =
+        ["INSERT", "UPDATE", "DELETE", "MERGE"].contains(&verb) && !tag.starts_with(verb);
+    match row_count(tag) {
+        _ if is_in_cte => CallEffect::Unknown,
+        Some(0) => CallEffect::Unchanged,
+        _ => CallEffect::Changed,
+    }
+}
+
 impl Reply {
     pub(super) fn on_row(
         &mut self,
@@ -100,7 +115,11 @@ impl Reply {
         Ok(())
     }
 
-    pub(super) fn on_complete(&mut self, effect: Option<Effect>, tag: &str) {
+    pub(super) fn on_complete(&mut self, statement: Option<&Statement>, tag: &str) {
+        let effect = statement.map(|statement| statement.effect);
+        if let Some(write) = statement.filter(|_| effect == Some(Effect::Write)) {
+            self.first_write.get_or_insert_with(|| write_effect(write, tag));
+        }
         self.is_commit_rejected |=
             matches!(effect, Some(Effect::Commit { .. })) && tag == "ROLLBACK";
         self.counted = self.counted.into_iter().chain(row_count(tag)).reduce(u64::saturating_add);
@@ -123,13 +142,18 @@ impl Reply {
         if let Some(error) = &self.error {
             return error.clone();
         }
-        let Self { rows, tag, counted, is_commit_rejected, .. } = std::mem::take(self);
+        let Self { rows, tag, counted, first_write, is_commit_rejected, .. } = std::mem::take(self);
         if is_commit_rejected {
             return Response::new("rolled back".into(), Outcome::Rejected);
         }
         let count = counted.or((rows.count > 0).then_some(rows.count));
         let is_rollback = rows.count == 0 && tag == "ROLLBACK";
         let text = if is_rollback { "rolled back".into() } else { rows.summary(row_count(&tag)) };
-        Response::with_rows(&text, count)
+        let mut response = Response::with_rows(&text, count);
+        // The count also includes the rows of other statements.
+        if first_write.is_some_and(|effect| effect != response.effect) {
+            response.effect = CallEffect::Unknown;
+        }
+        response
     }
 }

@@ -25,6 +25,10 @@ pub(super) enum Reply {
     OldValueIfMissing,
     /// It is whatever a script returns.
     Arbitrary,
+    /// It is `OK` whether or not there was anything to do.
+    Silent,
+    /// With these arguments, the command only reads.
+    Nothing,
 }
 
 impl Reply {
@@ -38,6 +42,11 @@ impl Reply {
         };
         match &*command.name {
             "EVAL" | "EVALSHA" | "FCALL" => Self::Arbitrary,
+            "GETEX" if command.args.len() == 1 => Self::Nothing,
+            "LTRIM" => Self::Silent,
+            // An empty result deletes the destination, if there was one.
+            "SDIFFSTORE" | "SINTERSTORE" | "SUNIONSTORE" | "ZDIFFSTORE" | "ZINTERSTORE"
+            | "ZRANGESTORE" | "ZUNIONSTORE" => Self::NewMembers,
             "GETSET" => Self::OldValue,
             "SET" if has_option("GET") && has_option("NX") => Self::OldValueIfMissing,
             "SET" if has_option("GET") && !has_option("XX") => Self::OldValue,
@@ -57,6 +66,8 @@ impl Reply {
             // A script keeps what it wrote before an error.
             Self::Arbitrary => Effect::Unknown,
             _ if reply.is_error() => Effect::Unchanged,
+            Self::Nothing => Effect::Unchanged,
+            Self::Silent => Effect::Unknown,
             Self::Value if is_nil || is_empty_list => Effect::Unchanged,
             Self::Count if is_zero_or_less => Effect::Unchanged,
             Self::NewMembers if is_zero_or_less => Effect::Unknown,

@@ -92,3 +92,20 @@ fn a_value_that_reports_omit_is_not_lost() {
     assert!(matches!(insert(2_000, "ann"), CheckResult::Passed));
     assert!(matches!(insert(20_000, "ann"), CheckResult::Undecided(_)));
 }
+
+#[test]
+fn a_redis_call_that_changed_nothing_only_counts_if_its_job_is_done() {
+    let system = system("");
+    for (verb, effect, counts) in [
+        ("DEL", Effect::Unchanged, true),
+        ("SET", Effect::Unchanged, false),
+        ("SET", Effect::Changed, true),
+        ("EVAL", Effect::Unknown, true),
+    ] {
+        let mut all = record(&system, 0, &format!("app db {verb} a: ok"));
+        let call = &mut all.calls[CallId(0)];
+        call.class = CallClass::Write;
+        call.response.as_mut().unwrap().effect = effect;
+        assert_eq!(side_effects(&system, &all, &|_| true).len(), usize::from(counts), "{verb}");
+    }
+}
