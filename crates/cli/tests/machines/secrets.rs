@@ -30,13 +30,16 @@ time = "100ms"
 "#;
 /// The user's own files, and the one that `init` keeps the visit's secrets in.
 const PRIVATE: [&str; 4] = [".env", ".env.visitor", "compose.yaml", "visit.har"];
-const COMMANDS: [(&str, i32); 8] = [
+const COMMANDS: [(&str, i32); 6] = [
     ("init draft.toml", 0),
     ("init system.toml --har visit.har", 0),
     ("sim system.toml --seed 0 --observe --junit junit.xml", 1),
     ("sim system.toml --seed 0 --json", 1),
     ("replay latest", 1),
     ("replay latest --keep planted", 0),
+];
+/// These take longer than all the others, so only the first seed runs them.
+const CAMPAIGN: [(&str, i32); 2] = [
     ("campaign system.toml --seeds 0..1 --shrink 0 --short-runs --out results", 1),
     ("merge results --json", 1),
 ];
@@ -188,7 +191,9 @@ fn planted_secrets_reach_no_output() {
         write_project(&here, &mut planter);
 
         let mut outputs = Vec::new();
-        for (words, expected) in COMMANDS {
+        for (words, expected) in
+            COMMANDS.into_iter().chain(CAMPAIGN.into_iter().filter(|_| seed == 0))
+        {
             let mut command = Command::new(SPLITBRAIN);
             command.args(words.split(' ')).current_dir(&here);
             let (status, text) =

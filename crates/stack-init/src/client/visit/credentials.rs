@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 use splitbrain_stack_model::collect::map_of;
-use splitbrain_stack_model::messages::http::{Element, Message, read_multipart, url_parts};
+use splitbrain_stack_model::messages::http::{
+    Element, Message, form_decode, read_multipart, url_parts,
+};
 use splitbrain_stack_model::text::secrets::{Credential, passwords};
 use splitbrain_stack_run::record::bare;
 use splitbrain_stack_run::record::snapshot::words;
@@ -88,7 +90,7 @@ impl Credentials {
         let parts = read_multipart(request).into_iter().flatten();
         let parts = parts.filter_map(|it| Some((it.name, String::from_utf8(it.bytes).ok()?)));
         let mut search = Search::new(declared);
-        search.add("", &query.map(|it| (it.name, it.value())).collect());
+        search.add("", &query.map(|it| (form_decode(it.name), it.value())).collect());
         search.add("", &parts.collect());
         let data = request.data();
         search.add("", &data);

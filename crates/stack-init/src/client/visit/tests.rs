@@ -166,7 +166,7 @@ fn credentials_never_reach_the_list() {
         r#"POST /signup|{"user":{"password1":"hunter2","note":null}}"#,
         r#"POST /graphql|{"query":"mutation { login(password: \"hunter2\") { id } }"}"#,
         "POST /soap|<a><Password>hunter2</Password></a>",
-        "GET /a?api_key=hunter2",
+        "GET /a?api_key=hunter2&user%5Bpwd%5D=hunter3",
         "GET /a?key=hunter2&tokens[0]=hunter3&db=redis%3A%2F%2F%3Ahunter4%40db",
         r#"POST /a|{"apiKeys":["hunter2"],"passwords":["hunter3"],"credentials":"hunter4"}"#,
         r#"POST /a|{"secrets":{"stripe":"hunter2"},"config":"{\"tokens\":[\"hunter+3\"]}"}"#,

@@ -10,7 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) use body::respell;
 use secrets::AllSecrets;
 use serde_json::json;
-use splitbrain_stack_model::messages::http::{escape, placeholders, split_origin, url_parts};
+use splitbrain_stack_model::messages::http::{
+    escape, form_decode, placeholders, split_origin, url_parts,
+};
 use splitbrain_stack_model::text::secrets::{
     is_encoded_file, is_unmistakable, keys_in, secret_shapes,
 };
@@ -210,6 +212,7 @@ impl Translator<'_, '_> {
             let position = if part.is_parameter { Position::Head } else { Position::Path };
             template += &escape(part.prefix);
             let value = part.value();
+            let name = if part.is_parameter { form_decode(&name) } else { name };
             let found = self.template(&name, &value, position).or_else(|| {
                 if part.is_parameter && part.name == "key" && values::is_distinctive(&value) {
                     return Some(self.credential("key", &value, position));
@@ -220,7 +223,11 @@ impl Translator<'_, '_> {
                 Some(template).filter(|template| *template != escape(&value))
             });
             if part.is_parameter {
-                self.note_if_kept(part.name, &value, found.as_deref().unwrap_or(&value));
+                self.note_if_kept(
+                    &form_decode(part.name),
+                    &value,
+                    found.as_deref().unwrap_or(&value),
+                );
             }
             // A placeholder's value is escaped when it is sent, but the text around it is not.
             let found = found.map(|text| respell(&text, part.encoded, part.is_parameter));
