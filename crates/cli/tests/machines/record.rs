@@ -100,6 +100,7 @@ fn a_visit_survives_a_killed_recorder() {
     assert_eq!(read(here.join("system.toml")), SYSTEM);
     let import = "init system.toml --har .splitbrain/visits/visit-1.har";
     check(&here, import, 0, &["Saved 4 requests", "matched the recorded statuses and writes"]);
+    assert!(!here.join(".splitbrain/visits/visit-1.har").exists());
 }
 
 #[test]

@@ -119,10 +119,17 @@ fn visit(planter: &mut Planter) -> Value {
         "memo": format!("it was {typed}, I think"),
         "url": format!("https://hooks.test/{}", planter.key()),
     });
+    let pem = format!("-----BEGIN {0}\n{1}\n-----END {0}", "PRIVATE KEY-----", planter.core(30));
+    let upload = format!(
+        "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"f.yml\"\r\n\r\n\
+         password: {}\n{pem}\n\r\n--b--\r\n",
+        planter.core(9)
+    );
     let path =
         format!("/hooks/{}?{}", planter.key(), form(&[(planter.name(), &planter.password())]));
     json!({ "log": { "entries": [
         page,
+        post("/files", "multipart/form-data; boundary=b", &upload, "none"),
         post("/login", "application/x-www-form-urlencoded", &form(&fields), "none"),
         post(&path, "application/json", &document.to_string(), &format!("v1 {}", planter.key())),
     ] } })

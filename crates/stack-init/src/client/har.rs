@@ -16,6 +16,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 use splitbrain_runner::text_of;
 use splitbrain_stack_model::messages::http::Message;
@@ -48,6 +49,9 @@ struct Entry {
     response: Option<Response>,
     #[serde(rename = "_webSocketMessages")]
     socket_messages: Option<Vec<SocketMessage>>,
+    /// Playwright marks the requests that a service worker has sent.
+    #[serde(rename = "_serviceWorkerRef")]
+    service_worker: Option<IgnoredAny>,
     /// Only the recorder's journal has these three.
     #[serde(rename = "_machine")]
     machine: Option<String>,
@@ -112,10 +116,12 @@ pub(crate) fn parse(bytes: Vec<u8>) -> Result<Vec<Exchange>> {
     if exchanges.iter().all(|it| start(it).is_some()) {
         exchanges.sort_by_cached_key(start);
     }
+    let has_marked_workers = exchanges.iter().any(|entry| entry.service_worker.is_some());
     let mut copies = Vec::new();
     for (entry, number) in exchanges.into_iter().zip(1..) {
+        let mark = entry.response.as_ref().and_then(|it| it.is_from_service_worker);
         let is_from_service_worker =
-            entry.response.as_ref().and_then(|it| it.is_from_service_worker).unwrap_or(false);
+            mark.unwrap_or(has_marked_workers && entry.service_worker.is_none());
         let exchange = exchange(entry).with_context(|| format!("request {number}"))?;
         copies.extend(exchange.map(|exchange| Copy { exchange, is_from_service_worker }));
     }
@@ -170,6 +176,7 @@ fn exchange(entry: Entry) -> Result<Option<Exchange>> {
         request,
         response,
         tables: entry.tables.unwrap_or_default(),
+        possible_writes: BTreeSet::new(),
         answered: None,
         read_error: entry.read_error,
         has_sent_messages: messages.any(|it| it.direction.is_some_and(|it| it == "send")),

@@ -23,7 +23,7 @@ use encodings::{Unescaped, binary_spellings};
 use known::Known;
 pub use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
-pub use shapes::{is_encoded_file, is_uuid, keys_in, long_words, secret_shapes};
+pub use shapes::{card_numbers, is_encoded_file, is_uuid, keys_in, long_words, secret_shapes};
 use splitbrain_core::SharedSort;
 pub use variables::is_secret_name;
 
@@ -62,7 +62,10 @@ pub fn named_secrets(text: &str) -> Vec<Range<usize>> {
 /// because it is also an ordinary word.
 pub fn is_unmistakable(value: &str) -> bool {
     let mut rest = value.chars().skip(1);
-    if value.bytes().all(|byte| byte.is_ascii_digit()) {
+    if let Some((_, address)) = value.split_once("://") {
+        // A bare origin such as `http://localhost:3000` has nothing to hide.
+        address.trim_end_matches('/').contains(['/', '@', '?', ' '])
+    } else if value.bytes().all(|byte| byte.is_ascii_digit()) {
         value.len() >= 8
     } else if rest.all(|letter| letter.is_ascii_lowercase() || " _-:.".contains(letter)) {
         value.len() >= 20
@@ -94,7 +97,11 @@ impl Secrets {
 
     /// Remembers a value that is certainly secret, in every encoding.
     pub fn declare(&mut self, value: &str) {
-        for spelling in binary_spellings(value).into_iter().chain([value.into()]) {
+        // A log has a separate entry for each line of a private key.
+        let lines =
+            value.lines().filter(|line| is_unmistakable(line) && !line.starts_with("-----"));
+        let lines = lines.map(String::from);
+        for spelling in binary_spellings(value).into_iter().chain(lines).chain([value.into()]) {
             self.add_unescaped(&spelling);
             self.further.insert(spelling);
         }
@@ -151,9 +158,12 @@ impl Secrets {
     pub fn learn_all(&mut self, text: &str) {
         self.learn(text);
         for found in scan::find_classified(text) {
+            // In `wrong PIN: user not found`, `user` is only hidden in that place.
             let value = &text[found.range];
-            self.add_unescaped(value);
-            self.further.insert(value.into());
+            if is_unmistakable(value) {
+                self.add_unescaped(value);
+                self.further.insert(value.into());
+            }
         }
     }
 

@@ -7,11 +7,11 @@ use crate::client::visit::exchange::Exchange;
 /// An entry that may be one of two for the same request.
 pub(super) struct Copy {
     pub(super) exchange: Exchange,
-    /// Whether this is the page's view of a request that a service worker handled.
+    /// Whether this is the page's view of a request that a service worker may have handled.
     pub(super) is_from_service_worker: bool,
 }
 
-/// When a service worker passes a request on, Chrome exports both the page's copy and the worker's.
+/// When a service worker passes a request on, an export has both the page's copy and the worker's.
 /// This keeps the worker's, which has the real headers. A page's request without such a twin stays,
 /// because an export of the page alone has no other record of it.
 pub(super) fn remove(copies: Vec<Copy>) -> Vec<Exchange> {

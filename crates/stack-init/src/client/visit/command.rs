@@ -25,6 +25,7 @@ use splitbrain_stack_run::run::Halt;
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
 
 use super::exchange::{Exchange, REQUESTS_MAX, Visit};
+use super::journal::Journal;
 use super::origins::visit_from_har;
 use super::proxy::Proxy;
 use super::recording::{Recording, import_command};
@@ -103,7 +104,13 @@ pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool
     let bench = Bench::set_up(&system, &destination, options.is_real, stop)?;
     match &options.source {
         ClientSource::Record { port } => bench.add_recording(*port, options, stop),
-        ClientSource::Har { .. } => bench.add_visit(&visit, options, stop),
+        ClientSource::Har { file, .. } => {
+            let status = bench.add_visit(&visit, options, stop);
+            if bench.is_saved.get() {
+                Journal::delete_imported(file, &journal_directory());
+            }
+            status
+        }
         ClientSource::OpenApi(path) => {
             let mut draft = description.map_or_else(|| bench.fetch_description(path), Ok)?;
             draft.keep_saved_credentials(&system.directory, client);
@@ -184,8 +191,7 @@ impl<'a> Bench<'a> {
         // In real time, the service needs its own port for itself.
         let port = port.or(options.is_real.then_some(0));
         let proxy = Proxy::bind(self.runner.system, &self.destination.machines, port)?;
-        let directory = Session::here(false).runs.with_file_name("visits");
-        let mut recording = Recording::start(&directory, file);
+        let mut recording = Recording::start(&journal_directory(), file);
         let recorded = self.record(proxy, &mut recording, stop);
         let status = recorded.and_then(|()| self.add_visit(&recording.visit, options, stop));
         let Some(journal) = recording.journal else { return status };
@@ -220,6 +226,12 @@ impl<'a> Bench<'a> {
             Ok(()) => write_out(&format!("Stopped at the limit of {REQUESTS_MAX} requests.\n"))?,
             Err(halt) if recording.visit.exchanges.is_empty() => return Err(error(halt, system)),
             Err(halt) => write_out(&format!("The recording ended: {:#}\n", error(halt, system)))?,
+        }
+        if let Some(journal) = recording.journal.as_ref().filter(|journal| !journal.is_empty()) {
+            write_out(&format!(
+                "Until the list is saved, your visit is in {}.\n",
+                journal.path.display()
+            ))?;
         }
         Ok(())
     }
@@ -386,6 +398,9 @@ impl<'a> Bench<'a> {
             text.len() <= 1 << 20,
             "the list would make the file larger than its limit of 1 MiB; record a shorter visit"
         );
+        if let Some(why) = config::config_error(&text) {
+            bail!("the list was not saved, because the file would be invalid: line {why}");
+        }
         let mut changes = Changes::default();
         draft.save_files(&mut changes, &system.directory, client)?;
         changes.write(&system.file, text.as_bytes())?;
@@ -393,6 +408,10 @@ impl<'a> Bench<'a> {
         self.is_saved.set(true);
         Ok(())
     }
+}
+
+fn journal_directory() -> PathBuf {
+    Session::here(false).runs.with_file_name("visits")
 }
 
 fn requests(program: &Program) -> &[Request] {

@@ -1,5 +1,6 @@
 //! Finds the credentials in a request, including those whose own field has a harmless name.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
@@ -136,7 +137,18 @@ impl<'a> Search<'a> {
 
     fn add(&mut self, name: &str, value: &Value) {
         match nested_json(value).as_ref().unwrap_or(value) {
-            Value::Array(items) => items.iter().for_each(|it| self.add(name, it)),
+            Value::Array(items) => match &items[..] {
+                // A name and its value, unless both are names.
+                [Value::String(label), Value::String(text)]
+                    if !self.meaning(name).is_credential
+                        && self.meaning(label).is_credential
+                        && !self.meaning(text).is_credential
+                        && !is_metadata(text) =>
+                {
+                    self.add_secret(label, text.clone());
+                }
+                _ => items.iter().for_each(|it| self.add(name, it)),
+            },
             Value::Object(fields) => self.add_fields(name, fields),
             Value::Null | Value::Bool(_) => {}
             value => {
@@ -158,6 +170,8 @@ impl<'a> Search<'a> {
 
     fn add_fields(&mut self, parent: &str, fields: &Map<String, Value>) {
         let arguments = graphql_arguments(fields);
+        let siblings =
+            LazyCell::new(|| map_of(fields.iter().map(|it| (words(it.0).concat(), it.1))));
         let is_collection = self.meaning(parent).is_collection;
         for (key, value) in fields {
             if key == "variables"
@@ -172,7 +186,6 @@ impl<'a> Search<'a> {
             let may_be_labeled = key.contains("alue") || key.contains("ALUE");
             let joined = if may_be_labeled { words(key).concat() } else { String::new() };
             let name = if let Some(prefix) = joined.strip_suffix("value") {
-                let siblings = map_of(fields.iter().map(|it| (words(it.0).concat(), it.1)));
                 let labels = LABELS.iter().filter_map(|it| siblings.get(&format!("{prefix}{it}")));
                 labels.filter_map(|it| it.as_str()).chain([parent]).find(|it| names_credentials(it))
             } else if key == "number" && parent.to_lowercase().ends_with("card") {

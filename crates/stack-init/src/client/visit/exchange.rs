@@ -27,6 +27,8 @@ pub(crate) struct Exchange {
     pub(crate) response: Message,
     /// The tables that it wrote. A browser's HAR file doesn't have them.
     pub(crate) tables: BTreeSet<String>,
+    /// The tables and SQL functions that it may have written through.
+    pub(crate) possible_writes: BTreeSet<String>,
     /// When the recorder got the start of the response.
     pub(crate) answered: Option<OffsetDateTime>,
     /// Why the recorder could not read the response.
@@ -42,8 +44,8 @@ pub(super) struct Visit {
     pub(super) dropped: BTreeMap<&'static str, usize>,
     /// The WebSockets and event streams, such as `WebSocket /chat`.
     pub(super) live_connections: BTreeSet<String>,
-    /// A sentence for each limit that kept a request out of the list.
-    pub(super) exceeded_limits: BTreeSet<String>,
+    /// A sentence for each request that a limit or Ctrl-C kept out of the list.
+    pub(super) omissions: BTreeSet<String>,
     /// Why writes were left out, each as the end of a sentence.
     lost_writes: BTreeSet<String>,
     /// The app's other origins that got writes, and how many.
@@ -83,7 +85,7 @@ impl Exchange {
         };
         let has_events = is_event_stream(self.request.header("accept"))
             || is_event_stream(self.response.header("content-type"));
-        if self.request.path().contains("/socket.io/") {
+        if self.request.path().contains("/socket.io/") && self.request.target.contains("EIO=") {
             Some("Socket.IO")
         } else if self.is_upgrade() {
             Some("WebSocket")
@@ -172,12 +174,12 @@ impl Visit {
     pub(super) fn add_oversized_request(&mut self) {
         *self.dropped.entry("over a limit").or_default() += 1;
         let sentence = "A request was not sent, because it is larger than the limit of 16 MiB.";
-        self.exceeded_limits.insert(sentence.into());
+        self.omissions.insert(sentence.into());
     }
 
     /// Why the list doesn't do what the visit did, even if it replays without errors.
     pub(super) fn gaps(&self) -> Vec<String> {
-        let mut gaps: Vec<String> = self.exceeded_limits.iter().take(3).cloned().collect();
+        let mut gaps: Vec<String> = self.omissions.iter().take(3).cloned().collect();
         if !self.lost_writes.is_empty() && !self.exchanges.iter().any(Exchange::is_write) {
             let reasons: Vec<&String> = self.lost_writes.iter().take(3).collect();
             gaps.push(format!("The list has none of your writes. They {}.", listed(&reasons)));
@@ -201,7 +203,7 @@ impl Visit {
             let why = exchange.read_error.as_deref();
             let why = why.unwrap_or("the message is larger than 16 MiB");
             let name = shown(&exchange.name(), 60);
-            self.exceeded_limits.insert(format!("The list lacks {name}, because {why}."));
+            self.omissions.insert(format!("The list lacks {name}, because {why}."));
         } else if exchange.is_write() {
             let why = if reason == "failed" { "failed" } else { "used an unsupported method" };
             self.lost_writes.insert(why.into());

@@ -68,6 +68,14 @@ impl Journal {
         self.end == START.len() as u64
     }
 
+    /// Deletes a HAR file if it is one of the journals in `directory`.
+    pub(super) fn delete_imported(file: &Path, directory: &Path) {
+        let parent = file.parent().and_then(|parent| parent.canonicalize().ok());
+        if parent.is_some() && parent == directory.canonicalize().ok() {
+            _ = fs::remove_file(file);
+        }
+    }
+
     pub(super) fn delete(self) {
         _ = fs::remove_file(self.path);
     }

@@ -182,7 +182,11 @@ impl<'a> Mover<'a> {
             ("json" | "form" | "multipart" | "headers" | "cookies" | "body", _) => {
                 self.visit(key, value)
             }
-            ("capture", _) => self.visit("", value),
+            ("capture", _) => {
+                for capture in value.get_ref().as_table().into_iter().flat_map(DeTable::values) {
+                    self.visit("", capture);
+                }
+            }
             _ => {}
         }
         Ok(())
@@ -249,8 +253,14 @@ impl<'a> Mover<'a> {
     }
 
     fn url(&mut self, url: &str) -> String {
-        let (path, query) = url.split_at(url.find('?').map_or(url.len(), |mark| mark + 1));
-        self.repeated(path) + &self.encoded(query)
+        let (path, query) = url.split_once('?').unwrap_or((url, ""));
+        let mark = if path.len() < url.len() { "?" } else { "" };
+        let segments = path.split('/').map(|segment| {
+            let value = form_decode_template(&segment.replace('+', "%2B"));
+            let new = self.repeated(&value);
+            if new == value { segment.into() } else { respell(&new, segment, false) }
+        });
+        segments.collect::<Vec<_>>().join("/") + mark + &self.encoded(query)
     }
 
     fn encoded(&mut self, form: &str) -> String {

@@ -37,6 +37,8 @@ pub(super) enum Event<'a> {
     /// A WebSocket or an event stream has been opened.
     Opened(&'a Exchange),
     Finished(Exchange),
+    /// The recording ended while this write was waiting for its response.
+    Unanswered(&'a Exchange),
     /// A request from this site was refused.
     Foreign(String),
     /// A request was refused because of its size.
@@ -103,6 +105,9 @@ impl Proxy {
         let result = recorder.run(&self.incoming);
         // A streamed response counts even if it is still open.
         while let Some((_, connection)) = recorder.connections.pop_first() {
+            if connection.exchange.answered.is_none() && connection.exchange.is_write() {
+                recorder.notify(Event::Unanswered(&connection.exchange));
+            }
             recorder.close(connection);
         }
         result
@@ -193,6 +198,7 @@ impl Recorder<'_, '_> {
             exchange.response = reply.response;
         }
         exchange.tables = reply.tables;
+        exchange.possible_writes = reply.possible_writes;
         exchange.read_error = reply.read_error;
         self.notify(Event::Finished(exchange));
     }

@@ -35,6 +35,12 @@ impl Recording {
         match event {
             Event::Opened(exchange) => _ = write_out(&summary::live_line(exchange)),
             Event::Finished(exchange) => self.add(exchange),
+            Event::Unanswered(exchange) => {
+                let name = shown(&exchange.name(), 60);
+                self.visit.omissions.insert(format!(
+                    "The list lacks {name}, because you stopped before it got its response."
+                ));
+            }
             Event::Foreign(site) => {
                 _ = write_out(&format!("  403 refused a request from {}\n", shown(&site, 48)));
             }
@@ -53,7 +59,7 @@ impl Recording {
     pub(super) fn finish(&mut self) {
         self.visit.exchanges.sort_by_key(|exchange| exchange.answered);
         if self.visit.exchanges.len() >= REQUESTS_MAX {
-            self.visit.exceeded_limits.insert(format!(
+            self.visit.omissions.insert(format!(
                 "The recording stopped at the limit of {REQUESTS_MAX} requests, so the rest of your visit is missing."
             ));
         }

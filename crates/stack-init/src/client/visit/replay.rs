@@ -170,6 +170,12 @@ pub(super) fn compare(
     if recorded.response.status != response.status || !is_same_page || pages[0].1 != pages[1].1 {
         return Some((outcome(&recorded.response), outcome(response)));
     }
+    let is_missing =
+        |name: &&String| !reply.possible_writes.contains(*name) && !reply.tables.contains(*name);
+    let missing = data_tables(&recorded.possible_writes).into_iter().find(is_missing);
+    if let Some(name) = missing.filter(|_| pass == 1 && recorded.is_write()) {
+        return Some((format!("a statement on {name}"), "none".into()));
+    }
     let (mut old, new) = (data_tables(&recorded.tables), data_tables(&reply.tables));
     // A table such as `shop_sessions` may hold logins, so it only counts if there is no other.
     let is_data = |it: &&String| !regex!("(?i)sessions?$").is_match(it);

@@ -10,7 +10,7 @@ use splitbrain_stack_run::output::redacted;
 use super::exchange::{Exchange, Visit};
 use super::replay::{Difference, Replay, data_tables};
 use super::translate::Translation;
-use crate::client::client_draft::ClientDraft;
+use crate::client::client_draft::{ClientDraft, upload_path};
 use crate::document::wrap;
 use crate::project::shell::quote;
 
@@ -44,6 +44,7 @@ pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file:
     let dropped = visit.dropped.iter().map(|(reason, count)| format!("{reason} ({count})"));
     let explained = |names: String, rest: &str| if names.is_empty() { names } else { names + rest };
     let ignored = format!(" in {}, which Git ignores", env_file(client));
+    let uploaded = format!(" in {}. Check them for secrets", upload_path(client, ""));
     let fixed = ", which no response explains. If the visit creates them, add a capture";
     let rows = [
         ("from", names(visit.exchanges.iter().map(|it| &it.origin))),
@@ -51,6 +52,7 @@ pub(super) fn list(translation: &Translation, visit: &Visit, client: &str, file:
         ("unique", names(typed.iter().filter(|it| it.is_unique).map(|it| &it.name))),
         ("fixed IDs", explained(names(fixed_ids), fixed)),
         ("secrets", explained(names(draft.credentials.keys()), &ignored)),
+        ("uploads", explained(names(draft.uploads.keys()), &uploaded)),
         ("not saved", names(&draft.not_recorded)),
         ("left out", names(dropped)),
     ];

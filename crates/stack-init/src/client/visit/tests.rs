@@ -177,6 +177,8 @@ fn credentials_never_reach_the_list() {
         "POST /a;jsessionid=hunter2?b=1|referer: http://shop.test/;JSESSIONID=hunter3|a=1",
         "GET /a?input=%7B%22token%22:%22hunter2%22%7D",
         "POST /signup|password=hunter2&retype=hunter2",
+        r#"POST /a|{"name":"Host=db;User Id=sa;Password=hunter2;","b":"db:\n  password: hunter3"}"#,
+        r#"POST /a|{"env":[["DB_PASSWORD","hunter2"]]}"#,
         "POST /signup|pass1=hunter2&pass2=hunter2",
         r#"POST /signup|{"confirm":"hunter@12345","password":"hunter@12345"}"#,
         "GET /a|authorization: Basic hunter2|cookie: old=hunter2|x-api-key: hunter3|",
@@ -297,6 +299,17 @@ fn a_replay_must_match_the_status_redirect_and_tables() {
         let found = compare(&Request::default(), Some(&recorded), &reply, pass);
         assert_eq!(found.is_some(), differs, "{response} {written} {pass}");
     }
+}
+
+#[test]
+fn a_replay_must_repeat_a_write_whose_effect_is_unknown() {
+    let possible_writes = BTreeSet::from(["orders".to_owned()]);
+    let recorded =
+        Exchange { possible_writes: possible_writes.clone(), ..exchange("POST / => 200") };
+    let without = Reply { response: message("200"), ..Reply::default() };
+    assert!(compare(&Request::default(), Some(&recorded), &without, 1).is_some());
+    let with = Reply { possible_writes, ..without };
+    assert!(compare(&Request::default(), Some(&recorded), &with, 1).is_none());
 }
 
 #[test]

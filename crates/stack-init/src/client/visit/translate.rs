@@ -90,6 +90,7 @@ struct Translator<'a, 'visit> {
     credentials: Credentials,
     is_write: bool,
     is_login: bool,
+    is_graphql: bool,
 }
 
 /// What stays the same when a visit is translated again.
@@ -155,6 +156,7 @@ impl<'a> Translations<'a> {
             credentials: Credentials::default(),
             is_write: false,
             is_login: false,
+            is_graphql: false,
         };
         for machine in self.machines {
             translator.names.add(machine);
@@ -327,6 +329,7 @@ impl Translator<'_, '_> {
         }
         let has_secret = values::url_secrets(value).next().is_some()
             || !secret_shapes(value).is_empty()
+            || !self.named_secrets(value).is_empty()
             || !self.all_secrets.redactor.find(value).is_empty();
         has_secret.then(|| self.embedded(value))
     }
@@ -369,10 +372,13 @@ impl Translator<'_, '_> {
 
     fn typed_in(&mut self, name: &str, value: &str, position: Position) -> Option<String> {
         let is_usual = values::is_usually_unique(name, value);
+        let is_code = value.contains("\":")
+            || value.starts_with('{')
+            || self.is_graphql && value.contains('{');
         let may_be_typed = match position {
             Position::Path => values::is_uuid(value),
             Position::Head => is_usual,
-            _ => value.len() > 1 && value.len() < 200 && !value.contains(['"', '{']),
+            _ => value.len() > 1 && value.len() < 200 && !is_code,
         };
         let has_secret = self
             .result

@@ -88,19 +88,39 @@ fn is_key(word: &str) -> bool {
     is_jwt || has_prefix(PREFIXES) || has_prefix(WEAK_PREFIXES) && has_random_part()
 }
 
+/// Finds the lines of Base64 after each label. Its end may be missing, or it may be in a message.
 fn private_keys(text: &str) -> Vec<Range<usize>> {
     const LABEL: &str = "PRIVATE KEY-----";
-    let labels: Vec<usize> = memchr::memmem::find_iter(text.as_bytes(), LABEL).collect();
-    let content = |pair: &[usize]| {
-        let start = pair[0] + LABEL.len();
-        let end = pair.get(1).copied().unwrap_or(text.len());
-        start..text[start..end].rfind("-----END").map_or(end, |length| start + length)
+    const BREAKS: [&str; 8] = [" ", "\r", "\n", "\\r", "\\n", "%0D", "%0A", "+"];
+    const ESCAPES: [&str; 4] = ["%2B", "%2F", "%3D", "\\/"];
+    let skip = |mut at: usize, is_part: &dyn Fn(u8) -> bool, sequences: &[&str]| loop {
+        let sequence = sequences.iter().find(|sequence| text[at..].starts_with(**sequence));
+        match (sequence, text.as_bytes().get(at)) {
+            (Some(sequence), _) => at += sequence.len(),
+            (None, Some(byte)) if is_part(*byte) => at += 1,
+            _ => return at,
+        }
     };
-    let is_opening = |pair: &&[usize]| pair.len() == 2 || !text[..pair[0]].contains("-----END");
-    labels.chunks(2).filter(is_opening).map(content).filter(|key| !key.is_empty()).collect()
+    let is_in_key = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte);
+    let mut keys = Vec::new();
+    for label in memchr::memmem::find_iter(text.as_bytes(), LABEL) {
+        let start = skip(label + LABEL.len(), &|_| false, &BREAKS);
+        let mut end = start;
+        loop {
+            let line = skip(end, &|_| false, &BREAKS);
+            let line_end = skip(line, &is_in_key, &ESCAPES);
+            let is_last = text[skip(line_end, &|_| false, &BREAKS)..].starts_with("-----END");
+            if line_end == line || line_end - line < RANDOM_MIN && !is_last {
+                break;
+            }
+            end = line_end;
+        }
+        keys.extend((end > start).then_some(start..end));
+    }
+    keys
 }
 
-fn card_numbers(text: &str) -> Vec<Range<usize>> {
+pub fn card_numbers(text: &str) -> Vec<Range<usize>> {
     const GROUPS_MAX: usize = 5;
     let is_separator = |at: usize| matches!(text.as_bytes().get(at), Some(b' ' | b'-'));
     let mut numbers = Vec::new();
@@ -238,7 +258,7 @@ mod tests {
         let pem = format!("-----BEGIN {0}\nabc\n-----END {0}", "PRIVATE KEY-----");
         for (text, expected) in [
             (&*prefixed, "use *."),
-            (&*pem, "-----BEGIN PRIVATE KEY-----*-----END PRIVATE KEY-----"),
+            (&*pem, "-----BEGIN PRIVATE KEY-----\n*\n-----END PRIVATE KEY-----"),
             ("Bearer eyJhbGciOiJub25lIn0.e30.", "Bearer *."),
             ("card 2 4000 0566 5566 5556 12 30", "card 2 * 12 30"),
             ("https://a.test/T1/q7W9e8R7t6Y5u4I3o2P1?b=1", "https://a.test/T1/*?b=1"),
@@ -258,6 +278,7 @@ mod tests {
             "order-7b0e2f1c-11aa-4c1d-9a77-0c1d2e3f4a5b",
             "2024-01-05T10:20:30.123Z 1704450030123",
             "4000 0566 5566 5557",
+            "cannot parse -----BEGIN PRIVATE KEY-----\n  in this file</log>",
             "npm_package_dependencies ASIA_PACIFIC_SOUTH1",
             "application/x-www-form-urlencoded",
         ] {

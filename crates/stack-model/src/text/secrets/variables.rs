@@ -38,11 +38,8 @@ pub(super) fn secret_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     let mut parts = parts_hidden_in_runs(name, value);
     parts.extend(secret_shapes(value).into_iter().map(|range| &value[range]));
     parts.extend(passwords(value).filter(|password| is_unmistakable(password)));
-    let is_secret = match Credential::named(name) {
-        Some(Credential::Password | Credential::Personal) if !is_hidden_in_runs(name) => true,
-        Some(_) => is_unmistakable(value),
-        None => false,
-    };
+    // `ENABLE_OTP=True` is a setting.
+    let is_secret = Credential::named(name).is_some() && is_unmistakable(value);
     parts.extend(is_secret.then_some(value));
     parts
 }

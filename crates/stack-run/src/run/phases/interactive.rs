@@ -26,6 +26,8 @@ pub struct Reply {
     pub response: Message,
     /// The SQL tables that the request changed before it responded.
     pub tables: BTreeSet<String>,
+    /// The tables and SQL functions of its other writes, whose effect the database doesn't report.
+    pub possible_writes: BTreeSet<String>,
     /// The last error that a server reported to the service.
     pub error: Option<String>,
     /// Why the response could not be read.
@@ -103,6 +105,7 @@ impl LiveSystem<'_> {
         let later = (request.map_or(usize::MAX, |it| it.0 + 1)..record.calls.len()).map(CallId);
         let later = later.map(|it| (it, &record.calls[it]));
         let (mut tables, mut error) = (BTreeSet::new(), None);
+        let mut possible_writes = BTreeSet::new();
         for (_, call) in later.filter(|(id, _)| Some(record.root(*id)) == request) {
             if call.is_error() {
                 error = Some(cause::describe(world.system, call));
@@ -112,11 +115,18 @@ impl LiveSystem<'_> {
             {
                 // An open transaction counts, because some frameworks commit after responding.
                 tables.insert(name.clone());
+            } else if let Resource::Table(name) | Resource::Function(name) =
+                &call.kind.signature.resource
+                && matches!(call.effect(), Effect::Changed | Effect::Unknown)
+                && call.response.is_some()
+                && !call.is_commit()
+            {
+                possible_writes.insert(name.clone());
             }
         }
         error.iter_mut().for_each(|it| record.secrets.hide(it));
         let read_error = world.requests.get(id).error.clone();
-        Reply { response, tables, error, read_error }
+        Reply { response, tables, possible_writes, error, read_error }
     }
 
     pub fn logs(&self) -> crate::record::logs::LogFiles {

@@ -199,7 +199,7 @@ mod tests {
     #[test]
     fn a_port_that_either_address_uses_is_not_taken() {
         for ip in LOOPBACK {
-            let Ok(server) = TcpListener::bind((ip, 0)) else { continue };
+            let server = TcpListener::bind((ip, 0)).unwrap();
             let error = bind(server.local_addr().unwrap().port()).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::AddrInUse);
         }

@@ -104,6 +104,8 @@ fn generated_json_and_forms_keep_every_byte() {
 #[test]
 fn secrets_keep_their_place_and_type() {
     assert_faithful("application/json", r#"{"z":"a\"b","pin":1234,"password":"a\"b c"}"#);
+    assert_faithful("application/json", r#"{"a":"\u00e9\/\ud83d\ude00 q7W9e8R7t6Y5u4I3o2P1"}"#);
+    assert_faithful("application/json", r#"{"text":"cut \ud83d"}"#);
     assert_faithful(FORM, "z=1&password=a%26b+c&y=2&z=3");
 }
 

@@ -70,6 +70,16 @@ fn a_request_through_a_service_worker_counts_once() {
 }
 
 #[test]
+fn playwright_marks_the_other_copy() {
+    let of_page = json!({ "request": { "method": "POST", "url": "http://a/x" } });
+    let mut of_worker = of_page.clone();
+    of_worker["_serviceWorkerRef"] = "worker@1".into();
+    let entries = [&of_page, &of_page, &of_worker];
+    let exchanges = har::parse(json!({ "log": { "entries": entries } }).to_string().into());
+    assert_eq!(exchanges.unwrap().len(), 2);
+}
+
+#[test]
 fn a_websocket_in_an_export_is_named() {
     let visit = import(&["POST http://localhost:1/a", "GET ws://localhost:2/live"], None);
     assert_eq!(Vec::from_iter(visit.live_connections), ["WebSocket /live"]);

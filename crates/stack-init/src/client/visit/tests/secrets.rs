@@ -58,6 +58,11 @@ fn an_upload_that_cannot_be_edited_is_ignored_by_git() {
     upload.request.body = b"\0 Tulip-77".into();
     let draft = translate(&[upload, exchange("POST /login|password=Tulip-77 => 200")]).draft;
     assert_eq!(Vec::from_iter(draft.private_uploads), ["1-body"]);
+
+    let head = "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"f.csv\"";
+    let mut table = exchange("POST /a|content-type: multipart/form-data; boundary=b| => 200");
+    table.request.body = format!("{head}\r\n\r\nuser,password\nann,hunter\r\n--b--\r\n").into();
+    assert_eq!(Vec::from_iter(translate(&[table]).draft.private_uploads), ["1-f.csv"]);
 }
 
 #[test]
@@ -67,7 +72,7 @@ fn a_kept_value_is_shown_and_can_be_moved_out() {
         "POST /a|odd=Blue%20Sky%21&z=1&odd=other",
         r#"POST /a|{"z":"Blue Sky!","a":{"odd":"Blue Sky!"}}"#,
         r#"POST /a|{"z": null, "odd": ["Blue Sky!", 12345]}"#,
-        "GET /a?odd=Blue%20Sky%21",
+        "GET /a/Blue%20Sky%21?odd=Blue%20Sky%21",
     ] {
         let mut translation = translate(&[exchange(&format!("{request} => 200"))]);
         assert!(translation.kept.contains(&("odd".into(), "Blue Sky!".into())), "{request}");
@@ -94,4 +99,24 @@ fn a_kept_value_is_shown_and_can_be_moved_out() {
         system.secrets.hide(&mut report);
         assert_eq!(report, "***");
     }
+}
+
+#[test]
+fn a_text_upload_is_sent_with_its_secrets_but_saved_without() {
+    for text in ["db:\n  password: Hunter2-yaml\n", "ann,4000056655665556\n"] {
+        let head = "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"f.txt\"";
+        let mut upload = exchange("POST /a|content-type: multipart/form-data; boundary=b| => 200");
+        upload.request.body = format!("{head}\r\n\r\n{text}\r\n--b--\r\n").into();
+        let draft = translate(&[upload]).draft;
+        let list = draft.to_toml("v");
+        assert!(draft.uploads.is_empty() && !list.contains("Hunter") && !list.contains("5566"));
+        assert!(String::from_utf8(sent(&draft).body).unwrap().contains(text));
+    }
+}
+
+#[test]
+fn headers_cookies_and_texts_are_among_the_kept_values() {
+    let visit = ["GET / => 200", "POST /a|x-team: red|cookie: who=ann|<code>Tulip</code> => 200"];
+    let kept = translate(&visit.map(exchange)).kept;
+    assert_eq!(Vec::from_iter(kept.iter().map(|(name, _)| name)), ["body", "X-Team", "who"]);
 }

@@ -1,13 +1,13 @@
 //! Translates a request's body, and moves it into a file if it is large.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use splitbrain_stack_model::messages::http::{
-    JsonStep, Message, Part, escape, form_decode, form_encode, is_json, json_scalar,
+    JsonStep, JsonText, Message, Part, escape, form_decode, form_encode, json_scalar,
     map_json_scalars, map_literals, placeholders, read_multipart,
 };
-use splitbrain_stack_model::text::secrets::named_secrets;
+use splitbrain_stack_model::text::secrets::{card_numbers, named_secrets};
 
 use super::{LONG_TEXT_MIN, Position, Translator};
 use crate::client::body_draft::{BodyDraft, PartContent, PartDraft};
@@ -33,7 +33,7 @@ impl Translator<'_, '_> {
             return Some(BodyDraft::File(self.upload("body", request.body.clone())));
         };
         let media_type = request.header("content-type").unwrap_or("").to_lowercase();
-        Some(if text.trim_start().starts_with(['{', '[']) && is_json(text) {
+        Some(if text.trim_start().starts_with(['{', '[']) && JsonText::parse(text).is_ok() {
             let template = self.json(text);
             self.inline_or_file(template, "body.json", BodyDraft::Json)
         } else if media_type.contains("urlencoded") && text.contains('=') {
@@ -41,6 +41,7 @@ impl Translator<'_, '_> {
             self.inline_or_file(template, "body.form", BodyDraft::Form)
         } else {
             let template = self.text("body", text, Position::Text);
+            self.note_if_kept("body", text, &template);
             self.inline_or_file(template, "body.txt", BodyDraft::Text)
         })
     }
@@ -84,7 +85,7 @@ impl Translator<'_, '_> {
                 }
             };
             match template {
-                Some(template) => Some(Value::from(template).to_string()),
+                Some(template) => Some(respell_json(&template, literal)),
                 None => literal.contains('{').then(|| escape(literal)),
             }
         })
@@ -99,6 +100,12 @@ impl Translator<'_, '_> {
                 ..ITEMS_MAX => self.field(&form_decode(name), &value, Position::Form),
                 _ => self.only_secrets(&value, Position::Form),
             };
+            if template.is_some() && value.contains(char::REPLACEMENT_CHARACTER) {
+                let name = form_decode(name);
+                let note =
+                    format!("The value of {name} is not UTF-8, so the list sends another one.");
+                self.result.draft.notes.push(note);
+            }
             let prefix = escape(&field[..field.len() - encoded.len()]);
             fields
                 .push(prefix + &template.map_or(escape(encoded), |it| respell(&it, encoded, true)));
@@ -113,7 +120,11 @@ impl Translator<'_, '_> {
             return PartDraft::NoFile;
         }
         let content = match text_of(&bytes).filter(|text| self.needs_template(&name, text)) {
-            Some(text) => PartContent::Text(self.embedded(text)),
+            Some(text) => {
+                let template = self.embedded(text);
+                self.note_if_kept(&field, text, &template);
+                PartContent::Text(template)
+            }
             None => PartContent::Upload(self.upload(&name, bytes)),
         };
         PartDraft::File { content, name: self.plain_text(&name), media_type: escape(&media_type) }
@@ -133,7 +144,7 @@ impl Translator<'_, '_> {
 
     /// Whether an upload is JSON that a script has built, or a short text with a credential.
     fn needs_template(&self, file_name: &str, text: &str) -> bool {
-        if text.len() >= LONG_TEXT_MIN {
+        if text.len() >= LONG_TEXT_MIN || has_secret_column(text) {
             return false;
         }
         let json = serde_json::from_str::<Value>(text);
@@ -142,7 +153,9 @@ impl Translator<'_, '_> {
     }
 
     fn has_secret(&self, text: &str) -> bool {
-        !self.all_secrets.redactor.find(text).is_empty() || !named_secrets(text).is_empty()
+        !self.all_secrets.redactor.find(text).is_empty()
+            || !named_secrets(text).is_empty()
+            || !card_numbers(text).is_empty()
     }
 
     fn upload(&mut self, name: &str, bytes: Vec<u8>) -> String {
@@ -152,7 +165,9 @@ impl Translator<'_, '_> {
         let number = self.result.draft.uploads.len() + 1;
         let name = format!("{number}-{}", &name[name.len().saturating_sub(60)..]);
         let is_private = match text_of(&bytes) {
-            Some(text) if placeholders(text).is_empty() => self.has_secret(text),
+            Some(text) if placeholders(text).is_empty() => {
+                self.has_secret(text) || has_secret_column(text)
+            }
             _ => !self.all_secrets.redactor.find(&String::from_utf8_lossy(&bytes)).is_empty(),
         };
         let draft = &mut self.result.draft;
@@ -165,6 +180,14 @@ impl Translator<'_, '_> {
         draft.uploads.insert(name.clone(), bytes);
         name
     }
+}
+
+/// Whether it is a table, such as a CSV file, with a column of passwords or keys.
+fn has_secret_column(text: &str) -> bool {
+    let header = text.lines().next().filter(|line| line.len() < 2_000).unwrap_or_default();
+    let columns: Vec<&str> = header.split([',', ';', '\t']).collect();
+    let is_table = columns.len() > 1 && !header.contains(['{', '=', ':']);
+    is_table && columns.into_iter().any(values::is_credential)
 }
 
 fn text_of(bytes: &[u8]) -> Option<&str> {
@@ -181,6 +204,24 @@ fn field_name(path: &[JsonStep<'_>]) -> String {
         name = if is_vague || is_card_field { format!("{name}_{key}") } else { key.to_string() };
     }
     name
+}
+
+/// A template as a JSON string, with the same escapes as the recorded one.
+fn respell_json(template: &str, recorded: &str) -> String {
+    let mut literal = Value::from(template).to_string();
+    let optional = regex!(r"\\\\|\\/|(\\u[dD][89abAB][[:xdigit:]]{2})?\\u[[:xdigit:]]{4}");
+    let start = &recorded[..recorded.floor_char_boundary(4_000)];
+    let escapes: BTreeSet<&str> = optional.find_iter(start).map(|it| it.as_str()).collect();
+    for escape in escapes {
+        let letter = json_scalar(&format!("\"{escape}\"")).into_owned();
+        // The others are escaped anyway, or may be part of a placeholder.
+        if !letter.contains(|it: char| {
+            it.is_control() || it.is_ascii_alphanumeric() || "\"\\{}._-".contains(it)
+        }) {
+            literal = literal.replace(&letter, escape);
+        }
+    }
+    literal
 }
 
 /// URL-encodes the text of a template in the same way as the recorded value. Encoders disagree on

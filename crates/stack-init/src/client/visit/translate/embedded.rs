@@ -5,7 +5,9 @@ use std::ops::Range;
 
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::messages::http::escape;
-use splitbrain_stack_model::text::secrets::{is_encoded_file, keys_in, long_words, secret_shapes};
+use splitbrain_stack_model::text::secrets::{
+    is_encoded_file, is_unmistakable, keys_in, long_words, named_secrets, secret_shapes,
+};
 
 use super::{LONG_TEXT_MIN, Position, Translator};
 use crate::client::visit::sources::{Source, Wanted};
@@ -107,7 +109,15 @@ impl Translator<'_, '_> {
     fn without_shapes(&mut self, text: &str) -> String {
         let mut ranges = secret_shapes(text);
         ranges.extend(self.all_secrets.redactor.find(text));
+        ranges.extend(self.named_secrets(text));
         self.replace_secrets(text, ranges, &|_, rest| escape(rest))
+    }
+
+    /// Finds `password: x` in YAML, for example. In GraphQL, that would be a type or a variable.
+    pub(super) fn named_secrets(&self, text: &str) -> Vec<Range<usize>> {
+        let mut ranges = if self.is_graphql { Vec::new() } else { named_secrets(text) };
+        ranges.retain(|range| is_unmistakable(&text[range.clone()]));
+        ranges
     }
 
     /// The long values in a text that come from an earlier response, in order.

@@ -16,6 +16,7 @@ impl Translator<'_, '_> {
         let Exchange { machine, request, response, .. } = exchange;
         self.credentials = Credentials::of(request, self.secret_fields);
         self.is_write = exchange.is_write();
+        self.is_graphql = exchange.graphql().is_some();
         self.is_login = self.credentials.has_password() && !is_signup(request);
         let url = format!("{{{machine}}}{}", self.url(&request.target));
         let mut fields = json!({ request.method.to_lowercase(): url });
@@ -42,7 +43,7 @@ impl Translator<'_, '_> {
                 fields["cookies"][name] = template.into();
             }
         }
-        if exchange.graphql().is_some() && matches!(body, Some(BodyDraft::Json(_))) {
+        if self.is_graphql && matches!(body, Some(BodyDraft::Json(_))) {
             fields["graphql"] = true.into();
         }
         if response.status >= 400 {
@@ -77,11 +78,18 @@ impl Translator<'_, '_> {
             ("authorization", Some((scheme, token))) => {
                 format!("{} {}", escape(scheme), self.text(name, token, Position::Head))
             }
-            _ => match self.template(name, value, Position::Head) {
-                Some(template) => template,
-                None if name.ends_with("-key") => self.credential(name, value, Position::Head),
-                None => self.embedded(value),
-            },
+            ("x-requested-with", _) => escape(value),
+            _ => {
+                let template = match self.template(name, value, Position::Head) {
+                    Some(template) => template,
+                    None if values::is_random(value) || name.ends_with("-key") => {
+                        self.credential(name, value, Position::Head)
+                    }
+                    None => self.embedded(value),
+                };
+                self.note_if_kept(&title_case(name), value, &template);
+                template
+            }
         })
     }
 
@@ -106,7 +114,9 @@ impl Translator<'_, '_> {
         if is_random || values::is_credential(name) {
             return self.known.get(value).cloned();
         }
-        Some(self.embedded(value))
+        let template = self.text(name, value, Position::Head);
+        self.note_if_kept(name, value, &template);
+        Some(template)
     }
 }
 
