@@ -4,6 +4,7 @@
 
 mod body_draft;
 pub(crate) mod client_draft;
+mod exchange;
 pub(crate) mod har;
 pub(crate) mod openapi;
 pub(crate) mod visit;

@@ -35,7 +35,7 @@ mod tests;
 mod topology;
 
 pub use builtin::{
-    AS_NUMBER, Builtin, GENERATED_IDS, Received, Request, RequestList, Selector, Sender, Stub,
+    AS_NUMBER, Builtin, GENERATED_IDS, Received, Request, RequestList, Selector, Stub,
     variable_values,
 };
 pub use clients::METHODS;

@@ -51,7 +51,7 @@ pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {
 
 fn bypasses(line: &str) -> bool {
     let is_import = line.starts_with("use splitbrain_lab::{") && line.contains("write_");
-    is_import || BYPASSES.iter().any(|call| line.replace("().is_terminal", "").contains(call))
+    is_import || BYPASSES.iter().any(|call| line.contains(call) && !line.contains("is_terminal"))
 }
 
 #[cfg(test)]

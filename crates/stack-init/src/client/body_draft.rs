@@ -10,7 +10,6 @@ use splitbrain_stack_model::messages::http::{
     json_scalar,
 };
 
-use super::client_draft::upload_path;
 use crate::document::{Document, inline, key};
 
 /// All strings are templates, apart from the names of fields and uploads.
@@ -44,11 +43,15 @@ pub(crate) enum PartContent {
     Text(String),
 }
 
+pub(crate) fn upload_path(client: &str, name: &str) -> String {
+    format!("{client}-uploads/{name}")
+}
+
 impl BodyDraft {
     pub(crate) fn write(&self, document: &mut Document, client: &str) {
         match self {
             Self::Json(text) => write_json(document, text),
-            Self::Form(text) => match form_fields(text).and_then(grouped) {
+            Self::Form(text) => match form_fields(text).as_ref().and_then(grouped) {
                 Some(fields) => write_fields(document, "form", &fields),
                 None => document.line(&format!("form = {}", string(text))),
             },
@@ -102,7 +105,7 @@ fn write_json(document: &mut Document, text: &str) {
 fn write_multipart(document: &mut Document, parts: &[(String, PartDraft)], client: &str) {
     let fields: Fields =
         parts.iter().map(|(name, part)| (name.clone(), part.to_toml(client))).collect();
-    if let Some(fields) = grouped(fields.clone()).filter(|fields| !fields.is_empty()) {
+    if let Some(fields) = grouped(&fields).filter(|fields| !fields.is_empty()) {
         return write_fields(document, "multipart", &fields);
     }
     document.line("multipart = [");
@@ -128,7 +131,7 @@ fn form_fields(text: &str) -> Option<Fields> {
 
 /// Turns neighbors with the same name into a list. Returns `None` if a name returns later, because
 /// a table has each key only once.
-fn grouped(fields: Fields) -> Option<Fields> {
+fn grouped(fields: &Fields) -> Option<Fields> {
     let mut names = BTreeSet::new();
     let mut groups = Fields::new();
     for group in fields.chunk_by(|(first, _), (second, _)| first == second) {

@@ -12,7 +12,7 @@ use splitbrain_stack_model::config::dotenv::{self, Variables};
 use splitbrain_stack_model::config::secrets::{declare_credential, env_file};
 use splitbrain_stack_model::text::secrets::Secrets;
 
-use super::body_draft::BodyDraft;
+use super::body_draft::{BodyDraft, upload_path};
 use crate::document::{Document, inline, key};
 use crate::files::{Changes, read_for_appending};
 
@@ -43,10 +43,6 @@ pub(crate) fn ensure_env_file_is_untracked(directory: &Path, client: &str) -> Re
         "cannot save credentials in {name}, because Git tracks it; run 'git rm --cached {name}' in its directory first"
     );
     Ok(())
-}
-
-pub(crate) fn upload_path(client: &str, name: &str) -> String {
-    format!("{client}-uploads/{name}")
 }
 
 impl ClientDraft {

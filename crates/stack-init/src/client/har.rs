@@ -23,7 +23,7 @@ use splitbrain_stack_model::messages::http::Message;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::visit::exchange::Exchange;
+use super::exchange::Exchange;
 use crate::project::regex;
 use body::{Body, whole_number};
 use duplicates::Copy;

@@ -1,6 +1,6 @@
 //! Adds a request list to a `system.toml`, from a recorded visit, a HAR file or OpenAPI.
 //!
-//! The `proxy` passes each `exchange` to the `recording`, which backs it up in a `journal`. For a
+//! The `proxy` passes each exchange to the `recording`, which backs it up in a `journal`. For a
 //! HAR file, `origins` picks the app's exchanges. To `translate` them, every value in a request is
 //! looked up among the `sources` in earlier responses. Whether a typed-in value has to be unique is
 //! only a guess, so `tune` changes its mind until the `replay` matches the recording. Finally,
@@ -11,7 +11,6 @@
 mod command;
 mod credentials;
 mod edit;
-pub(crate) mod exchange;
 mod journal;
 mod move_out;
 mod origins;

@@ -5,13 +5,11 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::dotenv::Variables;
-use super::model::System;
 use crate::ids::HostId;
 use crate::messages::http::{
-    Captures, Content, CookieJar, CookieScope, Lookup, Message, OPERATION_HEADER, Route, expand,
-    expand_url, graphql_error,
+    Captures, Content, CookieJar, CookieScope, Lookup, Message, OPERATION_HEADER, Route, Style,
+    expand, expand_url, graphql_error,
 };
-use crate::recipe::behavior::Behavior;
 
 /// The placeholders that generate a new ID for each pass through a request list, or each response.
 pub const GENERATED_IDS: [&str; 3] = ["unique", "uuid", "number"];
@@ -65,18 +63,11 @@ pub struct Request {
 /// What a request depends on, besides its placeholders.
 #[derive(Clone, Copy)]
 pub struct Sender<'a> {
-    port: &'a str,
-    cookies: &'a CookieJar,
+    pub(super) port: &'a str,
+    pub(super) cookies: &'a CookieJar,
     /// In seconds since 1970.
-    now: i64,
-    behavior: Behavior,
-}
-
-impl<'a> Sender<'a> {
-    /// `now` is the time in the run.
-    pub fn new(system: &System, port: &'a str, cookies: &'a CookieJar, now: u64) -> Self {
-        Self { port, cookies, now: system.unix_time(now), behavior: system.behavior() }
-    }
+    pub(super) now: i64,
+    pub(super) style: Style,
 }
 
 /// The placeholders for a client's variables.
@@ -102,7 +93,7 @@ impl RequestList {
 impl Request {
     pub fn render(&self, sender: Sender<'_>, lookup: Lookup<'_>) -> Vec<u8> {
         let Self { method, machine, path, content, .. } = self;
-        let Sender { port, now, behavior, .. } = sender;
+        let Sender { port, now, style, .. } = sender;
         let target = expand_url(path, lookup);
         let scope = CookieScope { machine, target: &target, now };
         let mut cookies = sender.cookies.clone();
@@ -119,7 +110,7 @@ impl Request {
             ("Cookie", &cookies.header(scope)),
             (OPERATION_HEADER, self.graphql.as_deref().unwrap_or("")),
         ];
-        let (headers, body) = content.render(&defaults, behavior, lookup);
+        let (headers, body) = content.render(&defaults, style, lookup);
         let head = format!("{method} {target} HTTP/1.1\r\n{headers}\r\n");
         [head.into_bytes(), body].concat()
     }
@@ -151,8 +142,8 @@ impl Request {
     }
 
     /// How long to wait for the response in a run without faults.
-    pub const fn patience(&self, system: &System) -> u64 {
-        if self.is_stream { self.timeout } else { system.recovery }
+    pub const fn patience(&self, recovery: u64) -> u64 {
+        if self.is_stream { self.timeout } else { recovery }
     }
 
     pub fn allows(&self, status: u16) -> bool {

@@ -74,8 +74,7 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
             || name.split('.').next().is_some_and(|it| system.target(it).is_some())
     };
     let starts_new_sessions = client.read("new-session", Entry::boolean)?.unwrap_or(false);
-    let not_recorded = client.read("not-recorded", Entry::texts)?.into_iter().flatten();
-    let not_recorded = not_recorded.map(String::from).collect();
+    let not_recorded = client.read("not-recorded", Entry::texts)?.unwrap_or_default();
     let mut list = RequestList { starts_new_sessions, not_recorded, ..RequestList::default() };
     let mut defined = Vec::from(GENERATED_IDS.map(String::from));
     let captures = items.iter().filter_map(|it| it.get_ref().get("capture")?.get_ref().as_table());

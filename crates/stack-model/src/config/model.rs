@@ -9,7 +9,7 @@ use splitbrain_check::object::Object;
 
 use typed_index_collections::TiVec;
 
-use super::builtin::{Builtin, Stub, variable_values};
+use super::builtin::{Builtin, Sender, Stub, variable_values};
 use super::context::Context;
 use super::login::Login;
 use super::presets::Preset;
@@ -18,7 +18,7 @@ use super::source::Source;
 use super::template::{Field, Own, Placeholder, Template};
 use super::topology::{Regions, Replication};
 use crate::ids::{CheckId, HostId, ProgramId};
-use crate::messages::http::Route;
+use crate::messages::http::{CookieJar, Route};
 use crate::protocol::{Protocol, SMTP};
 use crate::recipe::behavior::Behavior;
 use crate::recipe::fault::{FaultKind, FindingKind, Recipe};
@@ -238,6 +238,11 @@ impl System {
     /// The behavior of the recipe that is being replayed, or else the current one.
     pub fn behavior(&self) -> Behavior {
         Behavior::of(self.replayed_version.unwrap_or(Recipe::VERSION))
+    }
+
+    /// What a request needs in order to be sent at this time of a run.
+    pub fn sender<'a>(&self, port: &'a str, cookies: &'a CookieJar, now: u64) -> Sender<'a> {
+        Sender { port, cookies, now: self.unix_time(now), style: self.behavior().http_style }
     }
 
     /// The simulated date at this time of a run, in seconds since 1970.

@@ -16,14 +16,14 @@ mod multipart;
 mod page;
 mod route;
 mod sorted_body;
+mod template;
 #[cfg(test)]
 mod tests;
 mod url;
 
 pub use action::{action, names_call};
 pub use capture::{Captures, JsonMatch};
-pub use content::{Body, Content, escape, expand, placeholders};
-pub(crate) use content::{Lookup, expand_url};
+pub use content::{Body, Content, Style};
 pub use cookies::{CookieJar, CookieScope};
 pub use form::{
     form_decode, form_decode_template, form_encode, form_encode_template, map_literals,
@@ -37,6 +37,8 @@ pub use message::{MESSAGE_MAX, Message, Reader};
 pub use multipart::{Part, read_multipart};
 pub use page::{Element, ElementKind};
 pub use route::Route;
+pub(crate) use template::{Lookup, expand_url};
+pub use template::{escape, expand, placeholders};
 pub use url::{UrlPart, split_origin, url_parts};
 
 /// Reads any bytes as requests and as responses, for the fuzzer.

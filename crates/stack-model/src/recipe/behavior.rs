@@ -4,6 +4,7 @@
 //! field here. No other code compares version numbers. The simulated machines have their own
 //! revision, whose differences are named in the `machine` crate.
 
+use crate::messages::http::Style;
 use crate::recipe::fault::Recipe;
 use crate::recipe::patterns::SEGMENTS;
 
@@ -37,8 +38,8 @@ pub struct Behavior {
     pub captures_from_errors: bool,
     /// Whether routing parameters such as `?action=save` are part of a request's name.
     pub names_actions: bool,
-    /// Whether bodies keep their order and spelling, and cookies their paths and expiry.
-    pub sends_like_a_browser: bool,
+    /// How request lists and stubs send bodies and cookies.
+    pub http_style: Style,
     /// Whether encoded secrets and API keys are redacted in call names and logs during a run.
     pub redacts_encodings_at_once: bool,
 }
@@ -76,7 +77,7 @@ impl Behavior {
             follows_threads: version >= 5,
             captures_from_errors: version >= 6,
             names_actions: version >= 7,
-            sends_like_a_browser: version >= 9,
+            http_style: if version < 9 { Style::Sorted } else { Style::Browser },
             redacts_encodings_at_once: version >= 9,
         }
     }

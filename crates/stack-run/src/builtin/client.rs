@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::{Value, json};
-use splitbrain_stack_model::config::{Request, RequestList, Sender, System};
+use splitbrain_stack_model::config::{Request, RequestList, System};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, expand};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
@@ -63,7 +63,7 @@ impl<'a> Client<'a> {
             position: 0,
             values: system.program(host).list_values(&launch.command),
             ever_captured: BTreeSet::new(),
-            cookies: CookieJar::new(system.behavior()),
+            cookies: CookieJar::new(system.behavior().http_style),
             done: BTreeSet::new(),
             retries: 0,
             may_have_effect: false,
@@ -227,7 +227,7 @@ impl<'a> Client<'a> {
     fn render(&self, now: u64) -> Vec<u8> {
         let (request, lookup) = (self.request(), &|name: &str| self.value(name));
         let port = expand(&format!("{{{}.port}}", request.machine), lookup);
-        request.render(Sender::new(self.system, &port, &self.cookies, now), lookup)
+        request.render(self.system.sender(&port, &self.cookies, now), lookup)
     }
 
     /// Compares a response with the request's `expect`.

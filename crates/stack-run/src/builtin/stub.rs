@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use anyhow::{Result, ensure};
 use litemap::LiteMap;
 use serde_json::{Value, json};
-use splitbrain_stack_model::config::{Request, Sender, Stub, System, Target};
+use splitbrain_stack_model::config::{Request, Stub, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, Route, is_bodiless};
 
@@ -161,9 +161,10 @@ impl<'a> StubServer<'a> {
             Some(field) => canned.route.field(request, field),
             None => generated::id(self.system, self.host, self.last_id, name),
         };
-        let (headers, body) = canned
-            .content
-            .render(&[], self.system.behavior(), &|it| lookup(it).unwrap_or_default());
+        let (headers, body) =
+            canned.content.render(&[], self.system.behavior().http_style, &|it| {
+                lookup(it).unwrap_or_default()
+            });
         let body = String::from_utf8_lossy(&body).into_owned();
         if let Some(webhook) = &canned.webhook {
             let response = Message { body: body.clone().into(), ..Message::default() };
@@ -186,9 +187,8 @@ impl<'a> StubServer<'a> {
         let to = system.target(&request.machine).expect("the parser checks names");
         let port = system.programs[system.program_of(to)].default_port().to_string();
         let no_cookies = CookieJar::default();
-        let bytes = request.render(Sender::new(system, &port, &no_cookies, 0), &|it| {
-            lookup(it).unwrap_or_default()
-        });
+        let bytes = request
+            .render(system.sender(&port, &no_cookies, 0), &|it| lookup(it).unwrap_or_default());
         Event::Webhook(RawRequest { from, to, method: request.method.clone(), bytes })
     }
 

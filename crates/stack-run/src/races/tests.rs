@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use splitbrain_core::Rng;
-use splitbrain_stack_model::config::{Builtin, Request, Sender, System, parse};
+use splitbrain_stack_model::config::{Builtin, Request, System, parse};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader};
 use splitbrain_stack_model::recipe::pair::PairKind;
 
@@ -104,11 +104,9 @@ fn only_a_rejected_request_may_have_no_effect() {
 /// A request with its placeholders in uppercase.
 fn sent(request: &Request) -> Message {
     let mut reader = Reader::default();
-    reader.push(
-        &request.render(Sender::new(&System::default(), "80", &CookieJar::default(), 0), &|it| {
-            it.to_uppercase().into()
-        }),
-    );
+    reader.push(&request.render(System::default().sender("80", &CookieJar::default(), 0), &|it| {
+        it.to_uppercase().into()
+    }));
     reader.next().unwrap().unwrap()
 }
 

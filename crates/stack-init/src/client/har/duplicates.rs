@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::client::visit::exchange::Exchange;
+use crate::client::exchange::Exchange;
 
 /// An entry that may be one of two for the same request.
 pub(super) struct Copy {

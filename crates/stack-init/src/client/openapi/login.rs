@@ -94,7 +94,7 @@ pub(super) fn add<'a>(
     Ok(signup.is_some())
 }
 
-/// A `PUT /user` usually changes the account, but a `PUT /users` that responds with 201 creates one.
+/// A `PUT /user` changes the account, but a `PUT /users` that responds with 201 creates one.
 fn sends_form(operation: &Operation<'_>) -> bool {
     let is_new =
         operation.may_create || mentions(operation.path, SIGNUP) || mentions(operation.path, LOGIN);

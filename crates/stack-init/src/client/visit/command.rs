@@ -14,7 +14,7 @@ use splitbrain_lab::Session;
 use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack::commands::test::halted;
 use splitbrain_stack_model::config::{
-    self, Builtin, Program, Request, Role, Sender, System, variable_values,
+    self, Builtin, Program, Request, Role, System, variable_values,
 };
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::messages::http::CookieJar;
@@ -24,7 +24,6 @@ use splitbrain_stack_run::output::{conceal, redacted, write_out};
 use splitbrain_stack_run::run::Halt;
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
 
-use super::exchange::{Exchange, REQUESTS_MAX, Visit};
 use super::journal::Journal;
 use super::origins::visit_from_har;
 use super::proxy::Proxy;
@@ -34,7 +33,9 @@ use super::sources::Sources;
 use super::translate::{Translation, Translations};
 use super::tune::tune;
 use super::{edit, summary};
-use crate::client::client_draft::{ClientDraft, ensure_env_file_is_untracked, upload_path};
+use crate::client::body_draft::upload_path;
+use crate::client::client_draft::{ClientDraft, ensure_env_file_is_untracked};
+use crate::client::exchange::{Exchange, REQUESTS_MAX, Visit};
 use crate::client::har;
 use crate::client::openapi;
 use crate::files::Changes;
@@ -267,8 +268,7 @@ impl<'a> Bench<'a> {
         let to = system.target(machine).expect("it is one of the machines");
         let request = Request { method: "GET".into(), path: path.into(), ..Request::default() };
         let port = system.programs[system.program_of(to)].default_port().to_string();
-        let bytes =
-            request.render(Sender::new(system, &port, &CookieJar::default(), 0), &|_| "".into());
+        let bytes = request.render(system.sender(&port, &CookieJar::default(), 0), &|_| "".into());
         let reply = self.runner.interact(0, |live| {
             let id = live.send(RawRequest { from: self.client, to, method: request.method, bytes });
             live.wait(id, system.recovery).map(|_| live.finish(id))
@@ -306,7 +306,7 @@ impl<'a> Bench<'a> {
             list: &list,
             recorded: &visit.exchanges,
             values,
-            cookies: CookieJar::new(self.runner.system.behavior()),
+            cookies: CookieJar::new(self.runner.system.behavior().http_style),
         };
         let _heartbeat = Heartbeat::start("replaying the list");
         let replay = self.runner.interact(0, |live| replayer.run(live))?;

@@ -16,7 +16,7 @@ use splitbrain_stack_model::messages::http::Message;
 use splitbrain_stack_run::output::create_directory;
 use time::format_description::well_known::Rfc3339;
 
-use super::exchange::Exchange;
+use crate::client::exchange::Exchange;
 
 const START: &str = "{\"log\":{\"version\":\"1.2\",\"entries\":[";
 const END: &str = "\n]}}\n";

@@ -180,7 +180,7 @@ impl<'a> Mover<'a> {
             }
             ("template", Some(path)) => self.template_file(path)?,
             ("json" | "form" | "multipart" | "headers" | "cookies" | "body", _) => {
-                self.visit(key, value)
+                self.visit(key, value);
             }
             ("capture", _) => {
                 for capture in value.get_ref().as_table().into_iter().flat_map(DeTable::values) {

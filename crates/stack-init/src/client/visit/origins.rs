@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_check::show::visible::{listed, shown};
 use splitbrain_stack_model::messages::http::split_origin;
 
-use super::exchange::{Exchange, REQUESTS_MAX, Visit};
+use crate::client::exchange::{Exchange, REQUESTS_MAX, Visit};
 
 /// The site of every address on this computer or its network.
 const LOCAL: &str = "";

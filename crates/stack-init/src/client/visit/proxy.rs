@@ -21,7 +21,7 @@ use splitbrain_stack_run::backend::RawRequest;
 use splitbrain_stack_run::run::{Halt, LiveSystem};
 use time::OffsetDateTime;
 
-use super::exchange::Exchange;
+use crate::client::exchange::Exchange;
 
 const STEP: u64 = 50 * MS;
 /// A request that takes longer may be a long poll, so the next one doesn't wait for it.
@@ -36,7 +36,7 @@ pub(super) struct Proxy {
 pub(super) enum Event<'a> {
     /// A WebSocket or an event stream has been opened.
     Opened(&'a Exchange),
-    Finished(Exchange),
+    Finished(Box<Exchange>),
     /// The recording ended while this write was waiting for its response.
     Unanswered(&'a Exchange),
     /// A request from this site was refused.
@@ -200,7 +200,7 @@ impl Recorder<'_, '_> {
         exchange.tables = reply.tables;
         exchange.possible_writes = reply.possible_writes;
         exchange.read_error = reply.read_error;
-        self.notify(Event::Finished(exchange));
+        self.notify(Event::Finished(exchange.into()));
     }
 
     fn notify(&mut self, event: Event<'_>) {

@@ -6,10 +6,10 @@ use std::path::Path;
 use splitbrain_check::show::visible::shown;
 use splitbrain_stack_run::output::write_out;
 
-use super::exchange::{Exchange, REQUESTS_MAX, Visit};
 use super::journal::Journal;
 use super::proxy::Event;
 use super::summary;
+use crate::client::exchange::{Exchange, REQUESTS_MAX, Visit};
 use crate::document::wrap;
 use crate::project::shell::quote;
 
@@ -34,7 +34,7 @@ impl Recording {
     pub(super) fn on_event(&mut self, event: Event<'_>) -> ControlFlow<()> {
         match event {
             Event::Opened(exchange) => _ = write_out(&summary::live_line(exchange)),
-            Event::Finished(exchange) => self.add(exchange),
+            Event::Finished(exchange) => self.add(*exchange),
             Event::Unanswered(exchange) => {
                 let name = shown(&exchange.name(), 60);
                 self.visit.omissions.insert(format!(

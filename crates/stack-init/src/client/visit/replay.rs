@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use splitbrain_check::show::visible::{listed, shown};
-use splitbrain_stack_model::config::{Request, RequestList, Sender, System};
+use splitbrain_stack_model::config::{Request, RequestList, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::messages::http::{CookieJar, Message, action, expand, split_origin};
 use splitbrain_stack_run::backend::RawRequest;
@@ -13,8 +13,8 @@ use splitbrain_stack_run::races::tables::is_bookkeeping;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::{Halt, LiveSystem, Reply};
 
-use super::exchange::Exchange;
 use super::values::may_be_id;
+use crate::client::exchange::Exchange;
 use crate::project::regex;
 
 #[derive(Default)]
@@ -124,8 +124,7 @@ impl Replayer<'_> {
             from: self.client,
             to: self.system.target(&request.machine).expect("the parser checks names"),
             method: request.method.clone(),
-            bytes: request
-                .render(Sender::new(self.system, &port, &self.cookies, live.now()), lookup),
+            bytes: request.render(self.system.sender(&port, &self.cookies, live.now()), lookup),
         });
         let has_ended = live.wait(id, self.system.recovery)?;
         live.end_stream(id);

@@ -20,11 +20,11 @@ use splitbrain_stack_run::record::bare;
 use splitbrain_stack_run::record::snapshot::words;
 use splitbrain_stack_run::run::Halt;
 
-use super::exchange::Exchange;
 use super::values::{
     has_digit, is_distinctive, is_id_list, is_id_name, is_random, is_token_name, letters,
     may_be_id, noun,
 };
+use crate::client::exchange::Exchange;
 use crate::project::regex;
 
 /// How many occurrences of a value in one response are considered.

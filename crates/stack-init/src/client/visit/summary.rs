@@ -7,10 +7,11 @@ use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_run::output::redacted;
 
-use super::exchange::{Exchange, Visit};
 use super::replay::{Difference, Replay, data_tables};
 use super::translate::Translation;
-use crate::client::client_draft::{ClientDraft, upload_path};
+use crate::client::body_draft::upload_path;
+use crate::client::client_draft::ClientDraft;
+use crate::client::exchange::{Exchange, Visit};
 use crate::document::wrap;
 use crate::project::shell::quote;
 

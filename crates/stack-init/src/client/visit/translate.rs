@@ -19,10 +19,10 @@ use splitbrain_stack_model::text::secrets::{
 use splitbrain_stack_run::run::Halt;
 
 use super::credentials::{Credentials, SecretFields};
-use super::exchange::Exchange;
 use super::sources::{Label, Source, Sources, Wanted, part_names, subject};
 use super::values;
 use crate::client::client_draft::ClientDraft;
+use crate::client::exchange::Exchange;
 use crate::document::Names;
 use crate::project::regex;
 
@@ -325,7 +325,7 @@ impl Translator<'_, '_> {
         if is_token && !is_offered {
             return Some(self.credential(role, value, position));
         } else if is_whole {
-            return self.random(name, value, position);
+            return Some(self.random(name, value, position));
         }
         let has_secret = values::url_secrets(value).next().is_some()
             || !secret_shapes(value).is_empty()
@@ -335,12 +335,12 @@ impl Translator<'_, '_> {
     }
 
     /// A random string is a secret, unless it turns out to be an ID that has to be new each time.
-    fn random(&mut self, name: &str, value: &str, position: Position) -> Option<String> {
+    fn random(&mut self, name: &str, value: &str, position: Position) -> String {
         if let Some(template) = self.known.get(value) {
-            return Some(template.clone());
+            return template.clone();
         }
         let unique = self.typed_in(name, value, position);
-        Some(unique.unwrap_or_else(|| self.credential(name, value, position)))
+        unique.unwrap_or_else(|| self.credential(name, value, position))
     }
 
     fn was_typed(&self, name: &str, value: &str) -> bool {

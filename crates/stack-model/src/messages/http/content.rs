@@ -4,28 +4,27 @@
 //! structure of a URL, a form, a JSON document or the message itself.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
-use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use splitbrain_core::SharedSort;
-use splitbrain_proxy::placeholders::{Syntax, Template};
 
 use super::json_text::{JsonStep, JsonText, json_children, json_scalar, map_json_scalars};
 use super::multipart::{self, Part};
+use super::template::{Lookup, expand, placeholders, unquoted};
 use super::{form, sorted_body};
-use crate::recipe::behavior::Behavior;
 
 const BINARY: &str = "application/octet-stream";
 const JSON: &str = "application/json";
 const FORM: &str = "application/x-www-form-urlencoded";
-pub(super) const COMPONENT: &AsciiSet =
-    &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-const URL: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'#');
-
-/// Returns the value of a placeholder.
-pub(crate) type Lookup<'a> = &'a dyn Fn(&str) -> Value;
+/// How bodies and cookies are sent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Style {
+    /// Bodies keep their order and spelling, and cookies their paths and expiry.
+    Browser,
+    /// Fields and cookies are sorted by name, as in older recipes.
+    Sorted,
+}
 
 #[derive(Clone, Default, Debug)]
 pub struct Content {
@@ -101,10 +100,10 @@ impl Content {
     pub fn render(
         &self,
         defaults: &[(&str, &str)],
-        behavior: Behavior,
+        style: Style,
         lookup: Lookup<'_>,
     ) -> (String, Vec<u8>) {
-        let (content_type, body) = self.render_body(!behavior.sends_like_a_browser, lookup);
+        let (content_type, body) = self.render_body(style == Style::Sorted, lookup);
         let defaults = defaults.iter().copied().chain([("Content-Type", &*content_type)]);
         let mut headers = Vec::from_iter(defaults.map(|(name, value)| (name, value.to_owned())));
         for (name, value) in &self.headers {
@@ -180,35 +179,6 @@ impl Content {
     }
 }
 
-pub fn placeholders(text: &str) -> Vec<String> {
-    template(text).placeholders().map(|it| (*it).into()).collect()
-}
-
-pub fn expand(text: &str, lookup: Lookup<'_>) -> String {
-    template(text).expand(|name| unquoted(&lookup(name)))
-}
-
-pub(crate) fn expand_url(text: &str, lookup: Lookup<'_>) -> String {
-    let url = template(text).expand(|name| escaped(&lookup(name)));
-    utf8_percent_encode(&url, URL).to_string()
-}
-
-/// Doubles the braces that would otherwise form a placeholder.
-pub fn escape(text: &str) -> String {
-    let mut escaped = String::new();
-    for (position, piece) in text.split('{').enumerate() {
-        let is_placeholder = |name| placeholders(&format!("{{{name}}}")) == [name];
-        escaped += &match piece.split_once('}') {
-            _ if position == 0 => piece.into(),
-            Some((name, rest)) if is_placeholder(name) && !escaped.ends_with(['$', '%']) => {
-                format!("{{{{{name}}}}}{rest}")
-            }
-            _ => format!("{{{piece}"),
-        };
-    }
-    escaped
-}
-
 /// Keys are sent as they are written.
 fn placeholders_in_values(json: &Value) -> Vec<String> {
     match json {
@@ -234,17 +204,4 @@ fn expand_json(template: &JsonText, lookup: Lookup<'_>) -> String {
             _ => expand(literal, &in_string),
         })
     })
-}
-
-fn template(text: &str) -> Template<&str> {
-    let Ok(template) = Template::parse(text, Syntax::Shell, Ok::<_, Infallible>);
-    template
-}
-
-pub(super) fn escaped(value: &Value) -> String {
-    utf8_percent_encode(&unquoted(value), COMPONENT).to_string()
-}
-
-pub(super) fn unquoted(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), String::from)
 }

@@ -8,8 +8,8 @@ use std::cmp::Reverse;
 use cookie::Cookie;
 use splitbrain_core::SharedSort;
 
+use super::content::Style;
 use super::message::Message;
-use crate::recipe::behavior::Behavior;
 
 /// Browsers keep about as many for each site.
 const COOKIES_MAX: usize = 180;
@@ -43,8 +43,8 @@ pub struct CookieScope<'a> {
 }
 
 impl CookieJar {
-    pub fn new(behavior: Behavior) -> Self {
-        Self { cookies: Vec::new(), ignores_attributes: !behavior.sends_like_a_browser }
+    pub fn new(style: Style) -> Self {
+        Self { cookies: Vec::new(), ignores_attributes: style == Style::Sorted }
     }
 
     pub fn clear(&mut self) {
@@ -153,7 +153,6 @@ fn parse_date(date: &str) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recipe::fault::Recipe;
 
     const NOW: i64 = 1_700_000_000;
 
@@ -161,10 +160,10 @@ mod tests {
         CookieScope { machine: "web", target, now: NOW + seconds }
     }
 
-    fn jar(version: u32, headers: &[&str]) -> CookieJar {
+    fn jar(style: Style, headers: &[&str]) -> CookieJar {
         let headers = headers.iter().map(|header| header.split_once(": ").unwrap());
         let headers = headers.map(|(name, value)| (name.into(), value.into())).collect();
-        let mut jar = CookieJar::new(Behavior::of(version));
+        let mut jar = CookieJar::new(style);
         jar.receive(scope("/shop/cart?next=/a/b", 0), &Message { headers, ..Message::default() });
         jar
     }
@@ -172,7 +171,7 @@ mod tests {
     #[test]
     fn a_cookie_is_only_sent_below_its_path() {
         let headers = ["set-cookie: z=; Path=/", "set-cookie: b=\"2\"", "set-cookie: z=3; Path=/a"];
-        let jar = jar(Recipe::VERSION, &headers);
+        let jar = jar(Style::Browser, &headers);
         assert_eq!(jar.header(scope("/shop?x=1", 0)), "b=\"2\"; z=");
         assert_eq!(jar.header(scope("/shopping", 0)), "z=");
         assert_eq!(jar.header(scope("/a/b", 0)), "z=3; z=");
@@ -188,7 +187,7 @@ mod tests {
             "set-cookie: c=3",
             "set-cookie: c=deleted; Max-Age=0",
         ];
-        let jar = jar(Recipe::VERSION, &headers);
+        let jar = jar(Style::Browser, &headers);
         let sent = [9, 10, 60].map(|seconds| jar.header(scope("/shop", seconds)));
         assert_eq!(sent, ["a=1; b=2", "b=2", ""]);
     }
@@ -196,6 +195,6 @@ mod tests {
     #[test]
     fn an_older_recipe_ignores_the_attributes() {
         let headers = ["set-cookie: z=1; Max-Age=0", "set-cookie: b=2", "set-cookie: e="];
-        assert_eq!(jar(8, &headers).header(scope("/", 0)), "b=2; z=1");
+        assert_eq!(jar(Style::Sorted, &headers).header(scope("/", 0)), "b=2; z=1");
     }
 }

@@ -3,8 +3,8 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde_json::Value;
 
-use super::content::{Lookup, escape, expand, placeholders, unquoted};
 use super::json_text::{JsonStep, json_children, json_scalar};
+use super::template::{Lookup, escape, expand, placeholders, unquoted};
 
 /// The URL standard's set for `application/x-www-form-urlencoded`. A space becomes `+`.
 const FORM: &AsciiSet =

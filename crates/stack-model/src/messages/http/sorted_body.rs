@@ -3,8 +3,8 @@
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 use serde_json::Value;
 
-use super::content::{COMPONENT, Lookup, escaped, expand, placeholders};
 use super::json_text::JsonText;
+use super::template::{COMPONENT, Lookup, escaped, expand, placeholders};
 
 const FIELD_NAME: &AsciiSet = &COMPONENT.remove(b'[').remove(b']');
 

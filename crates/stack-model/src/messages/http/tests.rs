@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::content::Lookup;
+use super::template::Lookup;
 use super::*;
 
 /// Feeds the text one byte at a time, and then closes the stream.
@@ -47,11 +47,7 @@ fn values_survive_a_round_trip_through_every_part_of_a_request() {
             body: Some(body),
             ..Content::default()
         };
-        let (headers, body) = content.render(
-            &[("key", "default")],
-            crate::config::System::default().behavior(),
-            lookup,
-        );
+        let (headers, body) = content.render(&[("key", "default")], Style::Browser, lookup);
         let url = expand_url("/a b/{x}?q={x}", lookup);
         let text =
             format!("PUT {url} HTTP/1.1\r\n{headers}\r\n{}", String::from_utf8(body).unwrap());

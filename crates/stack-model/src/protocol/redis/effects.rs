@@ -45,8 +45,7 @@ impl Reply {
             "GETEX" if command.args.len() == 1 => Self::Nothing,
             "LTRIM" => Self::Silent,
             // An empty result deletes the destination, if there was one.
-            "SDIFFSTORE" | "SINTERSTORE" | "SUNIONSTORE" | "ZDIFFSTORE" | "ZINTERSTORE"
-            | "ZRANGESTORE" | "ZUNIONSTORE" => Self::NewMembers,
+            name if name.starts_with(['S', 'Z']) && name.ends_with("STORE") => Self::NewMembers,
             "GETSET" => Self::OldValue,
             "SET" if has_option("GET") && has_option("NX") => Self::OldValueIfMissing,
             "SET" if has_option("GET") && !has_option("XX") => Self::OldValue,

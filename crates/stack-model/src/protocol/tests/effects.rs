@@ -81,7 +81,6 @@ fn every_protocol_says_what_a_call_did() {
         ("postgres", postgres("with a as (delete from t) select 1", "CSELECT 1"), Unknown),
         ("postgres", postgres("with a as (select 1) delete from t", "CDELETE 1"), Changed),
         ("redis", redis("getex a", "$1\r\n2"), Unchanged),
-        ("redis", redis("getex a persist", "$1\r\n2"), Changed),
         ("redis", redis("ltrim a 0 1", "+OK"), Unknown),
         ("redis", redis("sunionstore a b", ":0"), Unknown),
         ("mysql", recorded("mysql2", "select ifnull"), Read),

@@ -2,7 +2,7 @@
 
 use splitbrain_stack_model::messages::http::{Message, Reader};
 
-use crate::client::visit::exchange::Exchange;
+use crate::client::exchange::Exchange;
 
 const HOP_HEADERS: [&str; 2] = ["connection", "keep-alive"];
 

@@ -1,12 +1,13 @@
 //! A list must send the bytes that were recorded.
 
 use splitbrain_core::Rng;
-use splitbrain_stack_model::config::{self, Builtin, Sender, variable_values};
+use splitbrain_stack_model::config::{self, Builtin, variable_values};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, read_multipart};
 
 use super::{SYSTEM, exchange, translate};
-use crate::client::client_draft::{ClientDraft, upload_path};
-use crate::client::visit::exchange::Exchange;
+use crate::client::body_draft::upload_path;
+use crate::client::client_draft::ClientDraft;
+use crate::client::exchange::Exchange;
 
 const FORM: &str = "application/x-www-form-urlencoded";
 
@@ -22,7 +23,7 @@ pub(super) fn sent(draft: &ClientDraft) -> Message {
     list.load_files(&read).unwrap();
     let values = variable_values(&draft.credentials);
     let cookies = CookieJar::default();
-    let sender = Sender::new(&system, "80", &cookies, 0);
+    let sender = system.sender("80", &cookies, 0);
     let mut reader = Reader::default();
     reader.push(&list.requests[0].render(sender, &|name| values[name].clone()));
     reader.next().unwrap().unwrap()
@@ -45,7 +46,7 @@ fn assert_faithful(content_type: &str, body: &str) -> String {
 }
 
 fn pick<'a>(rng: &mut Rng, choices: &[&'a str]) -> &'a str {
-    *rng.pick(choices)
+    rng.pick::<&str>(choices)
 }
 
 fn json(rng: &mut Rng, depth: usize, space: &str) -> String {

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::exchange;
+use crate::client::exchange::{Exchange, Visit};
 use crate::client::har;
-use crate::client::visit::exchange::{Exchange, Visit};
 use crate::client::visit::journal::Journal;
 use crate::client::visit::origins::visit_from_har;
 

@@ -5,11 +5,24 @@ use splitbrain_stack_model::messages::http::{Message, action, escape, split_orig
 
 use super::{Position, Translator};
 use crate::client::body_draft::BodyDraft;
+use crate::client::exchange::Exchange;
 use crate::client::visit::credentials::Credentials;
-use crate::client::visit::exchange::Exchange;
 use crate::client::visit::sources::Wanted;
 use crate::client::visit::values;
 use crate::project::regex;
+
+/// These describe the browser and its request. Frameworks use the last four against cross-site
+/// requests.
+const VERBATIM_HEADERS: [&str; 8] = [
+    "accept",
+    "accept-language",
+    "content-type",
+    "user-agent",
+    "sec-fetch-dest",
+    "sec-fetch-mode",
+    "sec-fetch-site",
+    "x-requested-with",
+];
 
 impl Translator<'_, '_> {
     pub(super) fn request(&mut self, exchange: &Exchange) -> Value {
@@ -61,9 +74,7 @@ impl Translator<'_, '_> {
         );
         let origin = format!("http://localhost:{{{machine}.port}}");
         Some(match (name, value.split_once(' ')) {
-            ("accept" | "accept-language" | "content-type" | "user-agent", _) => escape(value),
-            // Frameworks use these against cross-site requests.
-            ("sec-fetch-site" | "sec-fetch-mode" | "sec-fetch-dest", _) => escape(value),
+            _ if VERBATIM_HEADERS.contains(&name) => escape(value),
             ("if-none-match" | "if-modified-since", _) if !self.is_write => return None,
             _ if ignored.is_match(name) => return None,
             ("origin", _) if value == "null" => value.into(),
@@ -78,7 +89,6 @@ impl Translator<'_, '_> {
             ("authorization", Some((scheme, token))) => {
                 format!("{} {}", escape(scheme), self.text(name, token, Position::Head))
             }
-            ("x-requested-with", _) => escape(value),
             _ => {
                 let template = match self.template(name, value, Position::Head) {
                     Some(template) => template,

@@ -75,7 +75,8 @@ impl Translator<'_, '_> {
 
     /// Whether the value as a whole is a key, a card number or a random string.
     pub(super) fn has_secret_shape(value: &str) -> bool {
-        matches!(&secret_shapes(value)[..], [only] if only.len() == value.trim_end_matches('=').len() || only.len() == value.len())
+        let unpadded = value.trim_end_matches('=').len();
+        matches!(&secret_shapes(value)[..], [only] if only.start == 0 && only.end >= unpadded)
     }
 
     /// Translates a value in a large body, for which a full search would take too long. Returns

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use litemap::LiteMap;
 use serde_json::Value;
 use splitbrain_stack_model::collect::map_of;
-use splitbrain_stack_model::config::{Builtin, Request, Sender, Target};
+use splitbrain_stack_model::config::{Builtin, Request, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, ProgramId};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, placeholders};
 use splitbrain_stack_model::recipe::pair::Pair;
@@ -117,7 +117,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             side,
             blocks,
             values,
-            cookies: CookieJar::new(self.run.system.behavior()),
+            cookies: CookieJar::new(self.run.system.behavior().http_style),
             webhooks: Vec::new(),
         }
     }
@@ -138,7 +138,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             let values = values.collect::<Option<BTreeMap<_, _>>>()?;
             let to = system.target(&request.machine)?;
             let port = system.programs[system.program_of(to)].default_port().to_string();
-            let sender = Sender::new(system, &port, &user.cookies, self.run.world.now());
+            let sender = system.sender(&port, &user.cookies, self.run.world.now());
             let bytes = request.render(sender, &|it| values.get(it).cloned().unwrap_or_default());
             RawRequest { from: user.host, to, method: request.method.clone(), bytes }
         };
@@ -156,7 +156,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         id: ConnectionId,
     ) -> Result<(Reply, Message), Halt> {
         let request = &self.steps[step].request.clone();
-        let patience = request.patience(self.run.system);
+        let patience = request.patience(self.run.system.recovery);
         self.run.until(patience, |run| run.world.requests.get(id).response.is_some())?;
         let requests = &mut self.run.world.requests;
         if request.is_stream {

@@ -19,22 +19,22 @@ const QUERY_MAX: usize = 256 << 10;
 
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Exchange {
-    pub(crate) machine: String,
+    pub(super) machine: String,
     /// The origin under which the browser knew the machine, in lowercase.
-    pub(crate) origin: String,
+    pub(super) origin: String,
     pub(crate) request: Message,
     /// The status is 0 if the request failed.
-    pub(crate) response: Message,
+    pub(super) response: Message,
     /// The tables that it wrote. A browser's HAR file doesn't have them.
-    pub(crate) tables: BTreeSet<String>,
+    pub(super) tables: BTreeSet<String>,
     /// The tables and SQL functions that it may have written through.
-    pub(crate) possible_writes: BTreeSet<String>,
+    pub(super) possible_writes: BTreeSet<String>,
     /// When the recorder got the start of the response.
-    pub(crate) answered: Option<OffsetDateTime>,
+    pub(super) answered: Option<OffsetDateTime>,
     /// Why the recorder could not read the response.
-    pub(crate) read_error: Option<String>,
+    pub(super) read_error: Option<String>,
     /// For a WebSocket, whether the browser sent anything through it.
-    pub(crate) has_sent_messages: bool,
+    pub(super) has_sent_messages: bool,
 }
 
 #[derive(Default)]
@@ -63,7 +63,7 @@ impl Exchange {
             && !self.graphql().is_some_and(|it| it.starts_with("query"))
     }
 
-    pub(crate) fn is_asset(&self) -> bool {
+    pub(super) fn is_asset(&self) -> bool {
         let Self { request, response, .. } = self;
         let media = regex!(r"(?i)^(image|font|audio|video)/|css|script|wasm|manifest");
         let path = regex!(
