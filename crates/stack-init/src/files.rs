@@ -1,6 +1,6 @@
 //! Replaces the user's files atomically, so that a full disk or a crash never leaves half of one.
 
-use std::fs::{self, Permissions};
+use std::fs::{self, OpenOptions, Permissions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,8 @@ impl Changes {
     pub(crate) fn write(&mut self, path: &Path, bytes: &[u8]) -> Result<()> {
         let target = path.canonicalize().unwrap_or_else(|_| path.into());
         let permissions = target.metadata().ok().map(|metadata| metadata.permissions());
-        let is_read_only = permissions.as_ref().is_some_and(Permissions::readonly);
+        let access = OpenOptions::new().append(true).open(&target);
+        let is_read_only = access.is_err_and(|why| why.kind() == io::ErrorKind::PermissionDenied);
         ensure!(!is_read_only, "cannot write to {}, which is read-only", path.display());
         let staged = stage(&target, bytes, permissions).with_context(|| failure(path))?;
         self.staged.push((staged, target));

@@ -18,7 +18,7 @@ const BYPASSES: [&str; 9] = [
 ];
 
 /// The files that may bypass it, by the start of their paths.
-const EXCEPTIONS: [&str; 7] = [
+const EXCEPTIONS: [&str; 8] = [
     "crates/stack-run/src/output.rs",
     // The programs' own disks and terminals, and the private setup cache.
     "crates/stack-run/src/backend/",
@@ -30,6 +30,8 @@ const EXCEPTIONS: [&str; 7] = [
     // The private backup of a visit.
     "crates/stack-init/src/client/visit/journal.rs",
     "crates/stack/src/testing.rs",
+    // The user's own files, which must keep the secrets that the user put there.
+    "crates/stack-init/src/files.rs",
 ];
 
 pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {

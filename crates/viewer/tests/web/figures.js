@@ -359,6 +359,7 @@ test("every opening picture changes within a second of the reader's time", async
   const still = [];
   for (const { id } of pieces.filter(piece => openings.includes(piece.id))) {
     const player = await openLink(ENGINE, `piece=${id}`);
+    await loadViews(player.film);
     const scene = scenery(player.film, 683);
     const picture = () => JSON.stringify(scene.draw(player.time, { paragraph: player.paragraph }).shapes);
     player.autoplay();

@@ -11,6 +11,8 @@ const AHEAD = 50;
 const EVENTS_MAX = 40000;
 /** The time to read one character, in milliseconds. */
 const READING = 22;
+/** The first paragraph of a figure that plays by itself takes at least this many milliseconds. */
+const OPENING_MIN = 1500;
 /** The pause after each move when turns are replayed, in milliseconds. */
 const REPLAY_PAUSE = 900;
 /** Enough nanoseconds for all the moves of one instant to take effect. */
@@ -289,7 +291,11 @@ export class Player {
       : this.isOwn
         ? header.end
         : Math.min(header.end, header.told ?? Infinity);
-    this.time = Math.min(stop, before + passed * this.speed * pace(this.film, before));
+    // An opening that is over in a flash would stand still while the reader reads its caption.
+    const isOpening = now && this.lingering && now.to > now.from;
+    const fastest = isOpening ? (now.to - now.from) / OPENING_MIN : Infinity;
+    const rate = Math.min(fastest, pace(this.film, before));
+    this.time = Math.min(stop, before + passed * this.speed * rate);
     const isNews =
       finding && before < finding.at && finding.at <= this.time && (this.isOwn || this.isAltered);
     if (isNews) return this.seek(finding.at, this.step);

@@ -21,6 +21,8 @@ const INLINE_SMALL: usize = 1 << 10;
 const INLINE_TOTAL: usize = 256 << 10;
 /// Later items of an array, and later fields of a form, are only searched for secrets.
 const ITEMS_MAX: usize = 200;
+/// The same in a long JSON text, which is usually a bulk import.
+const BULK_ITEMS_MAX: usize = 10;
 
 impl Translator<'_, '_> {
     pub(super) fn body(&mut self, request: &Message) -> Option<BodyDraft> {
@@ -68,6 +70,7 @@ impl Translator<'_, '_> {
 
     /// Replaces values in place, so that the order, numbers and whitespace stay as they are.
     fn json(&mut self, text: &str) -> String {
+        let items_max = if text.len() < LONG_TEXT_MIN { ITEMS_MAX } else { BULK_ITEMS_MAX };
         map_json_scalars(text, &mut |path, literal| {
             let is_string = literal.starts_with('"');
             if !is_string && !literal.ends_with(|last: char| last.is_ascii_digit()) {
@@ -75,7 +78,8 @@ impl Translator<'_, '_> {
             }
             let position = if is_string { Position::JsonString } else { Position::JsonNumber };
             let value = json_scalar(literal);
-            let is_late = |step: &JsonStep<'_>| matches!(step, JsonStep::Index(ITEMS_MAX..));
+            let is_late =
+                |step: &JsonStep<'_>| matches!(step, JsonStep::Index(at) if *at >= items_max);
             let template = if path.iter().any(is_late) {
                 self.only_secrets(&value, position)
             } else {
