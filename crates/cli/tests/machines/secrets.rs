@@ -76,7 +76,8 @@ impl Planter {
     }
 
     fn name(&mut self) -> &'static str {
-        *self.rng.pick(&["password", "user[pwd]", "Passwort", "recoveryCode", "api_key", "iban"])
+        let names = ["password", "user[pwd]", "Passwort", "recoveryCode", "api_key", "iban"];
+        self.rng.pick::<&'static str>(&names)
     }
 }
 
@@ -179,7 +180,8 @@ fn traces(core: &str) -> Vec<String> {
 }
 
 fn files(directory: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let entries = fs::read_dir(directory).expect("it can be listed");
+    let entries = entries.map(|entry| entry.expect("it can be read").path());
     let entries = entries.filter(|path| !path.is_symlink());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
