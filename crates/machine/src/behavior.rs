@@ -65,6 +65,8 @@ pub struct Behavior {
     pub keeps_files_sparse: bool,
     /// `splice` fails with `EINVAL` instead of `ENOSYS`.
     pub lets_splice_fall_back: bool,
+    /// A sleep of a few dozen microseconds lasts until the next tick of a 100 Hz timer.
+    pub lengthens_brief_sleeps: bool,
 }
 
 impl Behavior {
@@ -99,6 +101,7 @@ impl Behavior {
             reports_power_cut_limits: revision >= 4,
             keeps_files_sparse: revision >= 4,
             lets_splice_fall_back: revision >= 4,
+            lengthens_brief_sleeps: revision >= 5,
         }
     }
 }

@@ -1,23 +1,28 @@
 //! The host's files that a machine's programs have used, and whether they have changed since.
 //!
-//! A file's version includes its inode's change time, which no editor can restore. A checksum
-//! covers the file systems that lack such a time, and edits within one tick of the kernel's clock.
+//! Files are compared by content, because a fresh checkout or install gives each one a new inode
+//! and new times. Those only serve to avoid reading a file again.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
+use std::hash::{Hash, Hasher};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
 use crate::folders::checksum;
+use crate::pyc;
 
+/// A smaller file that a program has read is always read again. That covers the file systems that
+/// lack a change time, and edits within one tick of the kernel's clock.
+const REREAD_BYTES_MAX: u64 = 16 << 20;
 /// A larger file is compared only by its metadata.
-const CHECKSUM_BYTES_MAX: u64 = 16 << 20;
+const CHECKSUM_BYTES_MAX: u64 = 1 << 30;
 
 /// What was at a path just before a program first used it.
-#[derive(Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FileInput {
     pub path: OsString,
     pub access: Access,
@@ -33,7 +38,7 @@ pub enum Access {
     ModuleSearch,
 }
 
-#[derive(Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FileState {
     Missing,
     Symlink(OsString),
@@ -49,14 +54,81 @@ pub enum FileState {
     Simulated,
 }
 
-#[derive(Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FileVersion {
-    inode: u64,
     mode: u32,
+    content: Content,
+    stamp: Stamp,
+}
+
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Content {
+    Checksum(u64),
+    /// Python's bytecode differs in each install, and its source is an input too.
+    Bytecode {
+        is_current: bool,
+    },
+    /// The file is too large or cannot be read.
+    Unknown(Stamp),
+}
+
+/// No editor can restore an inode's change time.
+#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Stamp {
+    inode: u64,
     size: u64,
     modified: (i64, i64),
     changed: (i64, i64),
-    checksum: Option<u64>,
+}
+
+impl Stamp {
+    fn of(file: &fs::Metadata) -> Self {
+        Self {
+            inode: file.ino(),
+            size: file.len(),
+            modified: (file.mtime(), file.mtime_nsec()),
+            changed: (file.ctime(), file.ctime_nsec()),
+        }
+    }
+}
+
+impl FileVersion {
+    fn of(path: &Path, file: &fs::Metadata) -> Self {
+        let stamp = Stamp::of(file);
+        let content = if let Some(source) = pyc::source_of_installed(path) {
+            Content::Bytecode { is_current: pyc::is_current(path, &source) }
+        } else if file.len() <= CHECKSUM_BYTES_MAX {
+            checksum(path).map_or(Content::Unknown(stamp), Content::Checksum)
+        } else {
+            Content::Unknown(stamp)
+        };
+        Self { mode: file.mode(), content, stamp }
+    }
+
+    pub fn has_same_content(&self, other: &Self) -> bool {
+        self.mode == other.mode && self.content == other.content
+    }
+}
+
+impl Hash for FileVersion {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (self.mode, &self.content).hash(hasher);
+    }
+}
+
+impl FileInput {
+    /// What is at its path now.
+    pub fn current_state(&self) -> FileState {
+        let path = Path::new(&self.path);
+        if let FileState::File(FileVersion { stamp, content: Content::Checksum(_), .. }) =
+            self.state
+            && (self.access != Access::Read || stamp.size > REREAD_BYTES_MAX)
+            && fs::symlink_metadata(path).is_ok_and(|file| Stamp::of(&file) == stamp)
+        {
+            return self.state.clone();
+        }
+        FileState::of(path, self.access)
+    }
 }
 
 impl FileState {
@@ -70,15 +142,7 @@ impl FileState {
             let entries = if is_listed { list(path) } else { BTreeSet::new() };
             Self::Directory { mode: file.mode(), entries }
         } else if file.is_file() {
-            let has_checksum = access == Access::Read && file.len() <= CHECKSUM_BYTES_MAX;
-            Self::File(FileVersion {
-                inode: file.ino(),
-                mode: file.mode(),
-                size: file.len(),
-                modified: (file.mtime(), file.mtime_nsec()),
-                changed: (file.ctime(), file.ctime_nsec()),
-                checksum: has_checksum.then(|| checksum(path).ok()).flatten(),
-            })
+            Self::File(FileVersion::of(path, &file))
         } else {
             Self::Special
         }

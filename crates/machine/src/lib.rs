@@ -25,6 +25,7 @@ pub mod hooks;
 pub mod inputs;
 mod machine;
 mod preflight;
+pub mod pyc;
 mod stage;
 mod subject;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]

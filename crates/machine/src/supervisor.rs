@@ -118,6 +118,7 @@ impl Supervisor {
             What::Run { now, wall, input } => report.wake = self.run(now, wall, input)?,
             What::Crash { undone, loss } => report.lost = self.crash(undone, loss)?,
             What::StopHooks => self.scheduler.channel.iter_mut().for_each(Channel::stop),
+            What::ResumeHooks => self.scheduler.channel.iter_mut().for_each(Channel::resume),
             What::Rot(choice) => fs::flip_bit(choice)?,
             What::Suspend(now) => self.suspension.begin(now),
             What::Unsuspend(now) => self.suspension.end(now),

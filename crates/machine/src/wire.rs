@@ -31,7 +31,7 @@ pub const DEFAULT_DATE: u64 = 1_700_000_000;
 /// with, so that improving the simulation does not change saved runs.
 ///
 /// [`Behavior`](crate::Behavior) lists the differences between revisions.
-pub const REVISION: u32 = 4;
+pub const REVISION: u32 = 5;
 
 /// The first message to a supervisor.
 #[derive(Serialize, Deserialize, Default)]
@@ -129,6 +129,7 @@ pub enum What {
     SetDiskFull(bool),
     /// Stop reporting the origins of writes, which slows a program down.
     StopHooks,
+    ResumeHooks,
     Install(Program),
     /// Copy the disk into this new directory.
     Save(PathBuf),

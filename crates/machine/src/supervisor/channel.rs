@@ -50,6 +50,10 @@ impl Channel {
         self.is_stopped = true;
     }
 
+    pub(super) const fn resume(&mut self) {
+        self.is_stopped = false;
+    }
+
     /// Returns whether the call at which a thread has just stopped is free, and completes it if it
     /// uses the descriptor.
     pub(super) fn intercept(&mut self, kernel: &mut Kernel, tid: Tid) -> Result<bool> {

@@ -12,6 +12,7 @@ use std::{fs, io};
 
 use super::metadata::Metadata;
 use super::overlay::Overlays;
+use crate::pyc;
 use crate::wire::BYTECODE;
 
 pub(crate) struct Bytecode {
@@ -55,11 +56,10 @@ impl Bytecode {
         for directory in &self.linked {
             for file in bytecode_files(&Path::new(BYTECODE).join(directory)) {
                 let (name, target) = (file.file_name(), shared.join(directory));
-                let module = Path::new(&name).file_prefix().unwrap_or_default();
-                let source = Path::new("/").join(directory).join(module).with_extension("py");
+                let source = pyc::source_in(&Path::new("/").join(directory), name.as_ref());
                 if file.file_type()?.is_file()
                     && !target.join(&name).exists()
-                    && source.canonicalize().is_ok_and(is_shared)
+                    && source.and_then(|it| it.canonicalize().ok()).is_some_and(is_shared)
                 {
                     fs::create_dir_all(&target)?;
                     fs::copy(file.path(), target.join(name))?;

@@ -1,5 +1,7 @@
 //! Clocks, sleeps and timers.
 
+use std::ops::RangeInclusive;
+
 use nix::libc;
 use rustix::event::PollFlags;
 use rustix::io::Errno;
@@ -8,11 +10,16 @@ use syscalls::Sysno;
 use super::blocking::{busy_polls, has_timed_out, is_interrupted, timeout_arg};
 use super::handler::{Outcome, Result, check, descriptor};
 use crate::supervisor::abi::{Itimerspec, Itimerval, Timespec, Timeval, int, register};
-use crate::supervisor::clock::{Clock, MILLISECOND, NEVER, SECOND};
+use crate::supervisor::clock::{Clock, MICROSECOND, MILLISECOND, NEVER, SECOND};
 use crate::supervisor::descriptor::readiness;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::timers::{Setting, TimerId};
 use crate::supervisor::tracee::Call;
+
+/// A thread that sleeps this briefly is polling, like the monitor thread of a Go program. Waking it
+/// after every tick would take a quarter of such a program's system calls.
+const BRIEF_SLEEPS: RangeInclusive<u64> = 10 * MICROSECOND..=50 * MICROSECOND;
+const SLOW_TICK: u64 = 10 * MILLISECOND;
 
 /// A thread that reads the clock this often in a row is waiting for time to pass. From then on,
 /// every tenth reading takes a millisecond.
@@ -77,6 +84,10 @@ pub(super) fn clock_nanosleep(kernel: &mut Kernel, call: &mut Call) -> Result {
 }
 
 fn sleep(kernel: &mut Kernel, call: &mut Call, duration: Option<u64>, remainder: u64) -> Result {
+    let is_brief =
+        |duration: &u64| kernel.behavior.lengthens_brief_sleeps && BRIEF_SLEEPS.contains(duration);
+    let to_slow_tick = SLOW_TICK - kernel.clock.now % SLOW_TICK;
+    let duration = duration.map(|it| if is_brief(&it) { it.max(to_slow_tick) } else { it });
     // Even a zero-length sleep lets other threads run.
     if has_timed_out(kernel, call, duration.map(|duration| duration.max(1))) {
         return Ok(Outcome::SUCCESS);
