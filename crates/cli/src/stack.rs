@@ -1,6 +1,8 @@
 //! The `init`, `sim`, `chaos`, `replay` and `campaign` commands for a `system.toml`.
 
+use std::ops::Range;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use splitbrain_builder::Program;
@@ -9,7 +11,7 @@ use splitbrain_interrupt::Interrupt;
 use splitbrain_runner::replay::Replay;
 use splitbrain_stack::campaign::{self, Request};
 use splitbrain_stack::{
-    Budget, FaultKind, Options, Races, ReplayAction, ReplayOptions, parse_injection,
+    Budget, FaultKind, Options, RacePart, Races, ReplayAction, ReplayOptions, parse_injection,
 };
 use splitbrain_stack_init::{ClientOptions, ClientSource};
 
@@ -103,6 +105,7 @@ fn options(asked: &Stack) -> Result<Options> {
             calm,
             only_races,
             no_races,
+            changed,
             observe,
             threads,
             shrink,
@@ -113,9 +116,7 @@ fn options(asked: &Stack) -> Result<Options> {
             let seeds =
                 runs.as_ref().or(seeds.as_ref()).cloned().or(seed.map(|seed| seed..seed + 1));
             let seeds = seeds.or((time.is_none() && !searches).then_some(INJECT_SEEDS));
-            let is_default = seeds.is_none() && time.is_none();
-            let seeds = seeds.unwrap_or(if time.is_some() { 0..u64::MAX } else { SEEDS });
-            let usual = usual(common, Budget { seeds, time: *time, is_default })?;
+            let usual = usual(common, sim_budget(seeds, *time))?;
             // Seed 0 is the fault-free run, so it cannot be expected to inject anything.
             let is_calm = *calm || seed == Some(0) && usual.kinds.is_none();
             Options {
@@ -123,6 +124,7 @@ fn options(asked: &Stack) -> Result<Options> {
                 threads: threads.map_or_else(splitbrain_runner::cores, usize::from),
                 shrink: *shrink,
                 races: if *no_races { Races::Off } else { races },
+                only_changes: *changed,
                 observes: *observe,
                 suggests: searches && !common.short_runs,
                 ..usual
@@ -152,10 +154,14 @@ fn options(asked: &Stack) -> Result<Options> {
     })
 }
 
-fn usual(
-    Common { file, faults, inject, json, junit, progress, keep_going, short_runs, .. }: &Common,
-    budget: Budget,
-) -> Result<Options> {
+fn sim_budget(seeds: Option<Range<u64>>, time: Option<Duration>) -> Budget {
+    let is_default = seeds.is_none() && time.is_none();
+    let seeds = seeds.unwrap_or(if time.is_some() { 0..u64::MAX } else { SEEDS });
+    Budget { seeds, time, is_default }
+}
+
+fn usual(common: &Common, budget: Budget) -> Result<Options> {
+    let Common { file, faults, inject, json, junit, progress, keep_going, short_runs, .. } = common;
     Ok(Options {
         observes: false,
         file: file.clone(),
@@ -171,6 +177,9 @@ fn usual(
         json: *json,
         keep_going: *keep_going,
         races: Races::Auto,
+        race_part: RacePart::default(),
+        only_changes: false,
+        is_verbose: common.verbose,
         suggests: false,
         short_runs: *short_runs,
         progress: *progress,

@@ -46,6 +46,8 @@ mod races;
 mod record;
 #[path = "machines/replay.rs"]
 mod replay;
+#[path = "machines/retests.rs"]
+mod retests;
 #[path = "machines/row_changes.rs"]
 mod row_changes;
 #[path = "machines/rust_lines.rs"]

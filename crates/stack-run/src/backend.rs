@@ -19,7 +19,7 @@ mod simulated;
 mod sockets;
 mod standalone;
 
-pub(crate) use disk_cache::{DiskCache, file_version};
+pub(crate) use disk_cache::{DiskCache, file_version, own_version};
 pub use disks::Disks;
 pub(crate) use interface::Packet;
 pub use interface::{Backend, Event, HookEvent, Launch, RawRequest, Signal, TimeSlice};

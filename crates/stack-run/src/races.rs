@@ -6,9 +6,10 @@
 //! what later reads return. The trials with serial schedules are the *references*.
 //!
 //! This module holds the decisions, and `run/phases/races` carries them out. `step` and `recording`
-//! describe the requests, `plan` pairs them, and `points` finds where to interrupt them. `facts`
-//! and `compare` look for a difference, which `explain` turns into a finding. `observed` does the
-//! same for requests that overlapped in an ordinary run.
+//! describe the requests, `plan` pairs them, and `shards` divides the pairs among systems.
+//! `sharing` and `points` decide how often and where to interrupt a pair. `facts` and `compare`
+//! look for a difference, which `explain` turns into a finding. `observed` does the same for
+//! requests that overlapped in an ordinary run.
 
 pub mod compare;
 pub mod explain;
@@ -18,6 +19,8 @@ pub mod observed;
 pub mod plan;
 pub mod points;
 pub mod recording;
+pub mod shards;
+pub(crate) mod sharing;
 pub mod step;
 pub mod tables;
 #[cfg(test)]

@@ -402,7 +402,21 @@ impl Record {
 
     /// Sets the digest, unless it is set.
     pub(crate) fn seal(&mut self, system: &System) {
-        self.digest = self.digest.or_else(|| Some(digest::of(self, system)));
+        self.digest = self.digest.or_else(|| Some(self.digest_so_far(system)));
+    }
+
+    pub(crate) fn digest_so_far(&self, system: &System) -> u64 {
+        digest::of(self, system)
+    }
+
+    /// Reduces the log to the entries of one race trial, without those of the checks.
+    pub(crate) fn keep_only(&mut self, system: &System, entries: Range<usize>) {
+        self.entries = self.entries[entries].into();
+        self.entries.retain(|it| system.role(it.host) != Role::Check);
+        let is_own = |call: CallId| system.role(self.calls[call].from) == Role::Check;
+        self.entries.retain(|it| !it.kind.call().is_some_and(is_own));
+        self.begin = self.entries.first().map_or(self.begin, |it| it.at);
+        self.operations.clear();
     }
 
     pub fn hide_secrets(&mut self) {

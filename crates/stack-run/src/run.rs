@@ -11,6 +11,7 @@
 mod components;
 mod coordinator;
 mod last_calls;
+mod monitor;
 mod phases;
 mod result;
 pub mod row_changes;
@@ -20,6 +21,7 @@ mod tests;
 mod world;
 
 pub use coordinator::{Environment, Experiment, Focus, Mode};
+pub use monitor::{Monitor, SlowRequest, TrialNews};
 pub use phases::interactive::{LiveSystem, Reply, interact};
 pub(crate) use phases::live::run_live;
 pub use phases::live::{LiveRequest, LiveRun};

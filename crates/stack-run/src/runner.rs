@@ -1,6 +1,7 @@
 //! Sets up a system once, and then runs recipes on the simulated or the real backend.
 
 mod setup_cache;
+mod test_cache;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,14 +10,16 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use anyhow::Result;
+use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{Behavior, Machine};
 use splitbrain_stack_model::config::{Installed, System};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
 use crate::backend::{Backend, Disks, Observations, PortMap, Real, Simulated};
 use crate::builtin::{BuiltinHosts, Certificates, ensure_reachable_in_real_time};
-use crate::run::{self, Environment, Focus, Halt, Mode, OnPause, RunResult, SetupResult};
-use setup_cache::{SetupCache, Stage};
+use crate::run::{self, Environment, Focus, Halt, Mode, Monitor, OnPause, RunResult, SetupResult};
+use setup_cache::{SetupCache, Stage, StageInputs};
+pub use test_cache::{Inputs, TestCache};
 
 /// The error on a machine that cannot simulate programs.
 #[derive(Debug)]
@@ -33,15 +36,16 @@ pub struct Runner<'a> {
 
     installed: Installed,
     disks: Disks,
-    /// Set while a part of the setup runs that may be cached.
+    /// Set while a part of the setup runs that may be cached, and after [`Runner::watch_files`].
     observations: Option<Mutex<Observations>>,
+    /// The files that the setup has used, unless it could not be cached.
+    setup_inputs: Option<BTreeSet<FileInput>>,
     certificates: Option<Certificates>,
     /// In real time: the ports.
     ports: Option<PortMap>,
     stop: &'a AtomicBool,
     /// The number of faults that all runs have injected.
     pub faults: AtomicU64,
-    pub trials: AtomicU64,
 }
 
 impl<'a> Runner<'a> {
@@ -68,11 +72,11 @@ impl<'a> Runner<'a> {
             installed: Installed::find(system)?,
             disks: Disks::new()?,
             observations: None,
+            setup_inputs: Some(BTreeSet::new()),
             certificates: if is_real { None } else { Certificates::new(system)? },
             ports,
             stop,
             faults: 0.into(),
-            trials: 0.into(),
         })
     }
 
@@ -92,13 +96,26 @@ impl<'a> Runner<'a> {
         Ok(result)
     }
 
+    /// Makes all later runs report the files that they use, for [`Runner::inputs`].
+    pub fn watch_files(&mut self) {
+        self.observations = Some(Mutex::default());
+    }
+
+    /// What the setup and the runs so far depend on. Returns `None` if that is not fully known.
+    pub fn inputs(&self) -> Option<Inputs> {
+        let observations = self.observations.as_ref()?.lock().ok()?.clone();
+        let mut files = observations.host_files(&self.disks)?;
+        files.extend(self.setup_inputs.clone()?);
+        Some(Inputs::new(self.system, &self.installed, files))
+    }
+
     pub fn run(
         &self,
         recipe: &Recipe,
         mode: Mode,
-        is_obsolete: &dyn Fn() -> bool,
+        monitor: &dyn Monitor,
     ) -> Result<RunResult, Halt> {
-        self.with(recipe.stalls, mode, is_obsolete, |environment, backend| {
+        self.with(recipe.stalls, mode, monitor, |environment, backend| {
             let mut result = run::run(environment, backend, recipe)?;
             // Race trials have a result even if they are cancelled.
             result.trials.is_interrupted = self.stop.load(Relaxed);
@@ -161,7 +178,7 @@ impl<'a> Runner<'a> {
         if let Some(cache) = &cache
             && let Some((result, inputs)) = cache.restore(&self.disks).map_err(failed)?
         {
-            return Ok((result, Some(inputs)));
+            return Ok((result, self.add_setup_inputs(Some(inputs))));
         }
         self.observations = cache.is_some().then(Mutex::default);
         let result = self.with(false, Mode::default(), &|| false, |environment, backend| {
@@ -170,18 +187,30 @@ impl<'a> Runner<'a> {
         })?;
         let observations = self.observations.take().and_then(|it| it.into_inner().ok());
         let inputs = cache.and_then(|cache| cache.store(&self.disks, observations?, &result));
-        Ok((result, inputs))
+        Ok((result, self.add_setup_inputs(inputs)))
+    }
+
+    /// Returns their hash.
+    fn add_setup_inputs(&mut self, inputs: Option<StageInputs>) -> Option<u64> {
+        let Some(StageInputs { hash, files }) = inputs else {
+            self.setup_inputs = None;
+            return None;
+        };
+        if let Some(all) = &mut self.setup_inputs {
+            all.extend(files);
+        }
+        Some(hash)
     }
 
     fn with<T>(
         &self,
         stalls: bool,
         mode: Mode,
-        is_obsolete: &dyn Fn() -> bool,
+        monitor: &dyn Monitor,
         work: impl FnOnce(Environment<'_>, &mut BuiltinHosts<'_>) -> Result<T, Halt>,
     ) -> Result<T, Halt> {
         let Self { system, installed, disks, .. } = self;
-        let is_cancelled = &|| self.stop.load(Relaxed) || is_obsolete();
+        let is_cancelled = &|| self.stop.load(Relaxed) || monitor.is_cancelled();
         let on_fault = &|| _ = self.faults.fetch_add(1, Relaxed);
         let environment = Environment {
             system,
@@ -190,7 +219,7 @@ impl<'a> Runner<'a> {
             mode,
             is_cancelled,
             on_fault,
-            on_trial: &|| _ = self.trials.fetch_add(1, Relaxed),
+            on_trials: &|news| monitor.on_trials(news),
         };
         let certificates = self.certificates.as_ref();
         let work = |backend: &mut dyn Backend| {

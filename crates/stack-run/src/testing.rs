@@ -69,7 +69,7 @@ pub fn execute_in(
         mode,
         is_cancelled,
         on_fault: &|| {},
-        on_trial: &|| {},
+        on_trials: &|_| {},
     };
     run::run(
         environment,

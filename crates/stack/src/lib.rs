@@ -15,8 +15,10 @@
     reason = "this crate is a border to the real world: processes, sockets, clocks, threads"
 )]
 
+mod changes;
 pub mod commands;
 mod evidence;
+mod jobs;
 mod options;
 mod pipeline;
 mod replay;
@@ -31,6 +33,6 @@ pub use commands::replay::{ReplayAction, ReplayOptions, replay};
 pub use commands::scenario::run_scenario;
 pub use commands::test::test;
 pub use options::injection::parse_injection;
-pub use options::{Budget, Options, Races};
+pub use options::{Budget, Options, RacePart, Races};
 pub use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};
 pub use splitbrain_stack_run::output::redacted_error;

@@ -33,6 +33,11 @@ pub struct Options {
     /// Whether every run is short, with a few faults and no episodes.
     pub short_runs: bool,
     pub races: Races,
+    pub race_part: RacePart,
+    /// Whether to skip what has not changed since an earlier test.
+    pub only_changes: bool,
+    /// Whether a verdict may be longer than a screen.
+    pub is_verbose: bool,
     pub keep_going: bool,
     /// Whether every run records source lines and row changes.
     pub observes: bool,
@@ -52,6 +57,25 @@ pub enum Races {
     Auto,
     Only,
     Off,
+}
+
+/// The shards of the race trials that a test runs. A campaign spreads them over its first cycles.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RacePart {
+    pub(crate) index: usize,
+    pub(crate) count: usize,
+}
+
+impl Default for RacePart {
+    fn default() -> Self {
+        Self { index: 0, count: 1 }
+    }
+}
+
+impl RacePart {
+    pub(crate) const fn has(self, shard: usize) -> bool {
+        shard % self.count == self.index
+    }
 }
 
 #[derive(Default)]
@@ -156,7 +180,9 @@ impl Options {
     }
 
     pub(crate) fn has_race_trials(&self) -> bool {
-        self.races == Races::Only || self.races == Races::Auto && self.is_whole_test()
+        let is_later_part = self.race_part.index > 0 && self.has_usual_faults();
+        self.races == Races::Only
+            || self.races == Races::Auto && (self.is_whole_test() || is_later_part)
     }
 
     pub(crate) fn has_regression_tests(&self) -> bool {
@@ -164,9 +190,11 @@ impl Options {
     }
 
     fn is_whole_test(&self) -> bool {
-        self.budget.seeds.start == 0
-            && self.budget.seeds.end > 1
-            && self.kinds.as_ref().is_none_or(Vec::is_empty)
+        self.budget.seeds.start == 0 && self.budget.seeds.end > 1 && self.has_usual_faults()
+    }
+
+    fn has_usual_faults(&self) -> bool {
+        self.kinds.as_ref().is_none_or(Vec::is_empty)
             && self.injected.is_empty()
             && !self.short_runs
             && !self.is_real

@@ -14,22 +14,28 @@ mod shrinking;
 mod suggestions;
 #[cfg(test)]
 mod tests;
+mod trials;
+
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use splitbrain_core::Validity;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
-use splitbrain_stack_run::run::{Halt, Mode, RunResult, SetupResult};
+use splitbrain_stack_model::recipe::pair::Suspect;
+use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SetupResult, SlowRequest};
 
+use crate::changes::Reuse;
 use crate::evidence::experiments::{FollowUps, Lab};
 use crate::evidence::findings::Findings;
 use crate::evidence::obligations::Injections;
+use crate::jobs::Jobs;
 use crate::options::{Clock, Options};
 use crate::report::{Example, Summary, Verdict};
-use crate::search::Coverage;
+use crate::search::{Coverage, Runs, Search};
 use crate::suggest::Samples;
 use faults::SearchEnd;
 
-type Execute<'a> = dyn Fn(&Recipe, Mode, &dyn Fn() -> bool) -> Result<RunResult, Halt> + Sync + 'a;
+type Execute<'a> = dyn Fn(&Recipe, Mode, &dyn Monitor) -> Result<RunResult, Halt> + Sync + 'a;
 
 pub(crate) enum Progress<'a> {
     /// The number of finished runs, and an estimate of the faults in the others.
@@ -51,9 +57,17 @@ pub(crate) enum Progress<'a> {
     Timeline(&'a [String]),
     /// The finding, and the number of the shrinker's run.
     Shrinking(&'a str, u32),
-    Races,
-    /// The suspected races are being repeated.
-    Confirming,
+    /// The race trials are running. The number of pairs is not known at first.
+    Races {
+        pairs_left: Option<usize>,
+        unconfirmed: usize,
+        confirmed: usize,
+    },
+    /// A trial has shown a race, which a fresh run is about to confirm.
+    RaceSeen(&'a RunResult),
+    RaceConfirmed(&'a RunResult),
+    RaceDismissed(&'a Suspect),
+    Slow(&'a SlowRequest),
     /// The faults come next, even if races have been found.
     Faults {
         has_races: bool,
@@ -83,10 +97,11 @@ struct Results<'s> {
     follow_ups: FollowUps,
     /// The first run that made the test inconclusive.
     doubtful: Option<RunResult>,
+    reuse: Reuse,
 }
 
 impl<'s> Results<'s> {
-    fn new(system: &'s System, options: &Options, setup: &SetupResult) -> Self {
+    fn new(system: &'s System, options: &Options, setup: &SetupResult, reuse: Reuse) -> Self {
         let mut summary = Summary::new(system, options.is_real, setup);
         summary.injections = Injections::new(&options.injected);
         Self {
@@ -97,6 +112,7 @@ impl<'s> Results<'s> {
             samples: Samples::default(),
             follow_ups: FollowUps::default(),
             doubtful: None,
+            reuse,
         }
     }
 }
@@ -104,12 +120,34 @@ impl<'s> Results<'s> {
 impl<'s> Pipeline<'_, 's> {
     /// `fixed` are the faults that the user asked for.
     pub(crate) fn test(&self, fixed: Vec<Fault>, setup: &SetupResult) -> Result<Verdict<'s>, Halt> {
+        self.test_changes(fixed, setup, &mut Reuse::default())
+    }
+
+    /// Skips what `reuse` vouches for, and adds the new results to it.
+    pub(crate) fn test_changes(
+        &self,
+        fixed: Vec<Fault>,
+        setup: &SetupResult,
+        reuse: &mut Reuse,
+    ) -> Result<Verdict<'s>, Halt> {
+        let Self { system, options, execute, clock, .. } = *self;
+        let has_verdict = AtomicBool::new(false);
+        let is_late = || has_verdict.load(Relaxed) && clock() == Clock::Expired;
+        let is_out_of_time = || clock() > Clock::Running;
+        let run_faults = |recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
+            faults::run_until_late(system, options, execute, recipe, is_obsolete, &is_late)
+        };
+
         // Gather evidence. What has been found is kept, even if a stage stops early.
-        let mut results = Results::new(self.system, self.options, setup);
-        let ending = self.run_stages(fixed, &mut results);
+        let mut results = Results::new(system, options, setup, std::mem::take(reuse));
+        let ending = Jobs::with(options.threads, |jobs| {
+            let runs = Runs::new(jobs, &run_faults, &is_out_of_time);
+            self.run_stages(fixed, jobs, runs, &has_verdict, &mut results)
+        });
 
         // Weigh it.
         let samples = std::mem::take(&mut results.samples);
+        *reuse = std::mem::take(&mut results.reuse);
         let mut verdict = self.decide(results, ending)?;
 
         // A pass is only as strong as the checks, so look for more of them.
@@ -120,34 +158,39 @@ impl<'s> Pipeline<'_, 's> {
     }
 
     /// Returns the last run, unless a failure has ended the test.
-    fn run_stages(
-        &self,
+    fn run_stages<'env>(
+        &'env self,
         fixed: Vec<Fault>,
+        jobs: &Jobs<'env>,
+        runs: Runs<'_, 'env>,
+        has_verdict: &AtomicBool,
         results: &mut Results<'s>,
     ) -> Result<Option<RunResult>, Halt> {
-        // Run the system without faults.
-        let Some(mut baseline) = self.baseline(results)? else { return Ok(None) };
+        // Run the system without faults, and see whether its calls have changed.
+        let Some(baseline) = self.baseline(results)? else { return Ok(None) };
+        results.reuse.compare_calls(self.system, &baseline);
 
-        // Send pairs of its requests at the same time.
-        let should_continue = self.find_races(&baseline, results)?;
+        // Plan faults at those calls. Seed 0 is the fault-free run.
+        let wants_faults = self.options.budget.seeds != (0..1) && !results.summary.should_stop();
+        let sweep =
+            wants_faults.then(|| self.plan_faults(&baseline, fixed, results)).transpose()?;
+        let mut search = sweep.map(|sweep| Search { sweep, runs, threads: self.options.threads });
+
+        // Send pairs of its requests at the same time. Spare threads get started on the faults.
+        let should_continue = self.find_races(&baseline, jobs, search.as_mut(), results)?;
         if !should_continue {
             return Ok(None);
         }
+        let Some(mut search) = search else { return Ok(Some(baseline)) };
 
-        // Seed 0 is the fault-free run.
-        let wants_faults = self.options.budget.seeds != (0..1);
-        if !wants_faults || results.summary.should_stop() {
-            return Ok(Some(baseline));
-        }
-
-        // Inject faults at the calls that the fault-free run has made.
-        let plan = self.plan_faults(&mut baseline, fixed, results)?;
-        let SearchEnd::Finished { last_run } = self.inject_faults(plan, results)? else {
-            return Ok(None);
-        };
+        // Inject the faults.
+        let end = self.inject_faults(&mut search, has_verdict, results)?;
+        let SearchEnd::Finished { last_run } = end else { return Ok(None) };
 
         // Repeat some of those faults on their own.
-        self.follow_up(results)?;
+        self.follow_up(&mut search.runs, has_verdict, results)?;
+        let has_passed = results.examples.is_empty() && results.summary.would_pass(self.options);
+        results.reuse.keep_points(search.sweep.known_points(has_passed));
         Ok(Some(last_run.map_or(baseline, |run| *run)))
     }
 

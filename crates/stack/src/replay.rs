@@ -195,10 +195,7 @@ fn retest_races<'a>(
             return Ok(failed(system, result, "with different timing"));
         }
     }
-    let (mut trials, mut found) = (races::explore(lab, calm)?, Vec::new());
-    let requests = exact.recipe.races.requests();
-    trials.suspects.retain(|it| it.0.requests.iter().any(|name| requests.contains(name)));
-    races::reproduce(lab, calm, &mut trials, Observers::ALL, &mut |it| found.push(it))?;
+    let (mut trials, mut found) = races::retest(lab, calm, exact.recipe.races.requests())?;
     found.retain(|it| {
         it.failure.iter().all(|it| accepted_at(system, &it.kind(system), it.race_at()).is_none())
     });

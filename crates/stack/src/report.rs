@@ -12,13 +12,16 @@ mod check_output;
 mod cluster;
 mod code;
 mod connections;
+mod contrast;
 mod costs;
 mod deploy;
 mod files;
 mod junit;
 mod layout;
 mod operations;
+mod overview;
 mod regressions;
+mod reused;
 mod rows;
 mod screen;
 mod shorten;
@@ -37,7 +40,7 @@ pub use files::{RECIPE, STORY, listing, new_run, save, save_logs, saved_recipe};
 pub(crate) use junit::Junit;
 pub(crate) use regressions::{Regression, RegressionStatus};
 pub(crate) use screen::{
-    COLUMNS, Screen, early_timeline, labelled, replay_label, run_number, timeline_lines,
+    COLUMNS, Screen, early_timeline, labelled, leftover, replay_label, run_number, timeline_lines,
 };
 pub(crate) use summary::Summary;
 pub(crate) use telemetry::{TelemetryFeed, telemetry};

@@ -1,8 +1,9 @@
 //! The search for a failing run.
 //!
-//! A [`Sweep`] proposes a batch of recipes, threads run them, and the sweep sees the results before
-//! it proposes the next batch. Results are observed in the order of their recipes, and none after
-//! the first failure, so the number of threads never changes the outcome.
+//! A [`Sweep`] proposes a batch of recipes, and sees their results before it proposes the next.
+//! Results are observed in the order of their recipes, and none after the first failure, so the
+//! number of threads never changes the outcome. Most recipes don't depend on those results, so
+//! spare threads start them early. Such a run only counts if the sweep then proposes its recipe.
 //!
 //! `fault_points`, `cluster_points`, `topology` and `recovery_paths` list the fault points, `plan`
 //! picks some for each seed, and `strategy` turns them into recipes. `shrink` makes a failing run
@@ -15,18 +16,18 @@ pub(crate) mod job_trail;
 mod plan;
 mod point;
 mod recovery_paths;
+mod reuse;
+mod runs;
 mod shrink;
 mod strategy;
 #[cfg(test)]
 mod tests;
 mod topology;
 
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::mpsc;
-
 pub(crate) use cluster_coverage::ClusterCoverage;
 pub(crate) use fault_points::untargeted_calls;
+pub(crate) use reuse::KnownPoints;
+pub(crate) use runs::Runs;
 pub(crate) use shrink::{culprits, fails_alike, shrink};
 pub(crate) use strategy::{Coverage, Sweep};
 
@@ -36,81 +37,73 @@ use splitbrain_stack_run::run::{Halt, RunResult};
 /// The number of seeds after which the run types repeat.
 pub(crate) const CYCLE_LENGTH: u64 = plan::CYCLE.len() as u64;
 
-/// Runs a recipe, and stops early when the second argument returns `true`.
-pub(crate) type Execute<'a> =
-    dyn Fn(&Recipe, &dyn Fn() -> bool) -> Result<RunResult, Halt> + Sync + 'a;
-
-pub(crate) struct Search<'a> {
-    pub(crate) execute: &'a Execute<'a>,
+pub(crate) struct Search<'a, 'env> {
+    pub(crate) sweep: Sweep<'a>,
+    pub(crate) runs: Runs<'a, 'env>,
     pub(crate) threads: usize,
-    /// Whether the time budget is spent. The first run starts regardless.
-    pub(crate) is_out_of_time: &'a (dyn Fn() -> bool + Sync),
 }
 
-impl Search<'_> {
-    /// Returns the first run that fails, or else the last one.
+/// Removes the faults that are already known to fail.
+type Avoid<'a> = &'a dyn Fn(&Recipe) -> Recipe;
+
+impl Search<'_, '_> {
+    /// Gives the spare threads something to do before the search begins.
+    pub(crate) fn start_early(&mut self, avoid: Avoid<'_>) {
+        let guesses = self.guesses(avoid);
+        self.runs.expect(&guesses, true);
+    }
+
+    /// Returns the first run that fails, or else the last one. The first run starts even if there
+    /// is no time left.
     pub(crate) fn run(
-        &self,
-        sweep: &mut Sweep<'_>,
+        &mut self,
+        avoid: Avoid<'_>,
+        on_result: &mut dyn FnMut(&Sweep<'_>, &RunResult),
+    ) -> Result<Option<RunResult>, Halt> {
+        let outcome = self.run_batches(avoid, on_result);
+        self.runs.cancel_all();
+        outcome
+    }
+
+    fn run_batches(
+        &mut self,
+        avoid: Avoid<'_>,
         on_result: &mut dyn FnMut(&Sweep<'_>, &RunResult),
     ) -> Result<Option<RunResult>, Halt> {
         let mut last: Option<RunResult> = None;
-        while last.as_ref().is_none_or(|it| it.failure.is_none() && !(self.is_out_of_time)()) {
-            let batch = sweep.next_batch();
+        while last.is_none() || !self.runs.is_out_of_time() {
+            let batch = Vec::from_iter(self.sweep.next_batch().iter().map(avoid));
             if batch.is_empty() {
                 break;
             }
-            self.run_batch(&batch, &mut |result| {
-                sweep.observe(&result);
-                on_result(sweep, &result);
+            let wanted = [&batch[..], &self.guesses(avoid)].concat();
+            self.runs.expect(&wanted, last.is_none());
+            for (position, recipe) in batch.iter().enumerate() {
+                let result = match self.runs.take(recipe) {
+                    Some(Ok(result)) => result,
+                    // A later run may have failed before the time ran out or Ctrl-C was pressed.
+                    stopped @ (None | Some(Err(Halt::Cancelled))) => {
+                        match self.runs.first_failure(&batch[position + 1..]) {
+                            Some(result) => result?,
+                            None if stopped.is_none() => return Ok(last),
+                            None => return Err(Halt::Cancelled),
+                        }
+                    }
+                    Some(Err(error)) => return Err(error),
+                };
+                self.sweep.observe(&result);
+                on_result(&self.sweep, &result);
+                if result.failure.is_some() {
+                    return Ok(Some(result));
+                }
                 last = Some(result);
-            })?;
+            }
         }
         Ok(last)
     }
 
-    fn run_batch(&self, batch: &[Recipe], observe: &mut dyn FnMut(RunResult)) -> Result<(), Halt> {
-        let (next, end) = (&AtomicUsize::new(0), &AtomicUsize::new(batch.len()));
-        let work = |results: mpsc::Sender<_>| loop {
-            let index = next.fetch_add(1, Relaxed);
-            let is_obsolete = || index >= end.load(Relaxed);
-            if is_obsolete() || index > 0 && (self.is_out_of_time)() {
-                return;
-            }
-            let result = (self.execute)(&batch[index], &is_obsolete);
-            // A time limit spares the later runs that are confirming a finding.
-            if matches!(result, Err(Halt::Cancelled)) {
-                _ = results.send((index, result));
-                return;
-            }
-            if !result.as_ref().is_ok_and(|it| it.failure.is_none()) {
-                end.fetch_min(index + 1, Relaxed);
-            }
-            _ = results.send((index, result));
-        };
-        let (mut finished, mut expected) = (BTreeMap::new(), 0);
-        std::thread::scope(|scope| {
-            let (sender, receiver) = mpsc::channel();
-            for sender in vec![sender; self.threads.clamp(1, batch.len())] {
-                scope.spawn(move || work(sender));
-            }
-            for (index, result) in receiver {
-                finished.insert(index, result);
-                while matches!(finished.get(&expected), Some(Ok(RunResult { failure: None, .. }))) {
-                    finished.remove(&expected).into_iter().flatten().for_each(&mut *observe);
-                    expected += 1;
-                }
-            }
-        });
-        // Ctrl-C may have cancelled the runs before one that had already failed.
-        let is_cancelled = matches!(finished.get(&expected), Some(Err(Halt::Cancelled)));
-        let mut rest = finished.into_values();
-        match rest
-            .find(|it| !matches!(it, Err(Halt::Cancelled) | Ok(RunResult { failure: None, .. })))
-        {
-            Some(result) => result.map(observe),
-            None if is_cancelled => Err(Halt::Cancelled),
-            None => Ok(()),
-        }
+    fn guesses(&self, avoid: Avoid<'_>) -> Vec<Recipe> {
+        let count = if self.threads > 1 { self.threads + 2 } else { 0 };
+        self.sweep.guesses(count).iter().map(avoid).collect()
     }
 }

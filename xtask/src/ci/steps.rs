@@ -37,7 +37,7 @@ const RUNTIMES: &str = "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_
                         ^deploy::a_rename|^node_lines::drivers/)";
 const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check|\
                      ^failover::the_demo|^campaign::two_workers|^deploy::a_migration_behind|\
-                     ^replay::a_race|\
+                     ^replay::a_race|^retests::(a_bug|the_number)|\
                      ^races::(timers|a_lagging|an_early_job|runs_with_faults|limits|webhooks)/)";
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";

@@ -18,11 +18,12 @@ const BYPASSES: [&str; 9] = [
 ];
 
 /// The files that may bypass it, by the start of their paths.
-const EXCEPTIONS: [&str; 8] = [
+const EXCEPTIONS: [&str; 9] = [
     "crates/stack-run/src/output.rs",
-    // The programs' own disks and terminals, and the private setup cache.
+    // The programs' own disks and terminals, and the private caches.
     "crates/stack-run/src/backend/",
     "crates/stack-run/src/runner/setup_cache.rs",
+    "crates/stack-run/src/runner/test_cache.rs",
     // What the user's own shell command prints.
     "crates/stack/src/commands/replay/shell.rs",
     // The binary trace, which is made from the redacted record.

@@ -46,6 +46,10 @@ pub(crate) enum Stack {
         /// Do not look for race conditions
         #[arg(long)]
         no_races: bool,
+        /// Skip the request pairs and fault points that passed in the last test with --changed,
+        /// unless their code or SQL has changed since
+        #[arg(long, conflicts_with = "inject")]
+        changed: bool,
         /// Record source lines and row changes in every run, not only in a shrunk failure
         #[arg(long)]
         observe: bool,
@@ -157,6 +161,9 @@ pub(crate) struct Common {
     /// Continue after a finding, and group the findings by cause
     #[arg(long)]
     pub(crate) keep_going: bool,
+    /// Print the whole verdict, even if it does not fit on one screen
+    #[arg(long)]
+    pub(crate) verbose: bool,
     /// Use only short runs, each with a few basic faults under full load
     #[arg(long)]
     pub(crate) short_runs: bool,

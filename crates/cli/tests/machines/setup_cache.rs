@@ -128,6 +128,16 @@ fn copied_files_host_names_and_globs_are_inputs() {
 }
 
 #[test]
+fn a_new_migration_is_noticed_when_python_globs_for_it() {
+    let project = Project::new("pathlib", "/usr/bin/python3 -S migrate.py > result");
+    let script = "import pathlib\nprint(*sorted(pathlib.Path('sql').glob('*.sql')))";
+    write(&project.directory, "migrate.py", script);
+    project.shell("mkdir sql; touch sql/1.sql");
+    assert_eq!(result(&project.run()), "sql/1.sql");
+    project.check_rerun("touch sql/2.sql", "sql/2.sql was added", "sql/1.sql sql/2.sql");
+}
+
+#[test]
 fn unrelated_edits_keep_the_steps_and_give_the_uncached_run() {
     let project = Project::new("unrelated", "/usr/bin/python3 -S migrate.py > result");
     let print = "import os, time\nprint(os.urandom(4).hex(), time.time_ns())";

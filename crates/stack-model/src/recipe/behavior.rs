@@ -42,6 +42,9 @@ pub struct Behavior {
     pub http_style: Style,
     /// Whether encoded secrets and API keys are redacted in call names and logs during a run.
     pub redacts_encodings_at_once: bool,
+    /// Whether a race is reported from the first trial that shows it, instead of from a repetition.
+    /// The other trials then need no source lines.
+    pub reports_first_trial: bool,
 }
 
 impl Recipe {
@@ -79,6 +82,7 @@ impl Behavior {
             names_actions: version >= 7,
             http_style: if version < 9 { Style::Sorted } else { Style::Browser },
             redacts_encodings_at_once: version >= 9,
+            reports_first_trial: version >= 9,
         }
     }
 

@@ -10,7 +10,7 @@ use splitbrain_runner::nearest;
 
 use crate::ids::{FaultId, PointId, ProgramId};
 use crate::recipe::observers::Observers;
-use crate::recipe::pair::RaceRun;
+use crate::recipe::pair::{RaceRun, Selection};
 use crate::recipe::patterns::Patterns;
 use crate::recipe::side_effect::Expectation;
 use crate::time::MS;
@@ -376,6 +376,8 @@ pub struct Recipe {
     pub muted: BTreeSet<FindingKind>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub races: RaceRun,
+    #[serde(skip)]
+    pub selection: Selection,
     #[serde(default, skip_serializing_if = "is_default")]
     pub observers: Observers,
     /// In a saved recipe, the simulated date and the revision of the simulated machines.

@@ -1,6 +1,6 @@
 //! The two sides of a race trial, as a recipe stores them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,18 @@ pub enum RaceRun {
     OnePair(Box<Suspect>),
 }
 
+/// The pairs that a run of [`RaceRun::AllPairs`] tries. The default is all of them.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct Selection {
+    /// Only this shard of the plan. Each shard has a system of its own, so they can run in
+    /// parallel.
+    pub shard: Option<usize>,
+    /// Only the pairs with one of these requests, unless there are none.
+    pub requests: Vec<String>,
+    /// The fingerprints of the pairs whose results are already known.
+    pub known: BTreeSet<u64>,
+}
+
 /// A pair whose overlap made a difference.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Suspect {
@@ -30,6 +42,9 @@ pub struct Suspect {
     /// How often each symptom of the race occurred in sequence. A change that makes the serial
     /// orders just as wrong is not a fix.
     pub serial: BTreeMap<String, usize>,
+    /// How many of the clients' steps its trials use, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub steps_needed: Option<usize>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -40,8 +55,8 @@ pub struct Pair {
     pub start: Start,
 }
 
-/// What B is. Pairs are tried in this order.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+/// What B is. After the double clicks, pairs are tried in this order.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PairKind {
     /// A and B are the same timer on two instances, which both find the request's work.
@@ -119,6 +134,10 @@ impl RaceRun {
         }
     }
 
+    pub fn suspect(&self) -> Option<&Suspect> {
+        if let Self::OnePair(suspect) = self { Some(suspect) } else { None }
+    }
+
     pub const fn has_trials(&self) -> bool {
         matches!(self, Self::AllPairs | Self::OnePair(_))
     }
@@ -142,6 +161,11 @@ impl Start {
 impl Suspect {
     /// The only symptom that a fix may add on purpose.
     pub const REJECTION: &str = "a rejection";
+
+    /// Whether both came from the same trial, whatever has been learned since.
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.pair == other.pair && self.schedule == other.schedule
+    }
 }
 
 impl PairKind {

@@ -7,8 +7,8 @@
 use std::cmp::Reverse;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::SystemTime;
 use std::{fs, io};
 
 use etcetera::BaseStrategy;
@@ -37,6 +37,10 @@ impl DiskCache {
 
     pub(crate) fn of_setups() -> Option<Self> {
         Some(Self { directory: location("setups")?, entries_max: 64, bytes_max: 2 << 30 })
+    }
+
+    pub(crate) fn of_tests() -> Option<Self> {
+        Some(Self { directory: location("tests")?, entries_max: 64, bytes_max: 256 << 20 })
     }
 
     pub(crate) fn contains(&self, key: u64) -> bool {
@@ -99,10 +103,29 @@ impl DiskCache {
     }
 }
 
-/// Identifies the version of an installed file.
-pub(crate) fn file_version(path: &Path) -> Option<(PathBuf, u64, SystemTime)> {
-    let file = path.metadata().ok()?;
-    Some((path.canonicalize().ok()?, file.len(), file.modified().ok()?))
+/// Identifies the version of an installed file, even if it has been installed again.
+pub(crate) fn file_version(path: &Path) -> Option<(PathBuf, u64)> {
+    Some((path.canonicalize().ok()?, checksum(path).ok()?))
+}
+
+/// The checksum of this program. It is large, so the result is kept for as long as the file is.
+pub(crate) fn own_version() -> Option<u64> {
+    static VERSION: OnceLock<Option<u64>> = OnceLock::new();
+    *VERSION.get_or_init(|| {
+        let program = std::env::current_exe().ok()?;
+        let file = program.metadata().ok()?;
+        let stamp =
+            format!("{} {} {} {}:", file.ino(), file.len(), file.ctime(), file.ctime_nsec());
+        let memo = location("program")?;
+        let text = fs::read_to_string(&memo).unwrap_or_default();
+        let known =
+            text.strip_prefix(&stamp).and_then(|rest| rest.strip_suffix('\n')?.parse().ok());
+        known.or_else(|| {
+            let version = checksum(&program).ok()?;
+            _ = fs::write(memo, format!("{stamp}{version}\n"));
+            Some(version)
+        })
+    })
 }
 
 fn location(name: &str) -> Option<PathBuf> {
@@ -140,6 +163,8 @@ fn manifest(directory: &Path) -> io::Result<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::SystemTime;
+
     use super::*;
 
     #[test]

@@ -91,7 +91,7 @@ pub trait Backend {
         Vec::new()
     }
 
-    fn stop_hooks(&mut self, _host: HostId) {}
+    fn switch_hooks(&mut self, _host: HostId, _is_on: bool) {}
 
     fn allow_breakpoints(&mut self, _is_allowed: bool) {}
 

@@ -1,12 +1,14 @@
-//! What the simulated machines of a setup did with the host's files.
+//! What the simulated machines did with the host's files.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::wire::{Effect, Report};
 
-#[derive(Default)]
+use super::disks::Disks;
+
+#[derive(Clone, Default)]
 pub(crate) struct Observations {
     pub inputs: BTreeSet<FileInput>,
     /// The first of the host's files that a program changed.
@@ -16,6 +18,14 @@ pub(crate) struct Observations {
 }
 
 impl Observations {
+    /// The inputs apart from splitbrain's own disks. Returns `None` if they may be incomplete.
+    pub(crate) fn host_files(mut self, disks: &Disks) -> Option<BTreeSet<FileInput>> {
+        let own = disks.directory.canonicalize().ok().filter(|_| !self.has_failed)?;
+        let is_own = |path: &Path| path.starts_with(&own) || path.starts_with(&disks.directory);
+        self.inputs.retain(|input| !is_own(input.path.as_ref()));
+        Some(self.inputs)
+    }
+
     pub(super) fn add(&mut self, report: &mut Report) {
         self.inputs.extend(report.inputs.drain(..));
         for effect in &report.effects {

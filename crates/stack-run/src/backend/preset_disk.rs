@@ -11,7 +11,7 @@ use splitbrain_machine::VARIABLES;
 use splitbrain_machine::wire::{DEFAULT_DATE, Setup};
 use splitbrain_stack_model::config::System;
 
-use super::disk_cache::{DiskCache, file_version};
+use super::disk_cache::{DiskCache, file_version, own_version};
 use super::interface::Launch;
 use super::standalone;
 
@@ -41,9 +41,7 @@ pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Pa
 
 /// Hashes the command's inputs. `initdb` copies the system's time zone into the configuration.
 fn key(setup: &Setup, server: &Path, launch: &Launch) -> u64 {
-    let files =
-        [server.into(), std::env::current_exe().unwrap_or_default(), "/etc/localtime".into()];
-    let files = files.map(|path| file_version(&path));
+    let files = (file_version(server), own_version(), file_version("/etc/localtime".as_ref()));
     let environment = (&launch.variables, VARIABLES.map(std::env::var_os));
     let simulation = (setup.revision, setup.date(), launch.seed);
     Fingerprint::of(&(files, &launch.command, environment, simulation)).0

@@ -142,6 +142,8 @@ impl<'a> Simulated<'a> {
             stub.hostnames.iter().map(move |it| (self.position(Target::Host(host)), it.clone()))
         });
         let root = self.root.filter(|_| self.system.program(host).preset.is_none());
+        // The setup has already shown which files a preset uses.
+        let is_known = self.disks.is_complete && self.system.program(host).preset.is_some();
         let is_observed = self.hosts[host].is_observed;
         let files = is_observed.then(|| self.disks.observed(host));
         Setup {
@@ -160,7 +162,7 @@ impl<'a> Simulated<'a> {
             private_dirs: private_dirs.filter(|_| self.system.private_files).collect(),
             layers: self.disks.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
-            watches_files: self.observations.is_some(),
+            watches_files: self.observations.is_some() && !is_known,
             hooks: launch.hooks.clone(),
             ..Setup::default()
         }
@@ -502,8 +504,8 @@ impl Backend for Simulated<'_> {
         waiting
     }
 
-    fn stop_hooks(&mut self, host: HostId) {
-        self.ask(host, What::StopHooks);
+    fn switch_hooks(&mut self, host: HostId, is_on: bool) {
+        self.ask(host, if is_on { What::ResumeHooks } else { What::StopHooks });
     }
 
     fn allow_breakpoints(&mut self, is_allowed: bool) {

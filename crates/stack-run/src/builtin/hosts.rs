@@ -364,8 +364,8 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.waiting(host)
     }
 
-    fn stop_hooks(&mut self, host: HostId) {
-        self.inner.stop_hooks(host);
+    fn switch_hooks(&mut self, host: HostId, is_on: bool) {
+        self.inner.switch_hooks(host, is_on);
     }
 
     fn allow_breakpoints(&mut self, is_allowed: bool) {

@@ -6,7 +6,7 @@ use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, CheckId, HostId, OperationId};
 use splitbrain_stack_model::recipe::fault::FindingKind;
 
-use super::race::{RACE_DATA, RACE_RETRY, Race};
+use super::race::{Harm, RACE_DATA, RACE_RETRY, Race};
 use crate::record::{Call, Record, values};
 
 pub const CHECK: &str = "CHECK-FAILED";
@@ -127,6 +127,10 @@ impl Failure {
     /// If it is a race, the name of request A.
     pub fn race_at(&self) -> Option<&str> {
         Some(&self.race.as_ref()?.at)
+    }
+
+    pub fn harm(&self) -> Option<Harm> {
+        Some(self.race.as_ref()?.harm)
     }
 
     pub fn is_race_in_data(&self) -> bool {

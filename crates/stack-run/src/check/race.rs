@@ -14,11 +14,27 @@ pub struct Race {
     /// The name of request A, which `[accepted]` refers to.
     pub at: String,
     pub pattern: Pattern,
+    pub harm: Harm,
     /// Whether each call belongs to A (0) or B (1).
     pub sides: BTreeMap<CallId, usize>,
     /// The calls to show, starting with the most important.
     pub calls: Vec<CallId>,
     pub differences: Vec<Contrast>,
+}
+
+/// What a race does to the people who use the service, starting with the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Harm {
+    /// Something outside the system happens twice, such as a payment or an email.
+    RepeatedEffect,
+    FailedCheck,
+    /// Something that a user asked for is done twice, such as an order.
+    RepeatedWork,
+    WrongData,
+    /// A request fails, but the user knows.
+    Error,
+    /// A row is left over, and nothing was seen to use it.
+    Leftover,
 }
 
 /// One table or response, in the failing run and in the most similar serial one. The field names

@@ -182,6 +182,15 @@ impl Request {
             && (self.wrote_nothing() || self.is_redirected() && !self.has_accepted_write())
     }
 
+    /// Whether any attempt failed, was rejected or got no response.
+    pub fn has_failures(&self) -> bool {
+        // The last request of a run is usually cut off.
+        let is_failure = |(status, times): (&String, &u64)| {
+            !self.successes.contains(status) && (status != NO_RESPONSE || *times > 1)
+        };
+        self.statuses.iter().any(is_failure)
+    }
+
     /// Names its client if any other of `all` requests has the same name.
     pub fn describe(&self, all: &[Self]) -> String {
         let is_shared = all.iter().any(|it| it.name == self.name && it.client != self.client);

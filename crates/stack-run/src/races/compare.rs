@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::plural;
-use splitbrain_core::SharedSort;
+use splitbrain_core::{Fingerprint, SharedSort};
 use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrecy, secrecy};
 
-use super::facts::{CHANGE, FactKind, Fields, MASKED, Subject, without};
+use super::facts::{CHANGE, Fact, FactKind, Fields, MASKED, Subject, shape, without};
 use super::mask::{Mask, View, differing};
 use super::trial::{A, B, Reply, Schedule, Trial};
 use crate::check::race::{Contrast, RACE_DATA, RACE_ERROR, RACE_RETRY};
+use crate::record::Record;
 
 pub(super) const RESPONSES: &str = "responses";
 const ROWS_SHOWN: usize = 4;
@@ -29,9 +30,31 @@ pub struct Difference {
     /// Those of which the trial has more facts than the most similar reference.
     pub(crate) surplus: BTreeSet<Subject>,
     pub(crate) contrasts: Vec<Contrast>,
+    /// Whether the service rejected one of the requests.
+    pub(crate) has_loser: bool,
+}
+
+impl Difference {
+    /// Is the same for another trial that differs in the same way.
+    pub(crate) fn fingerprint(&self, trial: &Trial) -> u64 {
+        Fingerprint::of(&(self.id, &self.subjects, &self.surplus, trial.statuses())).0
+    }
 }
 
 impl References {
+    /// Whether a trial repeats an earlier reference: the same calls, responses and kinds of facts.
+    pub(crate) fn is_repetition(record: &Record, earlier: &Trial, trial: &Trial) -> bool {
+        let kinds = |trial: &Trial| {
+            let calls = trial.calls.iter().map(|(id, _)| &record.calls[*id]);
+            Vec::from_iter(calls.map(|call| (&call.kind, call.effect())))
+        };
+        earlier.statuses() == trial.statuses()
+            && shape(&earlier.facts) == shape(&trial.facts)
+            && kinds(earlier) == kinds(trial)
+            && changes(&earlier.facts) == changes(&trial.facts)
+            && reads(&earlier.facts) == reads(&trial.facts)
+    }
+
     pub(crate) fn compare(&self, trial: &Trial) -> Option<Difference> {
         let is_void = match self.kind {
             // The service did without the lost call, or the hold made it time out.
@@ -84,7 +107,8 @@ impl References {
             None if is_retry => RACE_RETRY,
             None => RACE_DATA,
         };
-        Some(Difference { id, error, surplus, contrasts: contrasts.collect(), subjects })
+        let has_loser = accepted.is_some();
+        Some(Difference { id, error, surplus, contrasts: contrasts.collect(), subjects, has_loser })
     }
 
     /// If the trial rejected a request, the schedule with only the other one. A service may turn
@@ -168,6 +192,19 @@ impl References {
         let (actual, serial) = (text(trial), text(self.serial().next()?));
         (actual != serial).then(|| Contrast { subject: RESPONSES.into(), actual, serial })
     }
+}
+
+/// By how much each number has changed.
+fn changes(facts: &[Fact]) -> Vec<(&str, i128)> {
+    let mut all = Vec::from_iter(facts.iter().flat_map(Fact::changes));
+    all.shared_sort();
+    all
+}
+
+/// How many values each later read has returned, which grows if a service keeps a list in memory.
+fn reads(facts: &[Fact]) -> Vec<usize> {
+    let reads = facts.iter().filter(|fact| matches!(fact.subject, (FactKind::Read, _)));
+    reads.map(|fact| fact.fields.values().map(Vec::len).sum()).collect()
 }
 
 pub(super) fn status_text(status: u16) -> String {

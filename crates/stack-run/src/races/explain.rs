@@ -13,7 +13,7 @@ use super::facts::FactKind;
 use super::points::{Footprint, is_redis, is_write, target};
 use super::trial::{A, B, Trial};
 use crate::check::Failure;
-use crate::check::race::{Pattern, Race};
+use crate::check::race::{Harm, Pattern, Race};
 use crate::record::{Call, Record};
 
 /// `names` are those of the two requests.
@@ -36,6 +36,22 @@ pub fn failure(
     let race = race(record, pair, &names[A], trial, difference);
     let calls = difference.error.iter().filter_map(|it| it.call).collect();
     Failure { calls, race: Some(Box::new(race)), ..Failure::new(difference.id, sentence) }
+}
+
+/// A check's failure, as the result of a race.
+pub(crate) fn failed_check(
+    check: Failure,
+    race: Failure,
+    pair: &Pair,
+    names: &[String; 2],
+) -> Failure {
+    let mut failure = Failure { race: race.race, ..check };
+    let situation = situation(pair, names);
+    failure.finding.sentence = format!("{situation}, a check fails. {}", failure.finding.sentence);
+    if let Some(race) = &mut failure.race {
+        race.harm = race.harm.min(Harm::FailedCheck);
+    }
+    failure
 }
 
 pub fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
@@ -100,9 +116,35 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
     Race {
         at: at.into(),
         pattern: pattern(record, pair, trial, difference),
+        harm: harm(record, trial, difference),
         sides,
         calls: key_calls(record, trial, difference),
         differences: difference.contrasts.clone(),
+    }
+}
+
+pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> Harm {
+    let has_extra = |wanted| difference.surplus.iter().any(|(kind, _)| *kind == wanted);
+    if has_extra(FactKind::Called) {
+        return Harm::RepeatedEffect;
+    }
+    if difference.error.is_some() {
+        return Harm::Error;
+    }
+    let only_adds_rows = difference.subjects.iter().all(|subject @ (kind, _)| {
+        *kind == FactKind::Inserted && difference.surplus.contains(subject)
+    });
+    if !has_extra(FactKind::Inserted) {
+        return Harm::WrongData;
+    }
+    // An unwanted row matters if a request checks that table, or if both users were told it worked.
+    let reads = trial.calls.iter().map(|(id, _)| &record.calls[*id]).filter(|call| !is_write(call));
+    let read = Footprint::of(reads).touched;
+    let is_checked = difference.subjects.iter().any(|(_, table)| read.contains(table));
+    if only_adds_rows && !is_checked && difference.has_loser {
+        Harm::Leftover
+    } else {
+        Harm::RepeatedWork
     }
 }
 

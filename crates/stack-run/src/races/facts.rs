@@ -35,7 +35,7 @@ pub struct Fact {
 /// A kind of fact, and the name of its table or request.
 pub type Subject = (FactKind, String);
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum FactKind {
     Inserted,
     Updated,
@@ -47,7 +47,7 @@ pub enum FactKind {
 }
 
 /// The IDs that a trial has generated, each with its placeholder.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Ids(BTreeSet<(usize, String, String)>);
 
 impl Ids {

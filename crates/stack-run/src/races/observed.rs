@@ -191,10 +191,10 @@ impl<'a> Traffic<'a> {
         let contrasts = vec![Contrast { subject, actual, serial }];
         Some(Difference {
             id: RACE_DATA,
-            error: None,
             surplus: subjects.iter().cloned().collect(),
             subjects,
             contrasts,
+            ..Difference::default()
         })
     }
 

@@ -1,17 +1,25 @@
 //! Chooses the pairs to try.
 
+use std::cmp::Reverse;
+
+use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::pair::{Counter, Pair, PairKind, Start};
 
 use super::facts::{Fact, shape};
+use super::mask::Mask;
 use super::step::Step;
 use super::tables::Table;
+use super::trial::{A, B};
 use super::vary;
 
 /// How many of the following steps that conflict with a request are paired with it.
 const NEIGHBOURS_MAX: usize = 3;
+/// How many of the list's reads follow a pair. Pages are expensive and reveal little.
+const JSON_READS_MAX: usize = 3;
+const PAGE_READS_MAX: usize = 1;
 
-/// All pairs, starting with those that are most likely to show a race.
+/// All pairs, starting with the double clicks that could do the most harm.
 pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
     let mut pairs = Vec::new();
     for (a, step) in steps.iter().enumerate().filter(|it| it.1.has_succeeded) {
@@ -25,8 +33,59 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
             pairs.extend(starts.map(|start| Pair { kind: kind.clone(), steps: [a, b], start }));
         }
     }
-    pairs.sort_by(|one, other| one.kind.cmp(&other.kind));
+    pairs.sort_by_cached_key(|pair| {
+        let step = &steps[pair.steps[A]];
+        let is_double_click = pair.kind == PairKind::Twice && step.writes;
+        (!is_double_click, pair.kind.clone(), Reverse(step.reach()))
+    });
     pairs
+}
+
+/// The reads that one side's user sends after a pair. Caches are judged only by what they return.
+pub(crate) fn later_reads(system: &System, steps: &[Step], pair: &Pair, side: usize) -> Vec<usize> {
+    if pair.kind == PairKind::Retry || side == B && !pair.kind.has_two_users() {
+        return Vec::new();
+    }
+    let own = pair.steps[side];
+    let reads = (own..steps.len()).chain(0..own).filter(|&read| {
+        steps[read].client == steps[own].client
+            && pair.steps.iter().any(|other| steps[read].observes(&steps[*other]))
+            && !system.races.ignores(&steps[read].name)
+    });
+    let (json, pages): (Vec<_>, Vec<_>) = reads.partition(|read| steps[*read].returns_json);
+    json.into_iter().take(JSON_READS_MAX).chain(pages.into_iter().take(PAGE_READS_MAX)).collect()
+}
+
+/// The steps that a pair's trials send once its users have arrived.
+pub(crate) fn steps_under_test(system: &System, steps: &[Step], pair: &Pair) -> Vec<usize> {
+    let mut all = pair.steps.to_vec();
+    all.extend([A, B].into_iter().flat_map(|side| later_reads(system, steps, pair, side)));
+    if pair.kind == PairKind::Redelivery {
+        all.extend(pair.steps[A]..steps.len());
+    }
+    all
+}
+
+/// The steps that bring one side's user to a pair.
+pub(crate) fn lead_up<'s>(steps: &'s [Step], pair: &Pair, side: usize) -> Vec<&'s Step> {
+    if side == B && !pair.kind.has_two_users() {
+        return Vec::new();
+    }
+    let own = pair.steps[side];
+    let earlier = steps[..own].iter().filter(|step| step.client == steps[own].client);
+    earlier.filter(|step| !step.is_optional).collect()
+}
+
+/// Identifies a pair across tests, whatever its start. It covers the data that the earlier steps
+/// leave behind, because new data can give unchanged code a race.
+pub(crate) fn fingerprint(system: &System, steps: &[Step], pair: &Pair) -> u64 {
+    let tested = steps_under_test(system, steps, pair);
+    let names = Vec::from_iter(tested.iter().map(|step| &steps[*step].name));
+    let earlier = [A, B].into_iter().flat_map(|side| lead_up(steps, pair, side));
+    let data = Vec::from_iter(
+        earlier.map(|Step { facts: [one, other], .. }| Mask::learn(&[[one, other]]).view(other)),
+    );
+    Fingerprint::of(&(&pair.kind, tested, names, data)).0
 }
 
 fn with_itself(system: &System, steps: &[Step], step: &Step) -> Vec<PairKind> {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::ids::ProgramId;
 
-use super::facts::Fact;
+use super::facts::{Fact, FactKind};
 use super::points::Footprint;
 use crate::record::CallKind;
 
@@ -30,6 +30,8 @@ pub struct Step {
     /// The Redis keys that it used for both of them.
     pub(crate) shared_keys: BTreeSet<String>,
     pub duration: u64,
+    /// How many calls it causes, as a measure of its cost.
+    pub(crate) calls: usize,
     pub background: Option<Background>,
     /// The captures whose values came from a stub, each with its JSON pointer in that response.
     pub(crate) from_stub: Vec<(String, String)>,
@@ -56,6 +58,12 @@ impl Step {
 
     pub(crate) fn changed_tables(&self) -> BTreeSet<&String> {
         self.facts.iter().flatten().filter(|it| it.is_row()).map(|it| &it.subject.1).collect()
+    }
+
+    /// How much damage it can do: whether it calls a stub, and how many tables it changes.
+    pub(crate) fn reach(&self) -> (bool, usize) {
+        let calls_stub = self.facts.iter().flatten().any(|fact| fact.subject.0 == FactKind::Called);
+        (calls_stub, self.changed_tables().len())
     }
 
     /// Whether it is a read that could show what another step did.

@@ -130,11 +130,17 @@ impl Table {
     }
 
     pub fn restore(&self, index: usize) -> String {
+        self.restore_from((!self.initial.is_empty()).then_some(index))
+    }
+
+    /// Replaces its rows with those of the copy with this number, if there is one.
+    pub(crate) fn restore_from(&self, copy: Option<usize>) -> String {
         let (table, columns) = (&self.sql, self.stored());
         let option = if self.dialect == Dialect::Postgres { "overriding system value" } else { "" };
-        let insert =
-            format!("insert into {table} ({columns}) {option} select * from {SAVED}.t{index};");
-        format!("delete from {table}; {}", if self.initial.is_empty() { "" } else { &insert })
+        let insert = copy.map(|number| {
+            format!("insert into {table} ({columns}) {option} select * from {SAVED}.t{number};")
+        });
+        format!("delete from {table}; {}", insert.unwrap_or_default())
     }
 
     /// Leaves room for one more change of a counter in every row.

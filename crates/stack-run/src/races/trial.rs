@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::ids::CallId;
+use splitbrain_stack_model::ids::{CallId, ProgramId};
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Suspect};
 
 use super::facts::Fact;
 use super::points::{self, Footprint, Point};
+use crate::check::race::{Harm, RACE_ERROR};
 use crate::record::{CallKind, Record};
 
 pub const A: usize = 0;
@@ -68,6 +70,41 @@ pub struct Trial {
     pub entries: Range<usize>,
     /// Its position among all trials of the run.
     pub number: u64,
+    /// Whether it started from rewound data, instead of from new users.
+    pub(crate) is_rewound: bool,
+}
+
+/// A suspect, as the trials have seen it.
+#[derive(Clone)]
+pub struct Sighting {
+    pub suspect: Suspect,
+    pub id: &'static str,
+    /// The fingerprint of its difference, unless a check has noticed something too.
+    pub difference: Option<u64>,
+    /// The tables or the statement that it is about.
+    pub subjects: BTreeSet<String>,
+    pub harm: Harm,
+    /// Whether its trial started from rewound data, which the service may not have agreed with.
+    pub is_rewound: bool,
+}
+
+/// What became of a pair, including its variants with other starts.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum PairOutcome {
+    Passed,
+    /// The budget ran out before its last trial.
+    Unfinished,
+    /// It runs into the race with this finding ID, at this request.
+    Race(String, String),
+    /// It was cut short, or has found something that only another run can decide.
+    Unknown,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PairResult {
+    /// The names of the requests that its trials test.
+    pub requests: BTreeSet<String>,
+    pub outcome: PairOutcome,
 }
 
 /// What all the trials of a run came to.
@@ -76,8 +113,18 @@ pub struct Trials {
     pub pairs: u64,
     /// The trials other than the references.
     pub schedules: u64,
-    /// Each with its finding ID.
-    pub suspects: Vec<(Suspect, &'static str)>,
+    pub suspects: Vec<Sighting>,
+    /// The result of each pair, by its fingerprint.
+    pub results: BTreeMap<u64, PairResult>,
+    /// The fingerprints of the pairs that were skipped because their results are known.
+    pub reused: BTreeSet<u64>,
+    /// How many pairs were left unfinished, and whether too many suspects were the reason.
+    pub unfinished: u64,
+    pub has_many_suspects: bool,
+    /// The writes that were planned, and whether a trial other than a reference has sent each.
+    pub tried: BTreeMap<String, bool>,
+    /// Whether each service has ever worked on one request while another was held.
+    pub overlapped: BTreeMap<ProgramId, bool>,
     /// The names of the requests that succeeded for a new user, once all have been tried.
     pub repeated: Option<BTreeSet<String>>,
     /// For a single pair, see [`Suspect::serial`].
@@ -88,6 +135,12 @@ pub struct Trials {
     pub unconfirmed: Vec<String>,
     pub notes: BTreeSet<String>,
     pub not_tested: BTreeSet<String>,
+    /// Why the trials broke off.
+    pub broke_off: BTreeSet<String>,
+    /// Whether there are pairs, but all of them belong to other shards.
+    pub is_empty_part: bool,
+    /// Whether any pair was started, even if its references failed.
+    pub has_started: bool,
     /// Whether the trials broke off, or could not repeat any of the writes.
     pub is_inconclusive: bool,
     /// Whether a time limit or Ctrl-C stopped them, and whether it was Ctrl-C.
@@ -95,11 +148,75 @@ pub struct Trials {
     pub is_interrupted: bool,
 }
 
+impl Sighting {
+    pub(crate) fn outcome(&self) -> PairOutcome {
+        PairOutcome::Race(self.id.into(), self.suspect.requests[A].clone())
+    }
+
+    /// Whether an earlier suspect is the same bug. Many pairs run into each one.
+    pub fn repeats(&self, earlier: &Self) -> bool {
+        let is_same_request = self.suspect.requests.contains(&earlier.suspect.requests[A]);
+        let is_same_data = !self.subjects.is_disjoint(&earlier.subjects);
+        self.difference.is_some() && is_same_request && is_same_data
+    }
+
+    /// Whether this pair's requests are known to get an error, so that it needs no further trials.
+    pub(crate) fn settles(&self, pair: &Pair) -> bool {
+        self.id == RACE_ERROR && self.suspect.pair.steps == pair.steps
+    }
+
+    /// Whether it adds nothing to a suspect from an earlier shard.
+    pub fn is_covered_by(&self, earlier: &Self) -> bool {
+        let is_settled = earlier.settles(&self.suspect.pair) && self.harm != Harm::RepeatedEffect;
+        is_settled || self.repeats(earlier)
+    }
+}
+
 impl Trials {
     pub fn break_off(&mut self, why: &str) {
         self.is_inconclusive = true;
-        let races = if self.schedules == 0 { "races" } else { "further races" };
-        self.not_tested.insert(format!("{races}, because {why}"));
+        self.broke_off.insert(why.into());
+    }
+
+    /// Whether any pair was tried, in this test or in one whose results are reused.
+    pub fn has_pairs(&self) -> bool {
+        self.pairs > 0 || !self.reused.is_empty()
+    }
+
+    /// Makes a later test repeat the pairs that have run into this suspect.
+    pub fn forget_outcome(&mut self, sighting: &Sighting) {
+        let outcome = sighting.outcome();
+        for result in self.results.values_mut().filter(|result| result.outcome == outcome) {
+            result.outcome = PairOutcome::Unknown;
+        }
+    }
+
+    /// Adds the results of the next shard.
+    pub fn merge(&mut self, shard: Self) {
+        self.pairs += shard.pairs;
+        self.schedules += shard.schedules;
+        self.unfinished += shard.unfinished;
+        let mut suspects = shard.suspects;
+        suspects.retain(|new| !self.suspects.iter().any(|earlier| new.is_covered_by(earlier)));
+        self.suspects.extend(suspects);
+        self.results.extend(shard.results);
+        self.reused.extend(shard.reused);
+        for (request, was_tried) in shard.tried {
+            *self.tried.entry(request).or_default() |= was_tried;
+        }
+        for (service, has_overlapped) in shard.overlapped {
+            *self.overlapped.entry(service).or_default() |= has_overlapped;
+        }
+        self.repeated = self.repeated.take().or(shard.repeated);
+        self.notes.extend(shard.notes);
+        self.not_tested.extend(shard.not_tested);
+        self.broke_off.extend(shard.broke_off);
+        self.has_many_suspects |= shard.has_many_suspects;
+        self.is_empty_part |= shard.is_empty_part;
+        self.has_started |= shard.has_started;
+        self.is_inconclusive |= shard.is_inconclusive;
+        self.is_cancelled |= shard.is_cancelled;
+        self.is_interrupted |= shard.is_interrupted;
     }
 }
 
@@ -117,6 +234,10 @@ impl Reply {
 impl Trial {
     pub fn has_succeeded(&self, side: usize) -> bool {
         self.replies[side].as_ref().is_some_and(Reply::is_success)
+    }
+
+    pub(crate) fn is_throttled(&self) -> bool {
+        self.statuses().contains(&429)
     }
 
     pub fn statuses(&self) -> Vec<u16> {

@@ -7,7 +7,7 @@ use serde::Serialize;
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrets};
 
-/// A line of the user's own code. The field names are part of the JSON output.
+/// A line of code. The field names are part of the JSON output.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 pub struct Frame {
     /// Relative to the directory of `system.toml`, or starting with the name of its package.
@@ -18,6 +18,14 @@ pub struct Frame {
     /// Where the file can be read.
     #[serde(skip)]
     pub path: PathBuf,
+    /// Is false for a framework's line, which stands in if none of the user's code made a call.
+    #[serde(skip)]
+    pub is_own: bool,
+}
+
+impl Frame {
+    /// A stack is cut off after this many frames.
+    pub const STACK_MAX: usize = 16;
 }
 
 impl fmt::Display for Frame {

@@ -14,6 +14,7 @@ use super::components::{
     Checks, Clients, Deploy, FailoverStart, Failovers, FaultInjector, Holds, Pacer, Webhooks,
     supervisor,
 };
+use super::monitor::TrialNews;
 use super::result::Halt;
 use super::world::{Endpoint, Outgoing, Settings, Wakeup, World, WorldEvent};
 use crate::backend::hooks::Purpose;
@@ -35,8 +36,7 @@ pub struct Environment<'a> {
     pub is_cancelled: &'a dyn Fn() -> bool,
     /// Called for each injected fault, to show progress.
     pub on_fault: &'a dyn Fn(),
-    /// The same for each race trial.
-    pub on_trial: &'a dyn Fn(),
+    pub on_trials: &'a dyn Fn(TrialNews),
 }
 
 /// How a run differs from an ordinary one. The shrinker uses the shortcuts.
@@ -80,6 +80,9 @@ pub enum Experiment {
     Restart(HostId),
     /// Each fault ends as soon as the clients' requests work again.
     Failover,
+    /// Other race trials have verified the difference with this fingerprint, so seeing it is
+    /// enough.
+    Confirm(u64),
 }
 
 pub(super) struct Run<'a> {
@@ -135,7 +138,10 @@ impl<'a> Run<'a> {
         match environment.mode.experiment {
             Experiment::Mirror { host, .. } => clients.observe_only(host),
             Experiment::Wait { host, after } => pacer.hold(host, after),
-            Experiment::Restart(_) | Experiment::Failover | Experiment::None => {}
+            Experiment::Restart(_)
+            | Experiment::Failover
+            | Experiment::Confirm(_)
+            | Experiment::None => {}
         }
         Self {
             environment,

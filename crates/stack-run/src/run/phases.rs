@@ -106,7 +106,7 @@ fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Ha
         }
         Experiment::Restart(host) => return client_trials::restart_without_faults(run, host),
         Experiment::Failover => return cluster::measure_failover(run),
-        Experiment::Wait { .. } | Experiment::None => {}
+        Experiment::Wait { .. } | Experiment::Confirm(_) | Experiment::None => {}
     }
     let mut scope = Scope::default();
     let unrecovered = if run.recipe.is_long() {

@@ -15,7 +15,7 @@ use crate::record::logs::LogFiles;
 use crate::record::snapshot::Snapshot;
 use crate::record::{CallKind, Record};
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct RunResult {
     pub recipe: Recipe,
     pub record: Record,

@@ -5,8 +5,9 @@
 //! to use. The setup steps and the warm-up have separate entries, so that editing a service or a
 //! client does not repeat the migrations.
 
-mod files;
-mod settings;
+mod bytecode;
+pub(super) mod files;
+pub(super) mod settings;
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -22,7 +23,7 @@ use splitbrain_machine::{SYSCALL_LOG, folders, wire};
 use splitbrain_stack_model::config::{Installed, System};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
-use crate::backend::{DiskCache, Disks, Observations, file_version};
+use crate::backend::{DiskCache, Disks, Observations, own_version};
 use crate::output::write_err;
 use crate::run::SetupResult;
 use settings::Settings;
@@ -47,7 +48,15 @@ pub(crate) struct SetupCache<'a> {
 struct Receipt {
     settings: Settings,
     inputs: BTreeSet<FileInput>,
+    /// The files of Python bytecode that have the modification time of their source.
+    bytecode: Vec<PathBuf>,
     result: SetupResult,
+}
+
+/// What a stage's result depends on.
+pub(crate) struct StageInputs {
+    pub(crate) hash: u64,
+    pub(crate) files: BTreeSet<FileInput>,
 }
 
 impl<'a> SetupCache<'a> {
@@ -56,13 +65,11 @@ impl<'a> SetupCache<'a> {
         // A user who asks for the system calls wants those of the setup too.
         let logs_calls = std::env::var_os(SYSCALL_LOG).is_some_and(|it| !it.is_empty());
         let storage = DiskCache::of_setups().filter(|_| !logs_calls)?;
-        // A new directory at the same path is another project.
-        let created = system.directory.metadata().ok()?.created().ok();
         // `replay --debug` sets this variable, and must not evict the usual entry.
         let debugs =
             system.programs.iter().any(|it| it.context.variables.contains_key("PYTHONBREAKPOINT"));
-        let project = (&system.directory, created, system.file.file_name(), debugs);
-        let build = file_version(&std::env::current_exe().ok()?)?;
+        let project = (&system.directory, system.file.file_name(), debugs);
+        let build = own_version()?;
         let versions = (system.revision, system.replayed_version.unwrap_or(Recipe::VERSION));
         let key = Fingerprint::of(&(project, build, versions, std::mem::discriminant(&stage))).0;
         let programs = stage.programs(system, installed);
@@ -72,8 +79,8 @@ impl<'a> SetupCache<'a> {
         Some(Self { system, stage, storage, key, settings, copied })
     }
 
-    /// Fills `disks` if the entry is still valid. Returns its result and the hash of its inputs.
-    pub(crate) fn restore(&self, disks: &Disks) -> io::Result<Option<(SetupResult, u64)>> {
+    /// Fills `disks` if the entry is still valid. Returns its result and its inputs.
+    pub(crate) fn restore(&self, disks: &Disks) -> io::Result<Option<(SetupResult, StageInputs)>> {
         if !self.storage.contains(self.key) {
             return Ok(None);
         }
@@ -90,23 +97,21 @@ impl<'a> SetupCache<'a> {
             _ = fs::remove_dir_all(disks.directory.join(&name));
             fs::rename(staging.join(&name), disks.directory.join(name))?;
         }
+        bytecode::refresh(&disks.bytecode(), &receipt.bytecode)?;
         receipt.result.redact(&self.system.secrets);
-        let hash = receipt.input_hash();
-        Ok(Some((receipt.result, hash)))
+        Ok(Some((std::mem::take(&mut receipt.result), receipt.into_inputs())))
     }
 
-    /// Keeps the result of a stage that has just run. Returns the hash of its inputs, unless
+    /// Keeps the result of a stage that has just run. Returns its inputs, unless
     /// restoring the result would not be the same as running the stage.
     pub(crate) fn store(
         mut self,
         disks: &Disks,
         observations: Observations,
         result: &SetupResult,
-    ) -> Option<u64> {
-        let Observations { mut inputs, written, has_failed } = observations;
-        let own = disks.directory.canonicalize().ok().filter(|_| !has_failed)?;
-        let is_own = |path: &Path| path.starts_with(&own) || path.starts_with(&disks.directory);
-        inputs.retain(|input| !is_own(input.path.as_ref()));
+    ) -> Option<StageInputs> {
+        let written = observations.written.clone();
+        let mut inputs = observations.host_files(disks)?;
         inputs.extend(self.copied.drain(..));
         if let Some(reason) = files::obstacle(self.system, written.as_deref(), &inputs) {
             self.explain(&format!("The setup was not cached because {reason}."));
@@ -114,14 +119,15 @@ impl<'a> SetupCache<'a> {
             return None;
         }
         let settings = self.settings.used_with(&inputs);
-        let receipt = Receipt { settings, inputs, result: result.clone() };
+        let bytecode = bytecode::current_files(&disks.bytecode());
+        let receipt = Receipt { settings, inputs, bytecode, result: result.clone() };
         // The cache only saves time, so a failure to write it must not fail the test.
         if receipt.inputs.is_empty() {
             self.storage.remove(self.key);
         } else if let Err(why) = self.save(disks, &receipt) {
             self.explain(&format!("The setup was not cached: {why}."));
         }
-        Some(receipt.input_hash())
+        Some(receipt.into_inputs())
     }
 
     /// Copies the entry to a new directory. The error says why it cannot be used.
@@ -156,8 +162,9 @@ impl<'a> SetupCache<'a> {
 }
 
 impl Receipt {
-    fn input_hash(&self) -> u64 {
-        Fingerprint::of(&(&self.settings, &self.inputs)).0
+    fn into_inputs(self) -> StageInputs {
+        let hash = Fingerprint::of(&(&self.settings, &self.inputs)).0;
+        StageInputs { hash, files: self.inputs }
     }
 }
 

@@ -6,15 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
-use splitbrain_check::show::visible::{plural, shown};
+use splitbrain_check::show::visible::{plural, shown, span, wrapped};
 use splitbrain_lab::grade::PROGRESS;
 use splitbrain_stack_run::output::write_err;
+use splitbrain_stack_run::run::SlowRequest;
 
 use crate::options::Options;
 use crate::pipeline::Progress;
 use crate::report::COLUMNS;
 
-const RACES: &str = "  looking for race conditions";
 const SHRINKING: &str = "Shrinking this run to the faults and requests that cause the failure.";
 const REFRESH: Duration = Duration::from_millis(500);
 /// The time left is estimated only after this many faults.
@@ -74,21 +74,11 @@ impl<'a> StatusLine<'a> {
     }
 
     /// Keeps the line up to date while `work` runs.
-    pub(crate) fn during<T>(
-        &self,
-        faults: &AtomicU64,
-        trials: &AtomicU64,
-        work: impl FnOnce() -> T,
-    ) -> T {
+    pub(crate) fn during<T>(&self, faults: &AtomicU64, work: impl FnOnce() -> T) -> T {
         std::thread::scope(|scope| {
             let (_sender, receiver) = mpsc::channel::<()>();
             scope.spawn(move || {
                 while receiver.recv_timeout(REFRESH) == Err(mpsc::RecvTimeoutError::Timeout) {
-                    let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-                    if state.0.starts_with(RACES) {
-                        state.0 = format!("{RACES}: {}", plural(trials.load(Relaxed), "trial"));
-                    }
-                    drop(state);
                     self.draw(faults.load(Relaxed));
                 }
             });
@@ -117,8 +107,14 @@ impl<'a> StatusLine<'a> {
                 self.set(&format!("  {id}: shrinking, run {run}; Ctrl-C shows the best result"));
                 "shrinking".into()
             }
-            Progress::Races => return self.set(RACES),
-            Progress::Confirming => return self.set("  confirming possible races"),
+            Progress::Races { pairs_left, unconfirmed, confirmed } => {
+                return self.set(&races_line(pairs_left, unconfirmed, confirmed));
+            }
+            // These are for `EarlyReports`.
+            Progress::RaceSeen(_) | Progress::RaceConfirmed(_) | Progress::RaceDismissed(_) => {
+                return;
+            }
+            Progress::Slow(request) => return self.print(&slow_request_note(request)),
             Progress::Faults { has_races } => {
                 if has_races {
                     self.print(
@@ -149,7 +145,7 @@ impl<'a> StatusLine<'a> {
         }
     }
 
-    fn print(&self, line: &str) {
+    pub(crate) fn print(&self, line: &str) {
         self.set("");
         _ = write_err(&format!("{line}\n"));
     }
@@ -187,6 +183,31 @@ impl<'a> StatusLine<'a> {
             }),
         }
     }
+}
+
+fn races_line(pairs_left: Option<usize>, unconfirmed: usize, confirmed: usize) -> String {
+    let Some(pairs) = pairs_left else { return "  looking for race conditions".into() };
+    let (pairs, races) = (plural(pairs as u64, "pair"), plural(confirmed as u64, "race"));
+    let confirming =
+        if unconfirmed > 0 { format!(", confirming {unconfirmed}") } else { String::new() };
+    format!("  race trials: {pairs} left, {races} found{confirming}")
+}
+
+fn slow_request_note(SlowRequest { name, time, total, has_password }: &SlowRequest) -> String {
+    let percent = time.as_millis() * 100 / total.as_millis().max(1);
+    let advice = match has_password {
+        true => {
+            "If it hashes a password, use a cheap hasher in tests, such as Django's MD5PasswordHasher or a bcrypt cost of 4."
+        }
+        false => {
+            "To speed it up, give it less test data, turn off work such as image resizing in tests, or remove it from the client."
+        }
+    };
+    let text = format!(
+        "note: {name} takes {}, which is {percent}% of a visit, and the test sends it many times. {advice}",
+        span(*time)
+    );
+    wrapped(&text, COLUMNS, 5).join("\n")
 }
 
 #[cfg(test)]

@@ -19,7 +19,8 @@ use splitbrain_stack_run::output::write_json_text;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::Mode;
 
-use crate::commands::test::{halted, new_runner, print, save};
+use crate::commands::test::{halted, new_runner};
+use crate::commands::verdicts::{print, save};
 use crate::evidence::experiments::{Lab, explain_failures};
 use crate::options::Options;
 use crate::replay::saved_run::check_fault_times;

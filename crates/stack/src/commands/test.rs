@@ -1,28 +1,47 @@
 //! The commands for a `system.toml`: `sim` and `chaos`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
 use anyhow::{Result, bail};
 use serde_json::json;
-use splitbrain_lab::Session;
+use splitbrain_core::Validity;
+use splitbrain_lab::{Session, runs};
 use splitbrain_stack_model::config::{self, System};
-use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::RaceRun;
-use splitbrain_stack_run::output::{
-    is_github_actions, write_err, write_json_out, write_out, write_workflow_commands,
-};
+use splitbrain_stack_run::output::write_json_out;
 use splitbrain_stack_run::record::logs::LogFiles;
-use splitbrain_stack_run::run::{Halt, SetupResult};
+use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SetupResult, TrialNews};
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
 
+use crate::changes::Changes;
+use crate::commands::early_reports::EarlyReports;
 use crate::commands::progress::StatusLine;
 use crate::commands::regressions::Suite;
+use crate::commands::verdicts::{print, save, save_in};
 use crate::options::{Clock, Options};
 use crate::pipeline::Pipeline;
-use crate::report::{self, COLUMNS, Junit, Screen, Summary, Verdict, run_number};
+use crate::report::{self, Junit, Summary, Verdict, run_number};
+
+/// Also cancels a run at a deadline.
+struct WithDeadline<'a> {
+    monitor: &'a dyn Monitor,
+    deadline: Option<Instant>,
+}
+
+impl Monitor for WithDeadline<'_> {
+    fn is_cancelled(&self) -> bool {
+        self.monitor.is_cancelled() || self.deadline.is_some_and(|end| Instant::now() >= end)
+    }
+
+    fn on_trials(&self, news: TrialNews) {
+        self.monitor.on_trials(news);
+    }
+}
 
 pub fn test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     let report = |error: &str| {
@@ -49,48 +68,98 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     let suite = Suite::load(&system, options)?;
     let (mut runner, mut setup_logs) = (new_runner(&system, options, stop)?, LogFiles::new());
     let status = StatusLine::new(options, session.progress);
+    let early = EarlyReports::new(&system, &session, &status);
     status.set("  running the setup");
-    let setup = status.during(&0.into(), &0.into(), || runner.set_up());
+    let setup = status.during(&0.into(), || runner.set_up());
     let verdict = setup.and_then(|setup| {
         setup_logs.clone_from(&setup.logs);
+        if options.only_changes {
+            runner.watch_files();
+        }
         let before = Instant::now();
         let progress = &|names: &str| status.set(&format!("  running regression tests: {names}"));
-        let regressions = status.during(&0.into(), &0.into(), || {
-            suite.run((&runner, &setup), options.threads, stop, progress)
-        })?;
+        let regressions = status
+            .during(&0.into(), || suite.run((&runner, &setup), options.threads, stop, progress))?;
         // The time limit and the progress are about the search.
         let begin = begin + before.elapsed();
-        [&runner.faults, &runner.trials].iter().for_each(|it| it.store(0, Relaxed));
+        runner.faults.store(0, Relaxed);
+        let races_begin = OnceLock::new();
         let pipeline = Pipeline {
             system: &system,
             options,
-            execute: &|recipe, mode, is_obsolete| {
-                let limit = options.time_for_races().filter(|_| recipe.races == RaceRun::AllPairs);
-                let start = Instant::now();
-                let observers = if options.observes { Observers::ALL } else { recipe.observers };
-                runner.run(&Recipe { observers, ..recipe.clone() }, mode, &|| {
-                    is_obsolete() || limit.is_some_and(|it| start.elapsed() >= it)
-                })
+            execute: &|recipe, mode, monitor| {
+                execute(&runner, options, &races_begin, recipe, mode, monitor)
             },
             clock: &|| {
                 if stop.load(Relaxed) { Clock::Interrupted } else { options.clock(begin.elapsed()) }
             },
-            progress: &|it| status.update(&it, runner.faults.load(Relaxed)),
+            progress: &|progress| {
+                early.update(&progress, &setup.logs);
+                status.update(&progress, runner.faults.load(Relaxed));
+            },
         };
         regressions.followed_by(options.keep_going, || {
             status.set("  running once without faults");
-            status.during(&runner.faults, &runner.trials, || pipeline.test(fixed, &setup))
+            status.during(&runner.faults, || match options.only_changes {
+                true => test_changes(&pipeline, &runner, &fixed, &setup, &status),
+                false => pipeline.test(fixed, &setup),
+            })
         })
     });
     status.set("");
     let mut verdict = verdict.or_else(|halt| halted(halt, &system, &session))?;
-    verdict.time = begin.elapsed();
-    let run = save_all(&mut verdict, &setup_logs, &session);
+    (verdict.time, verdict.is_brief) = (begin.elapsed(), !options.is_verbose);
+    verdict.warnings.extend(early.reminder().map(|text| (Verdict::INTERRUPTED, text)));
+    let run = save_all(&mut verdict, &early, &setup_logs, &session);
     let status = print(&verdict, run.as_deref(), &session)?;
     if let Some(path) = &options.junit {
         Junit::of_verdict(&verdict, run.as_deref().and_then(run_number)).save(path)?;
     }
     Ok(status)
+}
+
+/// Runs a recipe with the observers and the time limit that the options ask for.
+fn execute(
+    runner: &Runner<'_>,
+    options: &Options,
+    races_begin: &OnceLock<Instant>,
+    recipe: &Recipe,
+    mode: Mode,
+    monitor: &dyn Monitor,
+) -> Result<RunResult, Halt> {
+    let limit = options.time_for_races().filter(|_| recipe.races == RaceRun::AllPairs);
+    let deadline = limit.map(|limit| *races_begin.get_or_init(Instant::now) + limit);
+    let observers = if options.observes { Observers::ALL } else { recipe.observers };
+    runner.run(&Recipe { observers, ..recipe.clone() }, mode, &WithDeadline { monitor, deadline })
+}
+
+/// Tests what has changed since the last such test, and keeps the results for the next one.
+fn test_changes<'s>(
+    pipeline: &Pipeline<'_, 's>,
+    runner: &Runner<'_>,
+    fixed: &[Fault],
+    setup: &SetupResult,
+    status: &StatusLine<'_>,
+) -> Result<Verdict<'s>, Halt> {
+    let mut changes = Changes::find(runner, pipeline.options, setup);
+    let mut verdict = pipeline.test_changes(fixed.to_vec(), setup, &mut changes.reuse)?;
+    // The skipped runs may have been the only evidence for something, such as a stub's use.
+    let is_running = (pipeline.clock)() == Clock::Running;
+    if verdict.validity() == Validity::Unknown && !verdict.reused.is_empty() && is_running {
+        changes.reuse.discard("the test was inconclusive without the skipped runs".into());
+        verdict = pipeline.test_changes(fixed.to_vec(), setup, &mut changes.reuse)?;
+    }
+    (verdict.reused.changed, verdict.reused.reason) = changes.reuse.explain();
+    verdict.rows.push(("reused", verdict.reused.describe()));
+    if (pipeline.clock)() != Clock::Interrupted {
+        status.set("  saving the results for the next --changed");
+        if let Err(why) = changes.save(runner) {
+            verdict
+                .warnings
+                .push(("remark", format!("the next --changed cannot reuse this test: {why}")));
+        }
+    }
+    Ok(verdict)
 }
 
 /// With `--json`, this also tells the calling program if simulation is unavailable.
@@ -124,62 +193,35 @@ pub fn halted<'a>(halt: Halt, system: &'a System, session: &Session) -> Result<V
 /// Saves a run for each finding, and returns the directory of the first.
 fn save_all(
     verdict: &mut Verdict<'_>,
+    early: &EarlyReports<'_>,
     setup_logs: &LogFiles,
     session: &Session,
 ) -> Option<PathBuf> {
-    // The run that is saved last is the one that `view` opens.
-    for (race, run) in verdict.races.iter_mut().rev() {
-        race.time = verdict.time;
-        *run = save(race, setup_logs, session);
+    let time = verdict.time;
+    let update =
+        |verdict: &Verdict<'_>| save_in(early.directory_of(verdict), verdict, setup_logs, session);
+    // `replay` and `view` open the newest run, so the one that the report leads with must be that.
+    let save_last = |verdict: &Verdict<'_>| {
+        let newest = runs::find(&session.runs, runs::LATEST).ok();
+        let directory = early.directory_of(verdict).and_then(|_| update(verdict));
+        directory
+            .filter(|it| Some(it) == newest.as_ref())
+            .or_else(|| save(verdict, setup_logs, session))
+    };
+    let has_own_run = verdict.result.is_some();
+    for (position, (race, run)) in verdict.races.iter_mut().enumerate().rev() {
+        race.time = time;
+        *run = if position == 0 && !has_own_run { save_last(race) } else { update(race) };
     }
     let (mut others, races) = (verdict.others.take(), std::mem::take(&mut verdict.races));
-    let mut runs = vec![save(verdict, setup_logs, session)];
+    let has_others = others.as_ref().is_some_and(|all| !all.is_empty());
+    let mut runs = vec![if has_others { update(verdict) } else { save_last(verdict) }];
     for other in others.iter_mut().flatten() {
-        other.time = verdict.time;
-        runs.push(save(other, setup_logs, session));
+        other.time = time;
+        runs.push(update(other));
     }
     (verdict.others, verdict.races) = (others, races);
     let groups = verdict.findings.groups.iter_mut().filter(|it| it.accepted.is_none());
     groups.zip(&runs).for_each(|(group, run)| group.run.clone_from(run));
     runs.swap_remove(0)
-}
-
-/// Saves the verdict's run, and returns its directory.
-pub fn save(verdict: &Verdict<'_>, setup_logs: &LogFiles, session: &Session) -> Option<PathBuf> {
-    let result = verdict.result.as_ref()?;
-    let name = verdict.system.directory.file_name().unwrap_or_default().to_string_lossy();
-    let setup_logs = setup_logs.iter().map(|(name, text)| (format!("{name}.setup"), text.clone()));
-    report::new_run(&session.runs, &name, |directory| {
-        report::save(directory, verdict, result)?;
-        report::save_logs(&directory.join("logs"), &setup_logs.collect())
-    })
-}
-
-/// The width of the terminal, or `COLUMNS` if that is set.
-pub(crate) fn terminal_width() -> Option<usize> {
-    let width = std::env::var("COLUMNS").ok().and_then(|it| it.parse().ok());
-    let width = width.or_else(|| Some(console::Term::stdout().size_checked()?.1))?;
-    Some(usize::from(width).clamp(60, 400))
-}
-
-pub(crate) fn print(verdict: &Verdict<'_>, run: Option<&Path>, session: &Session) -> Result<u8> {
-    let columns = terminal_width().unwrap_or(COLUMNS);
-    let screen =
-        Screen { verdict, run: run.and_then(run_number), style: session.style, columns }.text();
-    if session.json {
-        let mut json = verdict.json();
-        json["story"] = report::timeline_lines(verdict).into();
-        json["run"] = run.map(|it| it.display().to_string()).into();
-        json["without_faults"] = verdict.costs.clone();
-        write_err(&screen)?;
-        write_json_out(&format!("{json:#}"))?;
-    } else {
-        write_out(&screen)?;
-        if is_github_actions()
-            && let Some(workspace) = std::env::var_os("GITHUB_WORKSPACE")
-        {
-            write_workflow_commands(&report::annotations(verdict, workspace.as_ref()))?;
-        }
-    }
-    Ok(verdict.validity().exit_status())
 }

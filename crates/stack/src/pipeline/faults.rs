@@ -10,7 +10,7 @@ use splitbrain_stack_run::run::{Halt, Mode, RunResult, Warning};
 use super::{Execute, Pipeline, Progress, Results};
 use crate::evidence::experiments::{Lab, cluster};
 use crate::options::{Clock, Options};
-use crate::search::{Search, Sweep};
+use crate::search::{Runs, Search, Sweep};
 
 /// How the search for failures has ended.
 pub(super) enum SearchEnd {
@@ -24,29 +24,34 @@ impl<'s> Pipeline<'_, 's> {
     /// Lists the faults to try, which aim at the calls of the fault-free run.
     pub(super) fn plan_faults<'a>(
         &'a self,
-        baseline: &'a mut RunResult,
+        baseline: &RunResult,
         fixed: Vec<Fault>,
-        results: &Results<'s>,
+        results: &mut Results<'s>,
     ) -> Result<Sweep<'a>, Halt> {
         for (warning, text) in &baseline.warnings {
             if matches!(warning, Warning::Bypassed(_)) {
                 (self.progress)(Progress::Warning(text));
             }
         }
-        (self.progress)(Progress::Faults { has_races: !results.races.is_empty() });
         let cluster =
             self.in_lab(Mode::default(), |lab| cluster::survey(lab, self.options, baseline))?;
-        Ok(Sweep::new(self.system, self.options, baseline, fixed, cluster))
+        let known = results.reuse.known_points();
+        let sweep = Sweep::new(self.system, self.options, baseline.clone(), fixed, cluster, known);
+        results.reuse.keep_points(sweep.known_points(false));
+        Ok(sweep)
     }
 
     /// Tries the planned faults. With `--keep-going`, it resumes after each failure.
     pub(super) fn inject_faults(
         &self,
-        mut plan: Sweep<'_>,
+        search: &mut Search<'_, '_>,
+        has_verdict: &AtomicBool,
         results: &mut Results<'s>,
     ) -> Result<SearchEnd, Halt> {
+        (self.progress)(Progress::Faults { has_races: !results.races.is_empty() });
+        results.summary.add_reused_faults(&search.sweep);
         loop {
-            let failed = match self.run_seeds(&mut plan, results)? {
+            let failed = match self.run_seeds(search, has_verdict, results)? {
                 Some(run) if run.failure.is_some() => run,
                 last_run => return Ok(SearchEnd::Finished { last_run: last_run.map(Box::new) }),
             };
@@ -57,7 +62,7 @@ impl<'s> Pipeline<'_, 's> {
             }
             // The recipe may hide another failure behind the one that is now known.
             if results.findings.avoid(&recipe) != recipe {
-                plan.retry(recipe);
+                search.sweep.retry(recipe);
             }
         }
     }
@@ -65,22 +70,15 @@ impl<'s> Pipeline<'_, 's> {
     /// Returns the first run that fails, or else the last one, unless that was abandoned.
     fn run_seeds(
         &self,
-        sweep: &mut Sweep<'_>,
+        search: &mut Search<'_, '_>,
+        has_verdict: &AtomicBool,
         results: &mut Results<'s>,
     ) -> Result<Option<RunResult>, Halt> {
-        let Self { system, options, execute, clock, progress } = *self;
+        let Self { system, options, clock, progress, .. } = *self;
         let Results { summary, findings, examples, samples, follow_ups, doubtful, .. } = results;
-        let has_verdict = AtomicBool::new(!examples.is_empty());
-        let is_late = || has_verdict.load(Relaxed) && clock() == Clock::Expired;
-        let execute = &|recipe: &Recipe, is_obsolete: &dyn Fn() -> bool| {
-            run_until_late(system, options, execute, &findings.avoid(recipe), is_obsolete, &is_late)
-        };
-        let is_out_of_time = &|| matches!(clock(), Clock::Overtime | Clock::Expired);
-        let search = Search { execute, threads: options.threads, is_out_of_time };
-        let last = search.run(sweep, &mut |sweep, result| {
-            summary.coverage = sweep.coverage();
-            summary.cluster = sweep.cluster_coverage();
-            summary.possible_faults = sweep.possible_faults();
+        has_verdict.store(!examples.is_empty(), Relaxed);
+        let last = search.run(&|recipe| findings.avoid(recipe), &mut |sweep, result| {
+            summary.set_coverage(sweep);
             samples.add(system, result);
             follow_ups.add(system, result);
             if summary.add(result) && result.failure.is_none() {
@@ -95,6 +93,10 @@ impl<'s> Pipeline<'_, 's> {
             });
             has_verdict.store(!examples.is_empty() || summary.would_pass(options), Relaxed);
         });
+        let has_no_failure = matches!(last, Ok(None | Some(RunResult { failure: None, .. })));
+        if clock() == Clock::Interrupted && has_no_failure {
+            return Err(Halt::Cancelled);
+        }
         if matches!(last, Err(Halt::Cancelled)) && clock() == Clock::Expired {
             summary.skipped.push("the runs that were still in progress");
             return Ok(None);
@@ -103,23 +105,34 @@ impl<'s> Pipeline<'_, 's> {
     }
 
     /// Repeats some faults on their own.
-    pub(super) fn follow_up(&self, results: &mut Results<'s>) -> Result<(), Halt> {
-        let Self { system, options, execute, clock, .. } = *self;
-        for recipe in std::mem::take(&mut results.follow_ups).recipes(clock() > Clock::Running) {
-            let recipe = results.findings.avoid(&recipe);
-            if recipe.faults.is_empty() {
+    pub(super) fn follow_up(
+        &self,
+        runs: &mut Runs<'_, '_>,
+        has_verdict: &AtomicBool,
+        results: &mut Results<'s>,
+    ) -> Result<(), Halt> {
+        let Self { options, clock, .. } = *self;
+        let planned = std::mem::take(&mut results.follow_ups).recipes(clock() > Clock::Running);
+        let planned = Vec::from_iter(planned);
+        for position in 0..planned.len() {
+            let would_pass = results.summary.would_pass(options);
+            has_verdict.store(!results.examples.is_empty() || would_pass, Relaxed);
+            // A finding changes the remaining recipes.
+            let ahead = planned[position..].iter().take(options.threads.max(1));
+            let ahead = Vec::from_iter(ahead.map(|recipe| results.findings.avoid(recipe)));
+            for recipe in ahead.iter().filter(|recipe| !recipe.faults.is_empty()) {
+                runs.require(recipe);
+            }
+            if ahead[0].faults.is_empty() {
                 continue;
             }
-            let has_verdict = !results.examples.is_empty() || results.summary.would_pass(options);
-            let is_late = || has_verdict && clock() == Clock::Expired;
-            let result =
-                match run_until_late(system, options, execute, &recipe, &|| false, &is_late) {
-                    Err(Halt::Cancelled) if is_late() => {
-                        results.summary.skipped.push("some faults on their own");
-                        break;
-                    }
-                    result => result?,
-                };
+            let result = match runs.take(&ahead[0]).unwrap_or(Err(Halt::Cancelled)) {
+                Err(Halt::Cancelled) if clock() == Clock::Expired => {
+                    results.summary.skipped.push("some faults on their own");
+                    break;
+                }
+                result => result?,
+            };
             results.summary.add_evidence(&result);
             if !self.add_failures(result, results)? {
                 break;
@@ -131,7 +144,7 @@ impl<'s> Pipeline<'_, 's> {
 
 /// Runs a recipe and its experiments. Those investigate a possible finding, so `is_late` only
 /// cancels the recipe's own run.
-fn run_until_late(
+pub(super) fn run_until_late(
     system: &System,
     options: &Options,
     execute: &Execute<'_>,

@@ -1,70 +1,111 @@
 //! The part of a test that looks for races, and decides which of them fail it.
 
 use splitbrain_core::SharedSort;
-use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_run::check::Failure;
+use splitbrain_stack_run::races::trial::Trials;
 use splitbrain_stack_run::run::{Halt, Mode, RunResult};
 
 use super::{Pipeline, Progress, Results};
-use crate::evidence::experiments::{Lab, observe, races};
+use crate::evidence::experiments::{observe, races};
 use crate::evidence::findings::{Group, accepted_at};
-use crate::options::{Clock, Races};
+use crate::jobs::Jobs;
+use crate::options::Races;
 use crate::replay::repeat;
 use crate::report::{Example, Size};
+use crate::search::Search;
 
 impl<'s> Pipeline<'_, 's> {
     /// `first` is the fault-free run. Returns whether to continue.
-    pub(super) fn find_races(
-        &self,
+    pub(super) fn find_races<'env>(
+        &'env self,
         first: &RunResult,
+        jobs: &Jobs<'env>,
+        mut search: Option<&mut Search<'_, 'env>>,
         results: &mut Results<'s>,
     ) -> Result<bool, Halt> {
         if self.options.races == Races::Off {
             return Ok(true);
         }
         let observed = self.in_lab(Mode::default(), |lab| races::observed(lab, first))?;
-        let (mut found, mut outcome) = (Vec::new(), Ok(()));
-        let mut add = |result: RunResult, is_observed: bool| {
-            let key = |it: &RunResult| {
-                it.failure.as_ref().map(|it| (it.kind(self.system), it.race_at().map(String::from)))
-            };
-            let is_same = |it: &RunResult| {
-                key(it) == key(&result)
-                    && (is_observed || result.failure.iter().any(|it| it.check.is_some()))
-            };
-            if let Some(failure) = result.failure.as_ref().filter(|_| !found.iter().any(is_same)) {
-                if accepted_at(self.system, &failure.kind(self.system), failure.race_at()).is_none()
-                {
-                    (self.progress)(Progress::Found {
-                        id: failure.id(),
-                        seed: 0,
-                        message: &result.redacted_message(),
-                    });
-                }
-                (self.progress)(Progress::Confirming);
-                found.push(if is_observed { self.with_source(result) } else { result });
-            }
-        };
+        let mut confirmed = Vec::new();
+        let mut outcome = Ok(());
         if self.options.has_race_trials() && !results.summary.should_stop() {
-            (self.progress)(Progress::Races);
-            let is_late = &|| (self.clock)() > Clock::Running;
-            let execute = &|it: &Recipe, _| (self.execute)(it, Mode::default(), is_late);
-            let lab = Lab { system: self.system, is_real: self.options.is_real, execute };
-            let mut trials = races::explore(lab, first)?;
-            if !trials.suspects.is_empty() {
-                (self.progress)(Progress::Confirming);
+            let findings = &results.findings;
+            let mut use_spare_threads = |is_worthwhile| match &mut search {
+                Some(search) if is_worthwhile => search.start_early(&|it| findings.avoid(it)),
+                Some(search) => search.runs.cancel_all(),
+                None => {}
+            };
+            let mut trials = results.reuse.unchanged_trials().unwrap_or_default();
+            if !trials.has_pairs() {
+                let known = results.reuse.known_pairs();
+                outcome = self.run_trials(
+                    first,
+                    known,
+                    jobs,
+                    &mut use_spare_threads,
+                    &mut trials,
+                    &mut confirmed,
+                );
             }
-            outcome = self.in_lab(Mode::default(), |lab| {
-                races::reproduce(lab, first, &mut trials, Observers::ALL, &mut |it| add(it, false))
-            });
+            self.add_reused_races(&mut trials, results);
+            races::note_gaps(self.system, first, &mut trials);
             results.summary.trials = Some(trials);
         }
-        observed.into_iter().for_each(|it| add(it, true));
 
-        found.shared_sort_by_key(|it| it.failure.as_ref().is_some_and(Failure::is_race_in_data));
+        let mut found = Vec::new();
+        for result in confirmed {
+            // Many pairs can break the same check.
+            let is_about_check = result.failure.iter().any(|it| it.check.is_some());
+            if !is_about_check || !self.is_listed(&found, &result) {
+                found.push(result);
+            }
+        }
+        for result in observed {
+            if !self.is_listed(&found, &result) {
+                self.announce(&result);
+                found.push(self.with_source(result));
+            }
+        }
+        found.shared_sort_by_key(|it| it.failure.as_ref().and_then(Failure::harm));
         found.into_iter().for_each(|it| self.add_race(it, results));
         outcome.map(|()| results.examples.is_empty() || self.options.keep_going)
+    }
+
+    /// Whether one of these runs has the same finding at the same request.
+    pub(super) fn is_listed(&self, found: &[RunResult], result: &RunResult) -> bool {
+        let key = |run: &RunResult| {
+            let failure = run.failure.as_ref()?;
+            Some((failure.kind(self.system), failure.race_at().map(String::from)))
+        };
+        found.iter().any(|run| key(run) == key(result))
+    }
+
+    fn announce(&self, result: &RunResult) {
+        if let Some(failure) = &result.failure
+            && accepted_at(self.system, &failure.kind(self.system), failure.race_at()).is_none()
+        {
+            let message = &result.redacted_message();
+            (self.progress)(Progress::Found { id: failure.id(), seed: 0, message });
+        }
+    }
+
+    /// Combines the trials with the earlier ones that they have skipped.
+    fn add_reused_races(&self, trials: &mut Trials, results: &mut Results<'s>) {
+        for (id, request) in results.reuse.combine_trials(trials) {
+            let kind = FindingKind { id, check: None };
+            results.findings.groups.push(Group {
+                accepted: accepted_at(self.system, &kind, Some(&request)),
+                kind,
+                causes: vec![Vec::new()],
+                request: Some(request),
+                seed: 0,
+                message: "found by an earlier test, and unchanged since".into(),
+                run: None,
+            });
+        }
     }
 
     /// Repeats a race from the fault-free run with the observers.

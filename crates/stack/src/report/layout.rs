@@ -12,6 +12,8 @@ const PARTIES_MAX: usize = 30;
 /// A narrower timeline with source lines only shows its times if it lasts at least `BRIEF`.
 const WIDE: usize = 100;
 const BRIEF: u64 = 200 * MS;
+/// Anything longer is a listing, whose statements are not compared with each other.
+const TIMELINE_ROWS_MAX: usize = 24;
 
 pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
     let span = rows.last().zip(rows.first()).map_or(0, |(last, first)| last.at - first.at);
@@ -26,6 +28,7 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
     let times = column(rows, |row| has_times.then(|| time(row)));
     let tags = rows.iter().filter_map(Row::tag).map(|it| it.len() + 1).max().unwrap_or(0);
     let files = set_of(rows.iter().flat_map(|it| &it.frame).map(|it| &*it.file));
+    let neighbors = if rows.len() <= TIMELINE_ROWS_MAX { rows } else { &[] };
     let line = |(at, row): (usize, &Row)| {
         let parties = match row.kind {
             RowKind::Fault => "✗".into(),
@@ -39,7 +42,7 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
         let head = format!("{}{} {label}{parties} ", steps[at], times[at]);
         let source = source(row, &files, columns / 4).unwrap_or_default();
         let room = columns.saturating_sub(width(&head) + width(&source));
-        let words = row.words(room);
+        let words = row.words(neighbors, room);
         let padding = if source.is_empty() { 0 } else { room.saturating_sub(width(&words)) };
         (row.kind, head + &words + &" ".repeat(padding) + &source)
     };

@@ -433,11 +433,12 @@ impl Row {
 
     /// Like `words`, but followed by the tag.
     pub(super) fn labelled_words(&self, columns: usize) -> String {
-        self.words(columns) + &self.tag().map(|it| format!(" ({it})")).unwrap_or_default()
+        self.words(&[], columns) + &self.tag().map(|it| format!(" ({it})")).unwrap_or_default()
     }
 
-    /// The row's request and response, shortened to this width.
-    pub(super) fn words(&self, columns: usize) -> String {
+    /// The row's request and response, shortened to this width. What differs from the similar
+    /// statements among `neighbors` is kept.
+    pub(super) fn words(&self, neighbors: &[Self], columns: usize) -> String {
         let is_needless = self.response.eq_ignore_ascii_case("ok") || self.response.is_empty();
         let times = if self.times > 1 { format!(" ({} times)", self.times) } else { String::new() };
         let spare = columns.saturating_sub(width(&self.text) + times.len() + 3);
@@ -445,6 +446,7 @@ impl Row {
             true => times,
             false => format!(" ⇒ {}{times}", shown(&self.response, spare.max(columns / 4))),
         };
-        shortened(&self.text, columns.saturating_sub(width(&response))) + &response
+        let others = Vec::from_iter(neighbors.iter().map(|row| row.text.as_str()));
+        shortened(&self.text, &others, columns.saturating_sub(width(&response))) + &response
     }
 }

@@ -1,4 +1,4 @@
-//! The verdict for a terminal. It fits in 24 lines unless there are many warnings.
+//! The verdict for a terminal. A failure fits in 24 lines unless there are many warnings.
 
 use std::path::Path;
 
@@ -7,15 +7,16 @@ use splitbrain_core::Validity;
 use splitbrain_lab::{Colour, Style};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_run::check::Failure;
-use splitbrain_stack_run::check::race::{Contrast, RACE_ERROR, Race};
+use splitbrain_stack_run::check::race::{Harm, RACE_ERROR, Race};
 use splitbrain_stack_run::run::RunResult;
 
 use super::code::{Code, KEY_ROWS};
 use super::layout::lines;
+use super::overview::{Overview, Tone};
 use super::rows::{Formatter, RowKind};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
-use super::{operations, regressions};
+use super::{contrast, operations, regressions};
 use crate::evidence::findings::{describe, title};
 use crate::suggest::Suggestion;
 
@@ -41,6 +42,8 @@ pub(crate) struct Screen<'a> {
     pub(crate) run: Option<&'a str>,
     pub(crate) style: Style,
     pub(crate) columns: usize,
+    /// Whether a verdict without a failure has to fit as well.
+    pub(crate) is_brief: bool,
 }
 
 /// The timeline of a failure, for a program that shows it in a report of its own.
@@ -63,6 +66,13 @@ fn plain_timeline(system: &System, result: &RunResult) -> Vec<String> {
     lines(&rows, COLUMNS).into_iter().map(|it| it.1).collect()
 }
 
+/// A race that only leaves a row behind, in a few words.
+pub(crate) fn leftover(failure: &Failure) -> String {
+    let race = failure.race.as_deref();
+    let table = race.and_then(|it| it.differences.last()).map_or("", |it| &it.subject);
+    format!("a leftover row in {table}, at {}", failure.race_at().unwrap_or_default())
+}
+
 pub(crate) fn run_number(directory: &Path) -> Option<&str> {
     directory.file_name()?.to_str()?.trim_start_matches('0').split('-').next()
 }
@@ -79,7 +89,7 @@ pub(crate) fn labelled(label: &str, width: usize, lines: Vec<String>) -> Vec<Str
 
 impl<'a> Screen<'a> {
     pub(crate) const fn plain(verdict: &'a Verdict<'a>) -> Self {
-        Self { verdict, run: None, style: Style::PLAIN, columns: COLUMNS }
+        Self { verdict, run: None, style: Style::PLAIN, columns: COLUMNS, is_brief: false }
     }
 
     pub(crate) fn text(&self) -> String {
@@ -105,12 +115,22 @@ impl<'a> Screen<'a> {
         text + &self.races()
     }
 
+    /// The line of code that a failure points to.
+    pub(crate) fn quote(&self) -> Vec<String> {
+        let Some((result, failure)) = self.verdict.failure() else { return Vec::new() };
+        let formatter = Formatter::new(self.verdict.system, result);
+        self.code(&Code::new(&formatter, failure).lines(1, self.columns - 2))
+    }
+
     /// The first race in full, unless the test has failed, and one line for each of the others.
     fn races(&self) -> String {
         let (mut text, mut list) = (String::new(), Vec::new());
         for (verdict, run) in &self.verdict.races {
             let Some((_, failure)) = verdict.failure() else { continue };
-            if text.is_empty() && self.verdict.failure().is_none() {
+            if failure.harm() == Some(Harm::Leftover) {
+                let line = shown(&leftover(failure), self.columns - 2 - LABEL);
+                list.extend(labelled(&replay_label(run.as_deref()), LABEL, vec![line]));
+            } else if text.is_empty() && self.verdict.failure().is_none() {
                 text = format!(
                     "\n{}",
                     Screen { verdict, run: run.as_deref().and_then(run_number), ..*self }.text()
@@ -136,8 +156,10 @@ impl<'a> Screen<'a> {
     /// The results of both runs, one above the other, followed by the pattern and its fix.
     fn race(&self, Race { pattern, differences, .. }: &Race) -> Vec<String> {
         let mut all = Vec::new();
-        for (label, text) in differences.iter().take(1).flat_map(Contrast::lines) {
-            all.extend(labelled(label, LABEL, vec![shown(&text, self.columns - 2 - LABEL)]));
+        for difference in differences.iter().take(1) {
+            for (label, lines) in contrast::lines(difference, self.columns - 2 - LABEL) {
+                all.extend(labelled(label, LABEL, lines));
+            }
         }
         all.extend(
             self.labelled("pattern", &format!("{}. To fix it, {}", pattern.name, pattern.fix)),
@@ -180,6 +202,9 @@ impl<'a> Screen<'a> {
     fn heading(&self) -> String {
         let (verdict, runs) = (self.verdict, plural(self.verdict.runs, "run"));
         let (mark, colour, what) = match (verdict.failure(), verdict.validity()) {
+            (Some((_, failure)), _) if verdict.is_unconfirmed => {
+                ("?", FAULT, format!("{}, unconfirmed", failure.id()))
+            }
             (Some((_, failure)), _) if verdict.is_warning => ("!", FAULT, failure.id().to_owned()),
             (Some((_, failure)), _) => ("✗", BAD, failure.id().to_owned()),
             (None, Validity::Valid) if !verdict.races.is_empty() => (
@@ -199,22 +224,23 @@ impl<'a> Screen<'a> {
     }
 
     fn summary(&self) -> Vec<String> {
-        let Verdict { obligations, rows, not_tested, .. } = self.verdict;
-        let undecided = obligations.reasons();
+        let undecided = self.verdict.obligations.reasons();
         let mut all = Vec::from_iter(undecided.iter().flat_map(|it| self.paragraph(it)));
         if let Some(result) = &self.verdict.result {
             let formatter = Formatter::new(self.verdict.system, result);
             all.extend(self.code(&Code::of_hang(&formatter).lines(1, self.columns - 2)));
         }
-        all.extend(rows.iter().flat_map(|(label, text)| self.labelled(label, text)));
-        all.extend(self.regressions());
-        all.extend(self.warnings());
-        if undecided.is_empty() {
-            all.extend(not_tested.iter().flat_map(|it| self.labelled("not tested", it)));
+        let replay =
+            self.run.map(|run| self.command(&format!("replay {run}"), "list all calls and logs"));
+        let room = self.is_brief.then(|| LINES.saturating_sub(1 + all.len() + replay.iter().len()));
+        let overview = Overview::new(self.verdict, undecided.is_empty(), self.columns - 2 - LABEL);
+        for (label, lines, tone) in overview.fit(room) {
+            all.extend(labelled(label, LABEL, lines).into_iter().map(|line| match tone {
+                Tone::Plain => line,
+                Tone::Warning => self.paint(FAULT, &line),
+            }));
         }
-        all.extend(
-            self.run.map(|run| self.command(&format!("replay {run}"), "list all calls and logs")),
-        );
+        all.extend(replay);
         all
     }
 
@@ -288,6 +314,7 @@ impl<'a> Screen<'a> {
             // A race's report has no room for another line.
             let about = match failure.race {
                 _ if self.verdict.is_real => "list all calls and logs".into(),
+                _ if self.verdict.is_unconfirmed => "confirm it, or test a fix".into(),
                 Some(_) => format!("test a fix; 'view {run}' shows both sides"),
                 None => "test a fix, or pause it with --at STEP".into(),
             };

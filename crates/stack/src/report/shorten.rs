@@ -1,14 +1,28 @@
 //! Fits a request or statement into one row, and keeps the parts that matter.
 
+mod orm;
+
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
+use orm::Statement;
 use regex_lite::Regex;
 use splitbrain_check::show::visible::{shown, width};
 
-pub(super) fn shortened(text: &str, room: usize) -> String {
+/// `others` are the texts of the rows around it.
+pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {
     if width(text) <= room {
         return shown(text, room);
+    }
+    let plain = unquoted(text);
+    let is_from_orm = plain != text;
+    if let Some(statement) =
+        Statement::parse(&plain).filter(|_| is_from_orm && width(&plain) > room)
+    {
+        let others = Vec::from_iter(others.iter().filter(|it| **it != text).map(|it| unquoted(it)));
+        let mut others = others.iter().filter_map(|other| Statement::parse(other));
+        let twin = others.find(|other| statement.is_like(other));
+        return shown(&statement.fit(twin.as_ref(), room), room);
     }
     truncated(&unquoted(shorter(text).as_deref().unwrap_or(text)), room)
 }
@@ -69,7 +83,21 @@ mod tests {
     #[test]
     fn a_shortened_statement_keeps_its_values_and_a_short_condition() {
         let query = r#"UPDATE "cart" SET "tags" = '["a"]' WHERE "cart"."id" = 7"#;
-        assert_eq!(shortened(query, 50), r#"UPDATE cart SET tags = '["a"]' WHERE id = 7"#);
-        assert_eq!(shortened(query, 28), "UPDATE cart SET tags… id = 7");
+        assert_eq!(shortened(query, &[], 50), r#"UPDATE cart SET tags = '["a"]' WHERE id = 7"#);
+        assert_eq!(shortened(query, &[], 28), "UPDATE cart WHERE id=7");
+    }
+
+    #[test]
+    fn an_orm_statement_keeps_its_table_its_condition_and_the_values_that_differ() {
+        let update = |stock, time| {
+            format!(
+                r#"UPDATE "shop_product" SET "name" = 'tea, (green)', "saved" = '2030-01-01T10:00:0{time}.000001+00:00', "stock" = {stock} WHERE "shop_product"."id" = 3"#
+            )
+        };
+        let (own, twin) = (update(9, 1), update(8, 2));
+        assert_eq!(shortened(&own, &[&twin], 45), "UPDATE shop_product SET stock=9… WHERE id=3");
+        assert_eq!(shortened(&own, &[&twin], 30), "UPDATE …product SET stock=9…");
+        let select = r#"SELECT … FROM "shop_line" INNER JOIN "shop_cart" ON ("a" = "b") WHERE ("shop_line"."cart_id" = 7 AND "shop_line"."open") ORDER BY 1 LIMIT 21 FOR UPDATE"#;
+        assert_eq!(shortened(select, &[], 46), "SELECT shop_line WHERE cart_id=7… FOR UPDATE");
     }
 }

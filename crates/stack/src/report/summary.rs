@@ -19,9 +19,10 @@ use splitbrain_stack_run::run::{RunResult, SetupResult, Warning};
 
 use super::costs::costs;
 use super::deploy::DeployTotals;
+use super::reused::Reused;
 use super::verdict::Verdict;
 use crate::evidence::obligations::{Evidence, Injections};
-use crate::search::{ClusterCoverage, Coverage, untargeted_calls};
+use crate::search::{ClusterCoverage, Coverage, Sweep, untargeted_calls};
 
 /// Anything shorter is just a failed request.
 const OUTAGE_MIN: u64 = 100 * MS;
@@ -55,6 +56,9 @@ struct Totals {
     costs: serde_json::Value,
     planned: BTreeSet<FaultKind>,
     fired: BTreeMap<FaultKind, u64>,
+    /// The kind of each fault that an earlier test has injected, and that was not repeated.
+    reused_faults: Vec<FaultKind>,
+    reuses_deploy: bool,
     requests: BTreeMap<Fate, u64>,
     /// For each kind of request or operation: `None` once it has succeeded, or else what it got.
     unsuccessful: BTreeMap<String, Option<String>>,
@@ -114,6 +118,22 @@ impl<'a> Summary<'a> {
         self.add(result);
         let requests = self.evidence.requests.iter().map(|it| it.1.clone());
         self.totals.first_requests = result.failure.is_none().then(|| requests.collect());
+    }
+
+    pub(crate) fn set_coverage(&mut self, sweep: &Sweep<'_>) {
+        self.coverage = sweep.coverage();
+        self.cluster = sweep.cluster_coverage();
+        self.possible_faults = sweep.possible_faults();
+    }
+
+    pub(crate) fn add_reused_faults(&mut self, sweep: &Sweep<'_>) {
+        self.totals.reused_faults = sweep.reused_faults();
+        self.totals.reuses_deploy = sweep.reuses_deploy();
+        if !self.totals.reused_faults.is_empty() {
+            self.set_coverage(sweep);
+        }
+        let deploy = self.totals.reuses_deploy.then_some(FaultKind::Deploy);
+        self.evidence.add_faults(self.totals.reused_faults.iter().copied().chain(deploy));
     }
 
     pub(crate) const fn runs(&self) -> u64 {
@@ -201,6 +221,11 @@ impl<'a> Summary<'a> {
             deploy: self.totals.deploy.clone(),
             coverage: self.coverage,
             has_race_trials: self.trials.is_some(),
+            reused: Reused {
+                pairs: self.trials.as_ref().map_or(0, |trials| trials.reused.len()),
+                fault_points: self.totals.reused_faults.len(),
+                ..Reused::default()
+            },
             warnings,
             not_tested: self.gaps_in_runs(),
             ..Verdict::new(self.system, self.is_real)
@@ -258,7 +283,7 @@ impl<'a> Summary<'a> {
     fn not_tested(&self) -> Vec<String> {
         let mut gaps = self.gaps_in_runs();
         if self.system.checks.is_empty() {
-            let is_compared = self.trials.as_ref().is_some_and(|it| it.pairs > 0);
+            let is_compared = self.trials.as_ref().is_some_and(Trials::has_pairs);
             let when = if is_compared { " under faults" } else { "" };
             gaps.push(format!("your data{when}: the file has no [checks]"));
         }
@@ -277,7 +302,9 @@ impl<'a> Summary<'a> {
             let links = listed(&Vec::from_iter(&self.totals.opaque_links));
             gaps.push(format!("individual calls on {links}: the protocol is unknown or encrypted"));
         }
-        gaps.extend(self.totals.deploy.gaps(self.system, self.is_real));
+        if !self.totals.reuses_deploy {
+            gaps.extend(self.totals.deploy.gaps(self.system, self.is_real));
+        }
         gaps.extend(self.trials.iter().flat_map(|it| it.not_tested.iter().cloned()));
         gaps.extend(self.skipped.iter().map(|it| format!("{it}, because --for ran out")));
         if !self.system.replication.replicas.is_empty()

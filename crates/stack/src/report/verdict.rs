@@ -16,6 +16,7 @@ use super::code::Code;
 use super::deploy::DeployTotals;
 use super::operations;
 use super::regressions::Regression;
+use super::reused::Reused;
 use super::rows::Formatter;
 use super::timeline::timeline;
 use crate::evidence::findings::{Findings, title};
@@ -42,6 +43,11 @@ pub struct Verdict<'a> {
     /// The clients' requests in the fault-free run.
     pub(crate) requests: Vec<Request>,
     pub(crate) rows: Vec<(&'static str, String)>,
+    /// How many of them follow the first row.
+    pub(super) listed_requests: usize,
+    /// Whether to shorten the printed verdict to one screen.
+    pub(crate) is_brief: bool,
+    pub(crate) reused: Reused,
     /// Like `rows`, but also shown after a failure. The labels are part of the JSON.
     pub(crate) warnings: Vec<(&'static str, String)>,
     /// The costs of the fault-free run.
@@ -51,6 +57,8 @@ pub struct Verdict<'a> {
     pub(super) has_race_trials: bool,
     /// Whether it only shows a race that does not fail the test.
     pub(super) is_warning: bool,
+    /// Whether it shows a race that no fresh run has confirmed yet.
+    pub(crate) is_unconfirmed: bool,
     pub(crate) suggestions: Vec<Suggestion>,
     pub(crate) deploy: DeployTotals,
     pub(crate) findings: Findings<'a>,
@@ -111,6 +119,9 @@ impl<'a> Verdict<'a> {
             also_failed: Vec::new(),
             requests: Vec::new(),
             rows: Vec::new(),
+            listed_requests: 0,
+            is_brief: false,
+            reused: Reused::default(),
             warnings: Vec::new(),
             costs: Value::Null,
             not_tested: Vec::new(),
@@ -118,6 +129,7 @@ impl<'a> Verdict<'a> {
             findings: Findings::default(),
             has_race_trials: false,
             is_warning: false,
+            is_unconfirmed: false,
             others: None,
             races: Vec::new(),
             regressions: Vec::new(),
@@ -157,6 +169,7 @@ impl<'a> Verdict<'a> {
                     |at: &String| findings.groups.iter().any(|it| it.request.as_ref() == Some(at));
                 self.not_tested.extend(at.iter().filter(|it| !is_request(it)).map(gap));
             } else if self.validity() == Validity::Valid
+                && self.reused.is_empty()
                 && (self.has_race_trials || !kind.id.starts_with("RACE-"))
             {
                 let text = format!("{name} did not occur; remove it if the bug is fixed");
@@ -181,11 +194,16 @@ impl<'a> Verdict<'a> {
 
     pub(crate) fn set_races(&mut self, races: Vec<RunResult>) {
         for result in races {
-            let mut verdict = Self { runs: self.runs, ..Self::new(self.system, self.is_real) };
-            verdict.is_warning = result.failure.iter().any(|it| !it.fails_test(self.system));
-            verdict.attach(result);
-            self.races.push((verdict, None));
+            let race = Self::of_race(self.system, self.is_real, result);
+            self.races.push((Self { runs: self.runs, ..race }, None));
         }
+    }
+
+    pub(crate) fn of_race(system: &'a System, is_real: bool, result: RunResult) -> Self {
+        let mut verdict = Self::new(system, is_real);
+        verdict.is_warning = result.failure.iter().any(|it| !it.fails_test(system));
+        verdict.attach(result);
+        verdict
     }
 
     /// This verdict's failure, followed by the others that the test found.
@@ -266,6 +284,7 @@ impl<'a> Verdict<'a> {
                 "pattern": race.pattern.name,
                 "differences": race.differences,
                 "source": verdict.source_json(),
+                "confirmed": !verdict.is_unconfirmed,
                 "fails": failure.fails_test(self.system),
                 "run": run.as_ref().map(|it| it.display().to_string()),
             }))
@@ -309,6 +328,7 @@ impl<'a> Verdict<'a> {
             "races": self.races_json(),
             "regressions": self.regressions,
             "requests": self.requests,
+            "reused": self.reused,
             "remarks": ([&self.rows[..], &self.warnings].concat()),
             "notes": failure.map_or(&[][..], |it| &it.1.notes),
             "runs": self.runs,

@@ -21,10 +21,11 @@ use super::fault_points::Catalog;
 use super::plan::{CYCLE, Plan, RunType, fits_short_run};
 use super::point::{Class, FaultPoint};
 use super::recovery_paths::RecoveryPaths;
+use super::reuse::{KnownPoints, ReusedPoints, fingerprint};
 use super::topology::prolong_stalls;
 use crate::options::Options;
 
-/// Most is learned from the first runs. Later batches are large, because threads idle between them.
+/// Most is learned from the first runs, so the first batches are small.
 const FIRST_BATCHES: [usize; 7] = [2, 4, 3, 2, 6, 6, 12];
 const BATCH_SIZE: usize = 96;
 /// The default test continues after its first cycle of runs until this many faults have fired.
@@ -66,7 +67,7 @@ impl Coverage {
 /// Goes through the fault points of the fault-free run, and those that later runs reveal.
 pub(crate) struct Sweep<'a> {
     catalog: Catalog<'a>,
-    baseline: &'a mut RunResult,
+    baseline: RunResult,
     cluster: Option<Cluster>,
     /// The paths and keys of the fault-free run and the first batch.
     samples: Vec<Sample>,
@@ -81,6 +82,10 @@ pub(crate) struct Sweep<'a> {
     /// How often each point has been put into a recipe.
     attempts: BTreeMap<PointId, u32>,
     covered: BTreeSet<PointId>,
+    /// The points in the runs that have been observed, whether or not their faults fired.
+    tried: BTreeSet<PointId>,
+    has_tried_deploy: bool,
+    reuse: ReusedPoints,
     fired: usize,
     calls: usize,
     /// The most episodes in a run. It shrinks if a checker cannot handle long histories.
@@ -92,9 +97,10 @@ impl<'a> Sweep<'a> {
     pub(crate) fn new(
         system: &'a System,
         options: &'a Options,
-        baseline: &'a mut RunResult,
+        baseline: RunResult,
         fixed: Vec<Fault>,
         cluster: Option<Cluster>,
+        known: KnownPoints,
     ) -> Self {
         let is_short = !options.has_long_runs() || baseline.clients_exited;
         let mut sweep = Self {
@@ -117,12 +123,19 @@ impl<'a> Sweep<'a> {
             paths: RecoveryPaths::default(),
             attempts: BTreeMap::new(),
             covered: BTreeSet::new(),
+            tried: BTreeSet::new(),
+            has_tried_deploy: false,
+            reuse: ReusedPoints::new(known),
             fired: 0,
         };
         if options.only_deploys() && options.budget.is_default {
             sweep.seeds.end = DEPLOY_RUNS;
         }
+        if let Some(end) = sweep.reuse.known.default_end.filter(|_| options.budget.is_default) {
+            sweep.seeds.end = end;
+        }
         sweep.list_points();
+        sweep.cover_reused(0);
         sweep
     }
 
@@ -150,6 +163,40 @@ impl<'a> Sweep<'a> {
             .iter_enumerated()
             .map(|(id, it)| (it.key(), self.covered.contains(&id)))
             .collect()
+    }
+
+    /// The kind of each fault that fired in an earlier test, and need not be repeated.
+    pub(crate) fn reused_faults(&self) -> Vec<FaultKind> {
+        let points = self.points.iter().filter(|point| self.reuse.result(point) == Some(true));
+        points.map(|point| point.fault.kind).collect()
+    }
+
+    pub(crate) fn reuses_deploy(&self) -> bool {
+        self.reuse.covers_deploy() && self.catalog.options.deploys(self.catalog.system)
+    }
+
+    /// What a later test can build on. Unless this one `has_passed`, that is only what it reused.
+    pub(crate) fn known_points(&self, has_passed: bool) -> KnownPoints {
+        let mut known = KnownPoints::default();
+        for (id, point) in self.points.iter_enumerated() {
+            if self.reuse.result(point).is_some() || has_passed && self.tried.contains(&id) {
+                let has_fired = self.reuse.result(point).unwrap_or(self.covered.contains(&id));
+                *known.passed.entry(fingerprint(point)).or_default() |= has_fired;
+            }
+        }
+        let has_ended = has_passed && self.catalog.options.budget.is_default;
+        known.default_end = has_ended.then_some(self.seeds.start).or(self.reuse.known.default_end);
+        known.has_passed_deploy = self.reuse.covers_deploy() || has_passed && self.has_tried_deploy;
+        known
+    }
+
+    /// The recipes that the next seeds will probably get. Follow-up runs cannot be guessed.
+    pub(super) fn guesses(&self, count: usize) -> Vec<Recipe> {
+        let certain_end =
+            if self.may_end_early() { CYCLE.len() as u64 - OPTIONAL_RUNS } else { u64::MAX };
+        let seeds = (self.seeds.start..self.seeds.end.min(certain_end)).take(count);
+        let independent = seeds.filter(|seed| self.plan().run_type(*seed) != RunType::FollowUp);
+        independent.filter_map(|seed| self.recipe(seed, &mut Vec::new())).collect()
     }
 
     /// Roughly how many faults the runs without a result will inject.
@@ -198,7 +245,7 @@ impl<'a> Sweep<'a> {
             (self.catalog.system, &self.baseline.record, &mut self.template);
         baseline::expect(system, record, template);
         if template.faults.is_empty() {
-            self.points = self.catalog.points(self.baseline).into();
+            self.points = self.catalog.points(&self.baseline).into();
             if let Some(cluster) = &self.cluster {
                 self.points.extend(cluster_points::points(self.catalog, cluster));
             }
@@ -208,7 +255,15 @@ impl<'a> Sweep<'a> {
                 _ => it.recurs || it.class != Class::Extra,
             });
         }
-        self.paths = RecoveryPaths::new(self.catalog, self.baseline);
+        self.paths = RecoveryPaths::new(self.catalog, &self.baseline);
+        self.reuse.name_calls(system, &self.baseline.record);
+    }
+
+    /// Takes over the earlier results for the points from this position on.
+    fn cover_reused(&mut self, first: usize) {
+        let points = self.points.iter_enumerated().skip(first);
+        let covered = points.filter(|(_, point)| self.reuse.result(point) == Some(true));
+        self.covered.extend(covered.map(|(id, _)| id));
     }
 
     /// Starts over after the calls were renamed. Cluster faults name no call, so they stay covered.
@@ -222,9 +277,13 @@ impl<'a> Sweep<'a> {
         self.covered = self.covered.iter().filter_map(|it| new.get(it).copied()).collect();
         self.attempts =
             self.attempts.iter().filter_map(|(id, count)| Some((*new.get(id)?, *count))).collect();
+        self.tried = self.tried.iter().filter_map(|it| new.get(it).copied()).collect();
+        self.cover_reused(0);
     }
 
-    fn recipe(&mut self, seed: u64) -> Recipe {
+    /// Returns `None` if all of its faults have passed before. `attempts` gets its episodes'
+    /// points.
+    fn recipe(&self, seed: u64, attempts: &mut Vec<PointId>) -> Option<Recipe> {
         let (Catalog { system, options }, rng) =
             (self.catalog, &mut Key::new(seed).derive(u64::MAX).rng());
         let mut recipe =
@@ -234,7 +293,7 @@ impl<'a> Sweep<'a> {
         if deploys && (position == 1 || options.only_deploys()) {
             let start = Trigger::AtMs(300 + Key::new(seed).at(0) % 500);
             recipe.faults.push(Fault::new(FaultKind::Deploy, start, FaultTarget::Deploy));
-            return recipe;
+            return (!self.reuse.covers_deploy()).then_some(recipe);
         }
         let mut long = match self.plan().run_type(seed) {
             // The deploy has taken the place of the first short run.
@@ -243,30 +302,33 @@ impl<'a> Sweep<'a> {
             RunType::FollowUp => self.follow_ups(rng),
             _ => self.plan().long(seed),
         };
-        long.iter().for_each(|it| *self.attempts.entry(*it).or_default() += 1);
+        attempts.extend(&long);
         long.truncate(self.episodes_max);
         if long.iter().any(|it| self.points[*it].is_cluster_fault()) {
             // The first failure should not need stalls, because removing them changes the leader.
             (recipe.awaits_cluster, recipe.stalls) = (true, recipe.stalls && seed > 1);
         }
         let failover = self.plan().failover(seed);
+        let is_due = |id: &PointId| self.reuse.result(&self.points[*id]).is_none();
         if long.is_empty() {
             let mut short = self.plan().short(seed, self.episodes_max == 0);
             // Bugs in a running system come first. Later runs get to the calls made at startup.
             short.retain(|it| self.points[*it].recurs || seed > 1 || self.episodes_max == 0);
             short.extend(failover);
+            short.retain(is_due);
             recipe
                 .faults
                 .extend(short.into_iter().map(|it| self.points[it].for_short_run(it, system, rng)));
         } else {
             long.extend(failover);
+            long.retain(is_due);
             recipe
                 .set_episodes(long.into_iter().map(|it| self.points[it].episode(it, system, rng)));
         }
         if LONG_STALLS.contains(&position) {
             prolong_stalls(system, &mut recipe.faults);
         }
-        recipe
+        (!self.reuse.is_active() || !recipe.faults.is_empty()).then_some(recipe)
     }
 
     /// The recovery paths that are not covered yet, and the points that missed their one chance.
@@ -289,19 +351,31 @@ impl<'a> Sweep<'a> {
 
     /// The next recipes, which may run in parallel. An empty batch ends the search.
     pub(super) fn next_batch(&mut self) -> Vec<Recipe> {
+        // If an earlier test has covered even a large batch, further seeds are unlikely to add
+        // much.
+        while self.queue.is_empty() && !self.seeds.is_empty() && !self.has_enough() {
+            self.fill_queue();
+            if self.batches > FIRST_BATCHES.len() {
+                break;
+            }
+        }
+        self.queue.clone().into()
+    }
+
+    fn has_enough(&self) -> bool {
         let is_tried = |kind: &FaultKind| {
             self.covered.iter().any(|it| self.points[*it].fault.kind == *kind)
                 || !self.possible_faults().contains(kind)
         };
-        let has_enough = self.may_end_early()
+        self.may_end_early()
             && self.seeds.start >= self.default_end()
             && self.fired >= FAULTS_MIN
-            && self.catalog.system.extra_faults.iter().all(is_tried);
-        if !self.queue.is_empty() || has_enough {
-            return self.queue.clone().into();
-        }
+            && self.catalog.system.extra_faults.iter().all(is_tried)
+    }
+
+    fn fill_queue(&mut self) {
         // An ID that is constant within a run, such as a session's, only shows in a second run.
-        if self.batches == 1 && !self.seeds.is_empty() {
+        if self.batches == 1 {
             let patterns = Patterns::learn(&std::mem::take(&mut self.samples));
             if self.baseline.record.reclassify(self.catalog.system, &patterns) {
                 self.template.patterns = patterns;
@@ -311,10 +385,13 @@ impl<'a> Sweep<'a> {
         let size = FIRST_BATCHES.get(self.batches).copied().unwrap_or(BATCH_SIZE);
         self.batches += 1;
         for seed in Vec::from_iter(self.seeds.by_ref().take(size)) {
-            let recipe = self.recipe(seed);
-            self.queue.push_back(recipe);
+            let mut attempts = Vec::new();
+            let recipe = self.recipe(seed, &mut attempts);
+            self.queue.extend(recipe);
+            for point in attempts {
+                *self.attempts.entry(point).or_default() += 1;
+            }
         }
-        self.queue.clone().into()
     }
 
     /// Receives the result of each recipe, in the order in which they were proposed.
@@ -328,6 +405,9 @@ impl<'a> Sweep<'a> {
         self.template.unrepeatable.extend(recipe.unrepeatable.iter().cloned());
         self.template.clients_expire |= recipe.clients_expire;
         self.covered.extend(result.fired.iter().filter_map(|it| recipe.fault(*it).point));
+        self.tried.extend(recipe.faults.iter().filter_map(|fault| fault.point));
+        self.has_tried_deploy |=
+            result.fired.iter().any(|id| recipe.fault(*id).kind == FaultKind::Deploy);
         self.fired += result.fired.len() * if recipe.awaits_cluster { CLUSTER_WEIGHT } else { 1 };
         // A service in front of the cluster still needs its share of faults at calls.
         if !recipe.awaits_cluster || !self.has_service_outside_cluster() {
@@ -336,7 +416,9 @@ impl<'a> Sweep<'a> {
         if recipe.is_long() {
             // Each path would have to repeat the split that leads to it.
             if !recipe.awaits_cluster {
+                let first_new = self.points.len();
                 self.points.extend(self.paths.discover(self.catalog, result));
+                self.cover_reused(first_new);
             }
             if result.warnings.keys().any(|it| matches!(it, Warning::Undecided(_))) {
                 self.episodes_max = self.episodes_max.min((recipe.episodes().count() / 2).max(8));

@@ -7,6 +7,7 @@ use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};
 use splitbrain_stack_run::backend::scripted::{Input, Script};
 
 use super::*;
+use crate::jobs::Jobs;
 
 const CHARGE: &str = "client → app: POST /charges/*";
 
@@ -27,19 +28,24 @@ fn sweep(
     is_out_of_time: bool,
 ) -> (Vec<(u64, u64)>, Coverage) {
     let (system, options) = (parse(WALLET).unwrap(), options(0..21));
-    let mut baseline = execute(&system, wallet(true), &recipe(Vec::new())).ok().unwrap();
-    let (mut sweep, mut seen) =
-        (Sweep::new(&system, &options, &mut baseline, Vec::new(), None), Vec::new());
-    let search = Search {
-        execute: &|recipe, _| execute(&system, wallet(recipe.seed < first_buggy_seed), recipe),
-        threads,
-        is_out_of_time: &|| is_out_of_time,
+    let baseline = execute(&system, wallet(true), &recipe(Vec::new())).ok().unwrap();
+    let sweep = Sweep::new(&system, &options, baseline, Vec::new(), None, KnownPoints::default());
+    let run = |recipe: &Recipe, _: &dyn Fn() -> bool| {
+        execute(&system, wallet(recipe.seed < first_buggy_seed), recipe)
     };
-    let last =
-        search.run(&mut sweep, &mut |_, it| seen.push((it.recipe.seed, it.record.digest.unwrap())));
+    let is_out_of_time = || is_out_of_time;
+    let mut seen = Vec::new();
+    let (last, coverage) = Jobs::with(threads, |jobs| {
+        let mut search = Search { sweep, runs: Runs::new(jobs, &run, &is_out_of_time), threads };
+        search.start_early(&Recipe::clone);
+        let last = search.run(&Recipe::clone, &mut |_, it| {
+            seen.push((it.recipe.seed, it.record.digest.unwrap()));
+        });
+        (last, search.sweep.coverage())
+    });
     let last = last.ok().flatten().unwrap();
     assert_eq!(last.failure.is_some(), last.recipe.seed >= first_buggy_seed);
-    (seen, sweep.coverage())
+    (seen, coverage)
 }
 
 #[test]

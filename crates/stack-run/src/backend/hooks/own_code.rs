@@ -15,7 +15,34 @@ const PACKAGE_DIRECTORIES: [&str; 5] =
     ["site-packages", "dist-packages", "node_modules", "vendor", "third_party"];
 /// What marks a virtual environment, a conda environment, a standard library and Cargo's `target`.
 const MARKERS: [&str; 4] = ["pyvenv.cfg", "conda-meta", "lib-dynload", "CACHEDIR.TAG"];
-const FRAMES_MAX: usize = 16;
+/// The drivers, ORMs and servers, which only pass on what other code asks for.
+const PLUMBING: [&str; 25] = [
+    "aiohttp/",
+    "anyio/",
+    "asgiref/",
+    "asyncpg/",
+    "django/db/",
+    "django/dispatch/",
+    "django/utils/",
+    "gevent/",
+    "gunicorn/",
+    "httpcore/",
+    "httpx/",
+    "ioredis/",
+    "MySQLdb/",
+    "mysql2/",
+    "peewee.py",
+    "pg/",
+    "pg-",
+    "pg8000/",
+    "psycopg",
+    "pymysql/",
+    "redis/",
+    "requests/",
+    "sqlalchemy/",
+    "urllib3/",
+    "uvicorn/",
+];
 
 pub(crate) struct OwnCode<'a> {
     system: &'a System,
@@ -48,6 +75,22 @@ impl<'a> OwnCode<'a> {
             Some(relative_to(package.parent()?, file.as_ref()))
         })
     }
+
+    /// Like `filter`, but a call that none of the user's code has made gets its framework's line.
+    pub(crate) fn origin(&mut self, stack: &[StackFrame]) -> Vec<Frame> {
+        let own = self.filter(stack);
+        if !own.is_empty() {
+            return own;
+        }
+        let line = select(stack, framework_name).into_iter().next();
+        Vec::from_iter(line.map(|frame| Frame { is_own: false, ..frame }))
+    }
+}
+
+/// The name of a file in an installed package that decides which calls to make.
+fn framework_name(file: &str) -> Option<String> {
+    let (_, name) = ["-packages/", "/node_modules/"].iter().find_map(|it| file.rsplit_once(it))?;
+    (!PLUMBING.iter().any(|start| name.starts_with(start))).then(|| name.into())
 }
 
 fn select(stack: &[StackFrame], mut name: impl FnMut(&str) -> Option<String>) -> Vec<Frame> {
@@ -57,9 +100,10 @@ fn select(stack: &[StackFrame], mut name: impl FnMut(&str) -> Option<String>) ->
             line: *line,
             function: function.clone(),
             path: file.into(),
+            is_own: true,
         })
     });
-    frames.take_while(|it| it.line > 0).take(FRAMES_MAX).collect()
+    frames.take_while(|it| it.line > 0).take(Frame::STACK_MAX).collect()
 }
 
 fn name_of(system: &System, file: &Path) -> Option<String> {

@@ -142,7 +142,7 @@ pub(super) fn repeat(
             && run.world.record.digest.is_some()
             && !run.recipe.races.has_trials()
         {
-            run.world.stop_hooks();
+            run.world.switch_hooks(false);
         }
         run.advance(pause.min(within - waited))?;
         (last_failure, pause) = (waited, pause * if pause < WITHIN_QUICK { 4 } else { 2 });

@@ -1,6 +1,7 @@
 //! Runs the one-time setup, whose disks every run starts from.
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::{Command, Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::recipe::behavior::Behavior;
@@ -12,6 +13,7 @@ use super::startup::bring_up;
 use super::warm_up::warm_up;
 use crate::backend::{Backend, Disks};
 use crate::check::{cause, hidden_errors};
+use crate::races::points::is_write;
 use crate::record::logs::LogFiles;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::{Halt, Warning};
@@ -26,6 +28,8 @@ pub struct SetupResult {
     pub warnings: Vec<String>,
     pub logs: LogFiles,
     pub called_stubs: Vec<ProgramId>,
+    /// A fingerprint of everything that it asked a server to write.
+    pub writes: u64,
 }
 
 impl SetupResult {
@@ -57,10 +61,12 @@ pub fn set_up(
     warnings.extend(bypassed.map(|it| it.1.clone()));
     warnings.iter_mut().for_each(|it| run.world.record.secrets.hide(it));
     let called_stubs = run.world.record.called_stubs(run.system);
+    let writes = run.world.record.calls.iter().filter(|call| is_write(call));
+    let writes = Fingerprint::of(&Vec::from_iter(writes.map(|call| (&call.text, &call.payload)))).0;
     if !splitbrain_machine::Behavior::of(run.system.revision).warms_up_separately {
         warm_up(&mut run)?;
     }
-    Ok(SetupResult { duration, warnings, logs, called_stubs })
+    Ok(SetupResult { duration, warnings, logs, called_stubs, writes })
 }
 
 /// Runs the warm-up on new machines, which start from the saved disks.

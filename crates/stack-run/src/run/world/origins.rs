@@ -52,7 +52,7 @@ impl<'a> Origins<'a> {
                 let parent = request.and_then(|it| calls.only_pending(it));
                 writes.push_back(Write {
                     bytes,
-                    frames: self.own_code.filter(&origin.frames),
+                    frames: self.own_code.origin(&origin.frames),
                     parent,
                 });
             }

@@ -103,12 +103,12 @@ impl World<'_> {
         }
     }
 
-    /// Stops recording source lines, which would double the cost of a long wait.
-    pub(crate) fn stop_hooks(&mut self) {
+    /// Stops or resumes recording source lines, which makes each call several times as expensive.
+    pub(crate) fn switch_hooks(&mut self, is_on: bool) {
         let has_hooks = self.settings.hooks == Some(Purpose::SourceLines);
         for (id, host) in self.hosts.iter_enumerated() {
             if has_hooks && host.is_running && self.system.program(id).is_service() {
-                self.backend.stop_hooks(id);
+                self.backend.switch_hooks(id, is_on);
             }
         }
     }

@@ -9,7 +9,7 @@ use splitbrain_machine::inputs::{Access, FileInput, FileState};
 use splitbrain_stack_model::config::{Role, System};
 
 /// The current state of a directory and everything in it.
-pub(super) fn in_tree(directory: &Path) -> Vec<FileInput> {
+pub(crate) fn in_tree(directory: &Path) -> Vec<FileInput> {
     let input = |(path, is_directory): (PathBuf, bool)| {
         let access = if is_directory { Access::List } else { Access::Read };
         FileInput { state: FileState::of(&path, access), path: path.into(), access }
@@ -44,11 +44,13 @@ pub(super) fn change(system: &System, inputs: &BTreeSet<FileInput>) -> Option<St
     Some(format!("{} {verb}", name(system, &path)))
 }
 
-fn compare(system: &System, input: &FileInput) -> Option<(PathBuf, &'static str)> {
+/// The path that differs from what a program saw, and what has happened to it.
+pub(crate) fn compare(system: &System, input: &FileInput) -> Option<(PathBuf, &'static str)> {
     let path = Path::new(&input.path);
-    match (&input.state, &FileState::of(path, input.access)) {
+    match (&input.state, &input.current_state()) {
         (FileState::Simulated, _) => None,
         (old, new) if old == new => None,
+        (FileState::File(old), FileState::File(new)) if old.has_same_content(new) => None,
         (FileState::Missing, _) => Some((path.into(), "was added")),
         (_, FileState::Missing) => Some((path.into(), "was removed")),
         (
@@ -62,16 +64,21 @@ fn compare(system: &System, input: &FileInput) -> Option<(PathBuf, &'static str)
     }
 }
 
-/// Whether a directory entry is one that splitbrain itself creates between commands. If a program
-/// has also asked for the file by name, that is a separate input.
+/// Whether a directory entry is one that splitbrain itself creates between commands, or a hidden
+/// one where Python looks for modules. If a program has also asked for the file by name, that is a
+/// separate input.
+///
+/// A glob in Python looks just like a search for modules, so every other entry matters.
 fn is_ignored(system: &System, listing: &FileInput, entry: &OsStr) -> bool {
-    let mut clients = system.programs.iter().filter(|it| it.role == Role::Client);
-    let is_from_recording =
-        entry == ".gitignore" || clients.any(|it| *entry == *format!(".env.{}", it.name));
-    entry == ".splitbrain/" || is_from_recording && listing.access == Access::ModuleSearch
+    let name = entry.to_string_lossy();
+    let mut clients = system.programs.iter().filter(|program| program.role == Role::Client);
+    let is_from_recording = clients.any(|client| name == format!(".env.{}", client.name));
+    let is_hidden = name.starts_with('.') && !name.starts_with(".env");
+    let is_module_search = listing.access == Access::ModuleSearch;
+    name == ".splitbrain/" || is_module_search && (is_hidden || is_from_recording)
 }
 
-fn name(system: &System, path: &Path) -> String {
+pub(crate) fn name(system: &System, path: &Path) -> String {
     let relative = path.strip_prefix(&system.directory).ok();
     relative.filter(|it| !it.as_os_str().is_empty()).unwrap_or(path).display().to_string()
 }

@@ -13,11 +13,12 @@ use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Installed, Program, Role, System, Target};
 use splitbrain_stack_model::ids::ProgramId;
 
-use crate::backend::file_version;
+use crate::backend::{file_version, own_version};
 use crate::run::programs_to_warm_up;
 
 /// Even clients and checks have host names, but only a program that resolves names can tell.
 const HOST_NAMES: &str = "the list of host names";
+const KERNEL: &str = "the kernel";
 const RESOLVER_FILES: [&str; 2] = ["/etc/hosts", "/etc/resolv.conf"];
 
 /// A part of the setup that has its own cache entry.
@@ -34,7 +35,7 @@ pub(crate) enum Stage {
 
 /// The hash of each setting, by its name in messages. The values may be secret.
 #[derive(Serialize, Deserialize, Clone, Default, Hash)]
-pub(super) struct Settings(BTreeMap<String, u64>);
+pub(crate) struct Settings(BTreeMap<String, u64>);
 
 impl Stage {
     /// The programs that this stage may start.
@@ -89,6 +90,17 @@ impl Settings {
         settings
     }
 
+    /// Everything that a whole test depends on, apart from the files that its programs use.
+    pub(crate) fn of_test(system: &System, installed: &Installed) -> Self {
+        let programs = system.programs.keys().collect();
+        let mut settings = Self::new(system, installed, Stage::Steps, &programs);
+        // Each runner of a CI system may have another kernel, and that invalidates no test.
+        settings.0.remove(KERNEL);
+        settings.add("splitbrain", &own_version());
+        settings.add("the config file", &fs::read(&system.file).ok());
+        settings
+    }
+
     /// The settings that matter to programs that used these files.
     pub(super) fn used_with(&self, inputs: &BTreeSet<FileInput>) -> Self {
         let mut settings = self.clone();
@@ -98,7 +110,7 @@ impl Settings {
         settings
     }
 
-    pub(super) fn change_since(&self, old: &Self) -> Option<String> {
+    pub(crate) fn change_since(&self, old: &Self) -> Option<String> {
         let mut names = self.0.keys().chain(old.0.keys());
         names.find(|it| self.0.get(*it) != old.0.get(*it)).map(|name| format!("{name} changed"))
     }
@@ -127,7 +139,7 @@ impl Settings {
         }
         let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
         self.add("the umask", &status.lines().find(|line| line.starts_with("Umask:")));
-        self.add("the kernel", &fs::read_to_string("/proc/version").ok());
+        self.add(KERNEL, &fs::read_to_string("/proc/version").ok());
         // A machine has its own /tmp, except for the entries that contain these directories.
         let entry = |path: &Path| Some(path.strip_prefix("/tmp").ok()?.iter().next()?.to_owned());
         let current = env::current_dir().ok().and_then(|it| entry(&it));

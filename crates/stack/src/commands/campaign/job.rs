@@ -1,7 +1,7 @@
 //! Tests cycles of seeds on this machine, and turns their verdicts into results.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -15,6 +15,7 @@ use splitbrain_runner::campaign::{Finish, Job, Show};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_run::output::redacted_json;
+use splitbrain_stack_run::races::shards::SHARDS_MAX;
 use splitbrain_stack_run::run::{Halt, SetupResult};
 use splitbrain_stack_run::runner::Runner;
 
@@ -22,7 +23,7 @@ use super::identity::{Identity, hash};
 use super::request::{Request, whole_cycles};
 use super::result_file::{self, CycleResult, Finding, Outcome};
 use crate::commands::test::halted;
-use crate::options::Clock;
+use crate::options::{Clock, Options};
 use crate::pipeline::{Pipeline, Progress};
 use crate::report::{Screen, Verdict, display_label, saved_recipe};
 use crate::search::CYCLE_LENGTH;
@@ -75,11 +76,12 @@ impl<'a> SystemJob<'a> {
     /// Returns `None` if the cycle was interrupted.
     fn test(&self, seeds: &Range<u64>, on_runs: &dyn Fn(u64)) -> Result<Option<CycleResult>> {
         let latest_points = RefCell::new(Vec::new());
+        let options = &self.request.options(seeds.clone());
         let verdict = self.set_up().and_then(|(runner, setup)| {
             let pipeline = Pipeline {
                 system: self.system,
-                options: &self.request.options(seeds.clone()),
-                execute: &|recipe, mode, is_obsolete| runner.run(recipe, mode, is_obsolete),
+                options,
+                execute: &|recipe, mode, monitor| runner.run(recipe, mode, monitor),
                 clock: &|| Clock::Running,
                 progress: &|progress| {
                     if let Progress::Runs { runs, points, .. } = progress {
@@ -126,10 +128,17 @@ impl<'a> SystemJob<'a> {
             warnings: warnings.collect(),
             undecided: verdict.obligations.reasons(),
             not_tested: verdict.not_tested,
+            race_shards: race_shards(options),
         };
         // The campaign engine saves the result, or sends it to the queue.
         Ok(Some(serde_json::from_str(&redacted_json(&serde_json::to_string(&result)?))?))
     }
+}
+
+/// The shards of the race trials that a cycle is responsible for.
+fn race_shards(options: &Options) -> BTreeSet<usize> {
+    let is_own = |shard: &usize| options.has_race_trials() && options.race_part.has(*shard);
+    (0..SHARDS_MAX).filter(is_own).collect()
 }
 
 impl Job for SystemJob<'_> {

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use splitbrain_core::{SharedSort, Validity};
 use splitbrain_runner::campaign::{joined, missing};
 use splitbrain_stack_model::recipe::fault::FindingKind;
+use splitbrain_stack_run::races::shards::SHARDS_MAX;
 
 use super::identity::Identity;
 use super::result_file::{self, CycleResult, Finding};
@@ -32,13 +33,16 @@ pub(super) struct Merged {
 
 #[derive(Default)]
 struct Totals {
-    /// The number of runs and the checksum of each distinct result, by cycle.
-    results: BTreeMap<u64, BTreeSet<(u32, String)>>,
+    /// The number of runs in each cycle's longest result.
+    results: BTreeMap<u64, u32>,
+    /// The checksums of each cycle's results, for each set of shards that it has tested.
+    checksums: BTreeMap<(u64, BTreeSet<usize>), BTreeSet<String>>,
     groups: BTreeMap<(FindingKind, Option<String>), Group>,
     fault_points: BTreeMap<String, bool>,
     undecided: BTreeMap<String, Cycles>,
     warnings: BTreeMap<String, Cycles>,
     not_tested: BTreeMap<String, Cycles>,
+    race_shards: BTreeSet<usize>,
 }
 
 /// The findings with the same ID, check and location.
@@ -79,7 +83,7 @@ impl Merged {
     }
 
     pub(super) fn runs(&self) -> u64 {
-        self.totals.results.values().filter_map(BTreeSet::last).map(|it| u64::from(it.0)).sum()
+        self.totals.results.values().copied().map(u64::from).sum()
     }
 
     pub(super) fn tested(&self) -> Vec<Range<u64>> {
@@ -97,7 +101,13 @@ impl Merged {
         let missing = missing.map(|it| {
             format!("seeds {} have no result; resume the campaign to test them", ranges(&it))
         });
-        missing.into_iter().chain(self.messages(&self.totals.undecided)).collect()
+        // A longer campaign has left the other shards to cycles that this one does not include.
+        let shards = &self.totals.race_shards;
+        let lacks_trials = missing.is_none() && !shards.is_empty() && shards.len() < SHARDS_MAX;
+        let trials = lacks_trials.then(|| {
+            "these results have only some of the race trials; use the original seeds, or a new --out".into()
+        });
+        missing.into_iter().chain(trials).chain(self.messages(&self.totals.undecided)).collect()
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -157,7 +167,8 @@ impl Merged {
     }
 
     fn different(&self) -> Vec<Range<u64>> {
-        seeds_of(self.totals.results.iter().filter(|it| it.1.len() > 1).map(|it| it.0))
+        let differing = self.totals.checksums.iter().filter(|(_, checksums)| checksums.len() > 1);
+        seeds_of(&Cycles::from_iter(differing.map(|((cycle, _), _)| *cycle)))
     }
 
     /// Puts the most common messages first, and marks those that apply only to some cycles.
@@ -176,7 +187,11 @@ impl Merged {
 impl Totals {
     fn add(&mut self, result: CycleResult) -> Result<()> {
         let cycle = result.seeds.start;
-        self.results.entry(cycle).or_default().insert((result.runs, result.checksum()?));
+        let runs = self.results.entry(cycle).or_default();
+        *runs = result.runs.max(*runs);
+        let checksums = self.checksums.entry((cycle, result.race_shards.clone())).or_default();
+        checksums.insert(result.checksum()?);
+        self.race_shards.extend(result.race_shards);
         for (point, is_covered) in result.fault_points {
             *self.fault_points.entry(point).or_default() |= is_covered;
         }

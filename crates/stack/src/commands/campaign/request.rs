@@ -9,8 +9,9 @@ use splitbrain_check::show::visible::count;
 use splitbrain_runner::campaign::Share;
 use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::FaultKind;
+use splitbrain_stack_run::races::shards::SHARDS_MAX;
 
-use crate::options::{Budget, Options};
+use crate::options::{Budget, Options, RacePart};
 use crate::search::CYCLE_LENGTH;
 
 const SEEDS_MAX: u64 = 1_200_000;
@@ -54,10 +55,20 @@ impl Request {
         Ok(own.map(|(_, start)| start..start + CYCLE_LENGTH).collect())
     }
 
+    /// The first cycles share the race trials, unless the campaign starts after seed 0.
+    fn race_part(&self, cycle: &Range<u64>) -> RacePart {
+        let number = |cycles| usize::try_from(cycles).unwrap_or(usize::MAX);
+        let count = number(self.seeds.end.div_ceil(CYCLE_LENGTH)).min(SHARDS_MAX);
+        let index = number(cycle.start / CYCLE_LENGTH);
+        let has_part = self.seeds.start < CYCLE_LENGTH && index < count;
+        if has_part { RacePart { index, count } } else { RacePart::default() }
+    }
+
     /// The options for testing one cycle.
     pub(super) fn options(&self, seeds: Range<u64>) -> Options {
         Options {
             file: self.file.clone(),
+            race_part: self.race_part(&seeds),
             budget: Budget { seeds, ..Budget::default() },
             kinds: self.kinds.clone(),
             stretch: 1,

@@ -34,6 +34,9 @@ pub(super) struct CycleResult {
     pub(super) undecided: Vec<String>,
     pub(super) warnings: Vec<String>,
     pub(super) not_tested: Vec<String>,
+    /// The shards of the race trials that it was responsible for, whether or not they had pairs.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) race_shards: BTreeSet<usize>,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -13,7 +13,8 @@ use splitbrain_stack_run::output::{write_err, write_out};
 use splitbrain_stack_run::run::{Halt, Mode, RunResult, SetupResult};
 use splitbrain_stack_run::runner::Runner;
 
-use crate::commands::test::{halted, print, terminal_width};
+use crate::commands::test::halted;
+use crate::commands::verdicts::{print, terminal_width};
 use crate::evidence::experiments::Lab;
 use crate::replay::saved_run::SavedRun;
 use crate::replay::{repeat, test_fix};
@@ -55,7 +56,7 @@ impl Replay<'_> {
             );
         }
         let execute = &|it: &Recipe, experiment| {
-            runner.run(it, Mode { experiment, ..Mode::default() }, is_obsolete)
+            runner.run(it, Mode { experiment, ..Mode::default() }, &is_obsolete)
         };
         let lab = Lab { system, is_real: false, execute };
         let exact = repeat(lab, &self.saved.recipe)?;
@@ -87,7 +88,7 @@ impl Replay<'_> {
             .position(|it| verdict["check"] == it.name && it.within.is_none())?;
         let mode = Mode { check: Some(check), is_quick: true, ..Mode::default() };
         let result =
-            runner.run(recipe, mode, is_obsolete).ok().filter(|it| it.failure.is_some())?;
+            runner.run(recipe, mode, &is_obsolete).ok().filter(|it| it.failure.is_some())?;
         finding["sentence"].as_str()?.starts_with(&result.redacted_message()).then_some(result)
     }
 

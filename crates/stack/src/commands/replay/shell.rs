@@ -14,7 +14,7 @@ use splitbrain_stack_model::time::{SECOND, duration};
 use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::{CommandEvent, Halt, PausedSystem};
 
-use crate::commands::test::terminal_width;
+use crate::commands::verdicts::terminal_width;
 use crate::report::COLUMNS;
 
 /// How long a command may run without asking for input, in simulated time.

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_check::show::visible::listed;
+use splitbrain_check::show::visible::{listed, plural};
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::config::Role;
+use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::recipe::fault::{Probe, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
-use splitbrain_stack_model::recipe::pair::RaceRun;
+use splitbrain_stack_model::recipe::pair::{RaceRun, Selection, Suspect};
 use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::check::race::RACE_ERROR;
 use splitbrain_stack_run::check::{CHECK, Failure, series};
 use splitbrain_stack_run::races::explain::situation;
 use splitbrain_stack_run::races::observed::{Symptom, Traffic};
 use splitbrain_stack_run::races::points::is_write;
-use splitbrain_stack_run::races::trial::Trials;
+use splitbrain_stack_run::races::trial::{Sighting, Trials};
 use splitbrain_stack_run::record::Call;
 use splitbrain_stack_run::run::{Experiment, Halt, RunResult};
 
@@ -63,30 +63,95 @@ pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>
         .collect())
 }
 
-/// Runs the trials of all pairs, unless no client of the fault-free run speaks HTTP to a service.
-pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
-    let system = lab.system;
+/// The successful requests of the fault-free run that trials can repeat, and the others.
+fn requests<'r>(system: &System, first: &'r RunResult) -> (Vec<&'r Call>, Vec<&'r Call>) {
     let requests = series::requests(system, &first.record).filter(|it| it.has_succeeded());
-    let is_pairable = |it: &&Call| it.is_http1() && system.program(it.to).is_service();
-    let (pairable, others): (Vec<_>, Vec<_>) = requests.partition(is_pairable);
-    let mut trials = Trials::default();
-    if !pairable.is_empty() {
-        let recipe = Recipe { races: RaceRun::AllPairs, ..first.recipe.without_faults() };
-        let result = (lab.execute)(&recipe, Experiment::None)?;
-        trials = result.trials;
-        if trials.is_cancelled && !trials.is_interrupted {
-            trials.break_off("their share of --for ran out");
-        }
-        let gaps = std::mem::take(&mut trials.not_tested).into_iter();
-        trials.not_tested.extend(gaps.map(|mut text| {
-            result.record.secrets.hide(&mut text);
+    requests.partition(|it| it.is_http1() && system.program(it.to).is_service())
+}
+
+/// Whether a client of the fault-free run speaks HTTP to a service.
+pub(crate) fn has_pairable_requests(system: &System, first: &RunResult) -> bool {
+    let (pairable, _) = requests(system, first);
+    !pairable.is_empty()
+}
+
+pub(crate) fn trials_recipe(first: &Recipe, selection: Selection) -> Recipe {
+    Recipe { races: RaceRun::AllPairs, selection, ..first.without_faults() }
+}
+
+/// The trials of such a recipe's run, with their secrets redacted.
+pub(crate) fn trials_of(run: RunResult) -> Trials {
+    let RunResult { mut trials, record, .. } = run;
+    for texts in [&mut trials.not_tested, &mut trials.broke_off] {
+        let redacted = std::mem::take(texts).into_iter().map(|mut text| {
+            record.secrets.hide(&mut text);
             text
-        }));
+        });
+        texts.extend(Vec::from_iter(redacted));
     }
+    trials
+}
+
+/// Tries only the pairs with these requests, one after another and without rewinding. Also returns
+/// the confirmed races.
+pub(crate) fn retest(
+    lab: Lab<'_>,
+    first: &RunResult,
+    requests: &[String],
+) -> Result<(Trials, Vec<RunResult>), Halt> {
+    let mut trials = Trials::default();
+    if has_pairable_requests(lab.system, first) {
+        let selection = Selection { requests: requests.to_vec(), ..Selection::default() };
+        trials =
+            trials_of((lab.execute)(&trials_recipe(&first.recipe, selection), Experiment::None)?);
+    }
+    if trials.is_interrupted {
+        return Err(Halt::Cancelled);
+    }
+    let mut found = Vec::new();
+    for sighting in std::mem::take(&mut trials.suspects) {
+        let result = confirm(lab, &first.recipe, &sighting, Observers::ALL);
+        found.extend(weigh(first, &mut trials, &sighting, result)?);
+    }
+    note_gaps(lab.system, first, &mut trials);
+    Ok((trials, found))
+}
+
+/// Says what the trials of all shards have left untested.
+pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials) {
+    if trials.is_cancelled && !trials.is_interrupted {
+        trials.break_off("their share of --for ran out");
+    }
+    let mut gaps = Vec::new();
+    let races = if trials.schedules == 0 { "races" } else { "further races" };
+    gaps.extend(trials.broke_off.iter().map(|why| format!("{races}, because {why}")));
+    let has_stopped = trials.is_cancelled || !trials.broke_off.is_empty();
+    let untried = trials.tried.iter().filter(|(_, was_tried)| has_stopped && !**was_tried);
+    let untried = Vec::from_iter(untried.map(|(name, _)| name));
+    gaps.extend((!untried.is_empty()).then(|| format!("any race of {}", listed(&untried))));
+    if trials.unfinished > 0 {
+        let remedy = match trials.has_many_suspects {
+            true => "fix or ignore the races above",
+            false => "raise max-requests under [races]",
+        };
+        let pairs = plural(trials.unfinished, "request pair");
+        gaps.push(format!("some or all overlaps of {pairs}; {remedy}"));
+    }
+    let serial =
+        trials.overlapped.iter().filter(|(_, has_overlapped)| !has_stopped && !**has_overlapped);
+    let serial = Vec::from_iter(serial.map(|(service, _)| &system.programs[*service].name));
+    gaps.extend((!serial.is_empty()).then(|| format!(
+        "races in {}, where the second request always waited for the first. If you deploy several workers, set copies = 2",
+        listed(&serial)
+    )));
+
+    let (pairable, others) = requests(system, first);
     let writes = pairable.iter().filter(|it| is_write(it)).map(|it| it.kind.signature.to_string());
     let missed =
         set_of(writes.filter(|name| trials.repeated.as_ref().is_some_and(|it| !it.contains(name))));
-    trials.is_inconclusive |= trials.pairs == 0 && !missed.is_empty();
+    let has_no_trials = trials.has_started && trials.schedules == 0 && trials.reused.is_empty();
+    trials.is_inconclusive |=
+        has_no_trials || !trials.has_pairs() && !trials.is_empty_part && !missed.is_empty();
     let clients = others.iter().filter(|it| is_write(it)).map(|it| it.kind.link(system));
     for (names, why) in [
         (missed, "could not be repeated for a new user"),
@@ -94,84 +159,96 @@ pub(crate) fn explore(lab: Lab<'_>, first: &RunResult) -> Result<Trials, Halt> {
     ] {
         let more = (names.len() > NAMES_MAX).then(|| "others".into());
         let names = listed(&Vec::from_iter(names.into_iter().take(NAMES_MAX).chain(more)));
-        trials
-            .not_tested
-            .extend((!names.is_empty()).then(|| format!("races of {names}, which {why}")));
+        gaps.extend((!names.is_empty()).then(|| format!("races of {names}, which {why}")));
     }
-    Ok(trials)
+    for mut gap in gaps {
+        first.record.secrets.hide(&mut gap);
+        trials.not_tested.insert(gap);
+    }
 }
 
-/// Repeats each suspect on a freshly started system. `on_found` gets the runs that fail again.
-/// After Ctrl-C, the remaining suspects become warnings.
-pub(crate) fn reproduce(
+/// Repeats a suspect on a freshly started system.
+///
+/// Most suspects are confirmed, so the first attempt has the observers and takes shortcuts. Those
+/// that only a check can decide are usually harmless. Either way, only a plain run with a full
+/// survey can dismiss a suspect.
+pub(crate) fn confirm(
     lab: Lab<'_>,
-    first: &RunResult,
-    trials: &mut Trials,
+    first: &Recipe,
+    sighting: &Sighting,
     observers: Observers,
-    on_found: &mut dyn FnMut(RunResult),
-) -> Result<(), Halt> {
-    let mut is_interrupted = trials.is_interrupted;
-    for (suspect, id) in std::mem::take(&mut trials.suspects) {
-        let situation = situation(&suspect.pair, &suspect.requests);
-        let recipe =
-            Recipe { races: RaceRun::OnePair(suspect.into()), ..first.recipe.without_faults() };
-        let mut result = match (!is_interrupted).then(|| run_suspect(lab, &recipe, id, observers)) {
-            None | Some(Err(Halt::Cancelled)) => {
-                let mut note = format!("before confirming a possible {id} {situation}");
-                first.redact(&mut note);
-                trials.unconfirmed.push(note);
-                is_interrupted = true;
-                continue;
-            }
-            Some(result) => result?,
-        };
+) -> Result<RunResult, Halt> {
+    let run = |suspect: &Suspect, observers, experiment| {
+        let races = RaceRun::OnePair(suspect.clone().into());
+        let recipe = Recipe { races, observers, ..first.without_faults() };
+        let mut result = (lab.execute)(&recipe, experiment)?;
         if let RaceRun::OnePair(saved) = &mut result.recipe.races {
             saved.serial.clone_from(&result.trials.serial);
         }
-        if result.failure.is_some() {
-            on_found(result);
-        } else if result.trials.is_inconclusive || result.trials.pairs == 0 || id == RACE_ERROR {
-            trials.is_inconclusive = true;
-            trials.not_tested.insert(format!(
-                "a possible race {situation}, which a fresh run could not confirm"
-            ));
-        } else if id != CHECK {
-            trials.notes.insert(format!("the result differed {situation}, but not in a fresh run"));
-        }
-    }
-    if is_interrupted { Err(Halt::Cancelled) } else { Ok(()) }
-}
-
-/// Most suspects are confirmed, so observing them at once saves a run. Those that only a check can
-/// decide are usually harmless. Either way, only a run without observers can dismiss a suspect.
-fn run_suspect(
-    lab: Lab<'_>,
-    recipe: &Recipe,
-    id: &str,
-    observers: Observers,
-) -> Result<RunResult, Halt> {
-    let plain = || (lab.execute)(recipe, Experiment::None);
+        Ok::<_, Halt>(result)
+    };
+    let thorough = Suspect { steps_needed: None, ..sighting.suspect.clone() };
+    let plain = || run(&thorough, first.observers, Experiment::None);
     // The observers must not turn a failure into a mere warning.
-    let observed = |id: &str| {
-        let result = (lab.execute)(&Recipe { observers, ..recipe.clone() }, Experiment::None);
-        result.ok().filter(|it| {
-            it.failure.as_ref().is_some_and(|it| it.id() == id || !it.is_race_in_data())
+    let observed = |suspect: &Suspect, id: &str| {
+        let experiment = sighting.difference.map_or(Experiment::None, Experiment::Confirm);
+        run(suspect, observers, experiment).ok().filter(|result| {
+            result.failure.as_ref().is_some_and(|it| it.id() == id || !it.is_race_in_data())
         })
     };
-    if observers == recipe.observers {
-        plain()
-    } else if id == CHECK {
-        plain().map(|it| it.failure.as_ref().and_then(|it| observed(it.id())).unwrap_or(it))
+    if sighting.id == CHECK {
+        let result = plain()?;
+        Ok(result.failure.as_ref().and_then(|it| observed(&thorough, it.id())).unwrap_or(result))
     } else {
-        observed(id).map_or_else(plain, Ok)
+        observed(&sighting.suspect, sighting.id).map_or_else(plain, Ok)
     }
+}
+
+/// Whether a confirmation is evidence that its suspect is no race.
+pub(crate) fn dismisses(confirmation: &RunResult, sighting: &Sighting) -> bool {
+    let has_tried = !confirmation.trials.is_inconclusive && confirmation.trials.pairs > 0;
+    confirmation.failure.is_none() && has_tried && sighting.id != RACE_ERROR
+}
+
+/// Returns the run if it has confirmed its suspect. Otherwise, `trials` gets an explanation.
+pub(crate) fn weigh(
+    first: &RunResult,
+    trials: &mut Trials,
+    sighting: &Sighting,
+    confirmation: Result<RunResult, Halt>,
+) -> Result<Option<RunResult>, Halt> {
+    let Sighting { suspect, id, is_rewound, .. } = sighting;
+    let situation = situation(&suspect.pair, &suspect.requests);
+    let result = confirmation.inspect_err(|halt| {
+        if matches!(halt, Halt::Cancelled) {
+            let mut note = format!("before confirming a possible {id} {situation}");
+            first.redact(&mut note);
+            trials.unconfirmed.push(note);
+        }
+    })?;
+    if let Some(failure) = &result.failure {
+        // Accepting the race that the trials saw must not hide this other finding.
+        if failure.id() != *id {
+            trials.forget_outcome(sighting);
+        }
+        return Ok(Some(result));
+    }
+    if !dismisses(&result, sighting) {
+        trials.is_inconclusive = true;
+        let gap = format!("a possible race {situation}, which a fresh run could not confirm");
+        trials.not_tested.insert(gap);
+    } else if *id != CHECK && !is_rewound {
+        trials.notes.insert(format!("the result differed {situation}, but not in a fresh run"));
+    }
+    Ok(None)
 }
 
 #[cfg(test)]
 mod tests {
     use crate::testing::{WALLET, execute, recipe, wallet};
     use splitbrain_stack_model::config::parse;
-    use splitbrain_stack_run::check::race::RACE_DATA;
+    use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
+    use splitbrain_stack_run::check::race::{Harm, RACE_DATA};
 
     use super::*;
 
@@ -185,7 +262,18 @@ mod tests {
                 Ok(RunResult { failure: Some(Failure::new(id, String::new())), ..run.clone() })
             };
             let lab = Lab { system, is_real: false, execute };
-            let result = run_suspect(lab, &recipe, id, Observers::ALL).ok().unwrap();
+            let pair = Pair { kind: PairKind::Twice, steps: [0; 2], start: Start::Current };
+            let (requests, serial) = Default::default();
+            let suspect = Suspect { pair, requests, schedule: 0, serial, steps_needed: None };
+            let sighting = Sighting {
+                suspect,
+                id,
+                difference: None,
+                subjects: BTreeSet::new(),
+                harm: Harm::Error,
+                is_rewound: false,
+            };
+            let result = confirm(lab, &recipe, &sighting, Observers::ALL).ok().unwrap();
             assert_eq!(result.failure.unwrap().id(), id);
         }
     }

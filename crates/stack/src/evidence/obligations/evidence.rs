@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_core::End;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CheckId, ProgramId};
+use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_run::check::checks_of;
 use splitbrain_stack_run::check::requests::Requests;
 use splitbrain_stack_run::check::series::{Series, Source};
@@ -30,6 +31,11 @@ pub(crate) struct Evidence {
 impl Evidence {
     pub(crate) fn add_stubs(&mut self, called: impl IntoIterator<Item = ProgramId>) {
         self.met.extend(called.into_iter().map(Subject::Program));
+    }
+
+    pub(crate) fn add_faults(&mut self, fired: impl IntoIterator<Item = FaultKind>) {
+        self.met
+            .extend(fired.into_iter().flat_map(|kind| [Subject::Fault(kind), Subject::AnyFault]));
     }
 
     /// An entry under "not tested" for each mail stub that got no message.
@@ -61,9 +67,7 @@ impl Evidence {
         self.met.extend(machines.map(|it| Subject::Program(it.0)));
         self.met.extend(result.passed_clients.iter().copied().map(Subject::Program));
         self.met.extend(result.decided_checks.iter().copied().map(Subject::Check));
-        for fault in &result.fired {
-            self.met.extend([Subject::Fault(recipe.fault(*fault).kind), Subject::AnyFault]);
-        }
+        self.add_faults(result.fired.iter().map(|fault| recipe.fault(*fault).kind));
         let steps = record.deploy.iter().enumerate().filter(|it| it.1.requests > it.1.interrupted);
         self.met.extend(steps.map(|it| Subject::DeployStep(it.0)));
         for (warning, text) in &result.warnings {

@@ -7,7 +7,7 @@ use crate::testing::{WALLET, wallet};
 use splitbrain_stack_model::config::Installed;
 use splitbrain_stack_run::backend::scripted::Scripted;
 use splitbrain_stack_run::builtin::BuiltinHosts;
-use splitbrain_stack_run::run::{Environment, run};
+use splitbrain_stack_run::run::{Environment, Monitor, TrialNews, run};
 
 use super::*;
 use crate::options::Races;
@@ -48,16 +48,19 @@ fn test(
 ) -> (u8, String) {
     let (system, runs, trials) = (&parse(file).unwrap(), AtomicU64::new(0), AtomicU64::new(0));
     let clock = &|| clock(runs.load(Relaxed), trials.load(Relaxed));
-    let execute = &|recipe: &Recipe, mode, is_obsolete: &dyn Fn() -> bool| {
+    let execute = &|recipe: &Recipe, mode, monitor: &dyn Monitor| {
         runs.fetch_add(1, Relaxed);
         let environment = Environment {
             system,
             installed: &Installed::default(),
             is_real: false,
             mode,
-            is_cancelled: &|| clock() == Clock::Interrupted || is_obsolete(),
+            is_cancelled: &|| clock() == Clock::Interrupted || monitor.is_cancelled(),
             on_fault: &|| {},
-            on_trial: &|| _ = trials.fetch_add(1, Relaxed),
+            on_trials: &|news| {
+                trials.fetch_add(matches!(news, TrialNews::TrialFinished).into(), Relaxed);
+                monitor.on_trials(news);
+            },
         };
         let backend = &mut Scripted::new(system, script());
         let mut result = run(environment, &mut BuiltinHosts::new(backend, system, None), recipe)?;

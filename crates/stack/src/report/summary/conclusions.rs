@@ -73,6 +73,7 @@ impl<'a> Summary<'a> {
             let more = (verdict.requests.len() > LISTED_MAX)
                 .then(|| ("", "and more; --json lists them all".into()));
             verdict.rows.splice(1..1, listed.chain(more));
+            verdict.listed_requests = verdict.requests.len().min(LISTED_MAX);
         } else if !has_failed && !verdict.obligations.has_doubts() {
             let suspicious = self
                 .evidence
@@ -225,7 +226,7 @@ impl<'a> Summary<'a> {
     fn require_trials(&self, options: &Options, obligations: &mut Obligations) {
         let (Some(trials), is_only) = (&self.trials, options.races == Races::Only) else { return };
         if trials.is_inconclusive && (is_only || self.system.races.is_strict)
-            || is_only && trials.pairs == 0
+            || is_only && !trials.has_pairs()
         {
             let reason = if trials.pairs == 0 && trials.is_cancelled {
                 "the race trials did not start within the time limit; raise or remove --for"
@@ -250,7 +251,9 @@ impl<'a> Summary<'a> {
             return self.injections.require(&mut verdict.obligations);
         }
         let describe = |kinds: &[FaultKind]| {
-            let missing = Vec::from_iter(kinds.iter().filter(|it| !fired.contains_key(it)));
+            let is_tried =
+                |kind| fired.contains_key(kind) || self.totals.reused_faults.contains(kind);
+            let missing = Vec::from_iter(kinds.iter().filter(|kind| !is_tried(*kind)));
             let needs_simulation = self.is_real && missing.iter().any(|it| it.needs_simulation());
             let hint = "; only 'splitbrain sim' simulates power cuts, full disks and clock jumps";
             Vec::from_iter(missing.iter().map(|it| it.name())).join(", ")

@@ -18,6 +18,11 @@ function send(message) {
   hasStopped = writeSync(DESCRIPTOR, `${JSON.stringify(message)}\n`) === 0;
 }
 
+/** Finds out whether splitbrain wants to observe again. Without a freeze, a thaw does nothing. */
+function checkForResume() {
+  if (hasStopped && !isFrozen) send({ type: "thaw" });
+}
+
 /**
  * Runs `work` while the simulated clock stands still.
  * @template T
@@ -55,4 +60,4 @@ function attempt(work) {
   }
 }
 
-module.exports = { attempt, frozen, isStopped, readLine, send };
+module.exports = { attempt, checkForResume, frozen, isStopped, readLine, send };

@@ -4,7 +4,7 @@
 
 const diagnostics = require("node:diagnostics_channel");
 const { Server } = require("node:net");
-const { attempt, frozen } = require("./channel.cjs");
+const { attempt, checkForResume, frozen } = require("./channel.cjs");
 const { NONE, current, originOf, remember, runAs } = require("./origin.cjs");
 const { NODE } = require("./packages.cjs");
 const { around } = require("./patch.cjs");
@@ -40,6 +40,7 @@ function subscribe(name, listener) {
  * @param {import("node:http").ServerResponse} response
  */
 function onIncoming(message, response) {
+  checkForResume();
   const [address, port] = frozen(
     () => /** @type {const} */ ([message.socket.remoteAddress, message.socket.remotePort]),
   );

@@ -9,7 +9,7 @@
 
 const { createHook, executionAsyncResource } = require("node:async_hooks");
 const { promiseHooks } = require("node:v8");
-const { attempt, frozen, isStopped } = require("./channel.cjs");
+const { attempt, checkForResume, frozen, isStopped } = require("./channel.cjs");
 const { returnLine } = require("./functions.cjs");
 const { PROJECT, UNKNOWN, isTransparent } = require("./packages.cjs");
 const { FRAMES_MAX, capture, detached } = require("./stack.cjs");
@@ -103,6 +103,7 @@ function originOf(object) {
 }
 
 function current() {
+  attempt(checkForResume);
   if (isStopped()) return NONE;
   return attempt(() => derive(capture())) ?? NONE;
 }

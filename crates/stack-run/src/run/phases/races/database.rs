@@ -1,7 +1,11 @@
 //! Reads and restores the data, through a database client that stays open between queries.
 
+mod checkpoints;
+
 use std::collections::BTreeSet;
 
+pub(super) use checkpoints::Checkpoint;
+use checkpoints::Copies;
 use litemap::LiteMap;
 use splitbrain_core::{DiskLoss, SharedSort};
 use splitbrain_stack_model::config::session_command;
@@ -27,6 +31,7 @@ pub(super) struct Database {
     /// The number of calls whose writes the tables reflect.
     seen: usize,
     keys: Keys,
+    copies: Copies,
 }
 
 impl Database {
@@ -194,6 +199,7 @@ impl Database {
                 written.insert(target(call).into());
             }
         }
+        self.copies.note_writes(&self.tables, &written);
         written
     }
 }

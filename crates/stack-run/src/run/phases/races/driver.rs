@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use litemap::LiteMap;
 use serde_json::Value;
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Request, Target};
@@ -12,7 +11,7 @@ use splitbrain_stack_model::recipe::pair::Pair;
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{Activity, BRIEF, service_calls};
-use super::database::Database;
+use super::database::{Checkpoint, Database};
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
@@ -41,12 +40,32 @@ pub(super) struct Driver<'r, 'a> {
     pub(super) totals: Trials,
     /// The steps that have been in a trial other than a reference.
     pub(super) tried: BTreeSet<usize>,
-    /// Whether each service has ever worked on one request while another was held.
-    pub(super) overlapped: LiteMap<ProgramId, bool>,
     /// What each check reported the last time, unless a request has been sent since.
     pub(super) check_results: Option<Vec<Option<String>>>,
+    pub(super) rewinds: Rewinds,
+    /// Whether source lines are recorded only during the trials that may be reported.
+    pub(super) pauses_hooks: bool,
+    pub(super) requests: u32,
+    pub(super) max_requests: u32,
     users: u64,
-    requests: u32,
+}
+
+/// The states that `rewind` can return to.
+#[derive(Default)]
+pub(super) struct Rewinds {
+    pub(super) is_enabled: bool,
+    pub(super) arrivals: Vec<Arrival>,
+    pub(super) forbidden: Vec<Pair>,
+}
+
+/// The state in which the users were about to send a pair.
+pub(super) struct Arrival {
+    pub(super) pair: Pair,
+    pub(super) data: Checkpoint,
+    pub(super) users: [User; 2],
+    pub(super) ids: Ids,
+    /// How many requests it took to get there.
+    pub(super) requests: u32,
 }
 
 #[derive(Clone)]
@@ -80,24 +99,31 @@ impl User {
 
 impl<'r, 'a> Driver<'r, 'a> {
     pub(super) fn new(run: &'r mut Run<'a>) -> Self {
-        let (steps, database, activity, ids, totals, overlapped) = Default::default();
         Self {
-            run,
-            steps,
-            database,
-            activity,
-            ids,
-            totals,
+            steps: Vec::new(),
+            database: Database::default(),
+            activity: Activity::default(),
+            ids: Ids::default(),
+            totals: Trials::default(),
             tried: BTreeSet::new(),
-            overlapped,
             check_results: None,
-            users: 0,
+            rewinds: Rewinds::default(),
+            pauses_hooks: run.recipe.behavior().reports_first_trial,
             requests: 0,
+            max_requests: run.system.races.max_requests,
+            users: 0,
+            run,
         }
     }
 
     pub(super) const fn has_budget(&self) -> bool {
-        self.requests < self.run.system.races.max_requests
+        self.requests < self.max_requests
+    }
+
+    pub(super) fn switch_hooks(&mut self, is_on: bool) {
+        if self.pauses_hooks {
+            self.run.world.switch_hooks(is_on);
+        }
     }
 
     pub(super) fn names(&self, pair: &Pair) -> [String; 2] {

@@ -5,19 +5,23 @@ use std::collections::{BTreeMap, VecDeque};
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::Rule;
 use splitbrain_stack_model::ids::CheckId;
-use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start, Suspect};
+use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Start, Suspect};
 
 use super::checks;
 use super::driver::Driver;
+use super::rewind;
 use super::trial::{OVER_A_SECOND, REPEATS_MAX, TrialRun};
 use crate::check::Failure;
-use crate::check::race::RACE_ERROR;
+use crate::check::race::{Harm, RACE_ERROR};
 use crate::races::compare::{Difference, References};
-use crate::races::explain::conflict;
+use crate::races::explain::{conflict, harm};
 use crate::races::facts::{FactKind, shape};
 use crate::races::plan;
 use crate::races::points::{Footprint, is_write};
+use crate::races::sharing::shares_data;
 use crate::races::trial::{A, B, Schedule, Trial};
+use crate::run::coordinator::Experiment;
+use crate::run::monitor::TrialNews;
 use crate::run::result::Halt;
 
 /// A schedule does not control what happens after its hold, so it may take several attempts.
@@ -36,57 +40,104 @@ pub(super) struct PairTest {
     has_differed: bool,
     /// Whether the serial orders have stopped giving their original responses.
     pub(super) is_spoiled: bool,
+    rewinds: bool,
+    /// Whether the service has behaved differently after a rewind, which voids the trials.
+    pub(super) is_remembered: bool,
+    /// What the checks reported after the references.
+    usual_checks: Vec<Option<String>>,
+    /// Whether it has yet to be tried with room for only one more request.
+    may_be_scarce: bool,
 }
 
 pub(super) struct Found {
     pub(super) schedule: usize,
     pub(super) trial: Trial,
     pub(super) difference: Difference,
+    /// The run's digest just after the trial, if whatever follows must not count.
+    pub(super) digest: Option<u64>,
 }
 
 /// What a few schedules have shown.
 #[derive(Default)]
 pub(super) struct Round {
-    /// The worst difference.
-    pub(super) found: Option<Found>,
+    /// The worst difference, after any that repeats a side effect.
+    pub(super) found: Vec<Found>,
     pub(super) has_broken_check: bool,
 }
 
 impl PairTest {
-    /// Runs the references. Returns `None` if they don't work from this pair's start.
-    pub(super) fn new(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option<Self>, Halt> {
-        let references = References { kind: pair.kind.clone(), trials: Vec::new() };
-        let (schedules, checks, has_differed, is_spoiled) = Default::default();
-        let mut test =
-            Self { pair: pair.clone(), references, schedules, checks, has_differed, is_spoiled };
+    pub(super) fn new(driver: &Driver<'_, '_>, pair: &Pair) -> Self {
+        Self {
+            pair: pair.clone(),
+            references: References { kind: pair.kind.clone(), trials: Vec::new() },
+            schedules: VecDeque::new(),
+            checks: Vec::new(),
+            has_differed: false,
+            is_spoiled: false,
+            rewinds: rewind::is_possible(driver, pair),
+            is_remembered: false,
+            usual_checks: Vec::new(),
+            may_be_scarce: true,
+        }
+    }
+
+    /// Runs the references, and lists the other schedules. Returns whether the references work from
+    /// this pair's start.
+    pub(super) fn run_references(&mut self, driver: &mut Driver<'_, '_>) -> Result<bool, Halt> {
+        let pair = &self.pair.clone();
         let (serial, before) = (Schedule::references(&pair.kind), checks::results(driver)?);
         let leader = if serial[0] == Schedule::Serial(B) { B } else { A };
         for _ in 0..2 {
-            if !test.add_reference(driver, &serial[0])?.has_succeeded(leader) {
-                return Ok(None);
+            let trial = self.add_reference(driver, &serial[0])?;
+            if !trial.has_succeeded(leader) {
+                let may_be_rejected = pair.kind.is_guess() && !trial.is_throttled();
+                self.is_remembered |= trial.is_rewound && !may_be_rejected;
+                return Ok(false);
             }
         }
-        let [one, other] = [0, 1].map(|it| shape(&test.references.trials[it].1.facts));
-        if pair.start == Start::Current && (one != other || test.is_spoiled) {
-            return Ok(None);
+        let [one, other] = [0, 1].map(|position| {
+            let (_, trial) = &self.references.trials[position];
+            shape(&trial.facts)
+        });
+        let has_drifted = pair.start == Start::Current && (one != other || self.is_spoiled);
+        if self.is_remembered || has_drifted {
+            return Ok(false);
         }
-        if let Some(reversed) = serial.get(1).filter(|_| pair.kind != PairKind::Twice) {
-            test.add_reference(driver, reversed)?;
+        let is_independent = self.is_independent(driver);
+        let needs_both_orders = pair.kind != PairKind::Twice && !is_independent;
+        if let Some(reversed) = serial.get(1).filter(|_| needs_both_orders) {
+            self.add_reference(driver, reversed)?;
         }
         let (system, record) = (driver.run.system, &driver.run.world.record);
-        test.schedules = Schedule::candidates(system, record, pair, &test.references.trials)
-            .into_iter()
-            .enumerate()
-            .collect();
+        let candidates = Schedule::candidates(system, record, pair, &self.references.trials);
+        self.schedules = candidates.into_iter().enumerate().collect();
+        if is_independent {
+            self.schedules.truncate(1);
+            self.may_be_scarce = false;
+        }
         if pair.kind != PairKind::Retry {
             let after = checks::results(driver)?;
-            test.checks = system
+            self.checks = system
                 .checks
                 .keys()
                 .filter(|it| after[it.0].is_none() || after[it.0] == before[it.0])
                 .collect();
+            self.usual_checks = after;
         }
-        Ok(Some(test))
+        Ok(true)
+    }
+
+    /// Whether two users only work on their own data, so that one overlap is enough.
+    fn is_independent(&self, driver: &Driver<'_, '_>) -> bool {
+        let Pair { kind, steps, start } = &self.pair;
+        let (_, serial) = &self.references.trials[1];
+        let run = &*driver.run;
+        run.recipe.races == RaceRun::AllPairs
+            && *kind == PairKind::Users
+            && steps[A] == steps[B]
+            && matches!(start, Start::Current | Start::Initial)
+            && serial.has_succeeded(B)
+            && !shares_data(run.system, &run.world.record, &driver.steps[steps[A]], serial)
     }
 
     pub(super) fn is_finished(&self) -> bool {
@@ -134,15 +185,26 @@ impl PairTest {
         count: usize,
         round: &mut Round,
     ) -> Result<(), Halt> {
-        let before = checks::results(driver)?;
+        let before =
+            if self.rewinds { self.usual_checks.clone() } else { checks::results(driver)? };
         for _ in 0..count {
             let Some((position, schedule)) = self.schedules.pop_front() else { break };
             let trial = self.try_schedule(driver, &schedule)?;
-            // The next restore would remove the evidence.
-            round.has_broken_check |=
-                self.pair.start.restores() && self.broken_check(driver, &before)?.is_some();
+            // The next restore or rewind would remove the evidence.
+            let is_temporary = self.pair.start.restores() || self.rewinds;
+            round.has_broken_check |= is_temporary && self.broken_check(driver, &before)?.is_some();
+            if is_suspicious(&schedule, &trial) {
+                self.add_reference(driver, &Schedule::references(&self.pair.kind)[0])?;
+            }
             if let Some(found) = self.confirm(driver, position, &schedule, &trial)? {
-                round.found = Some(found);
+                let record = &driver.run.world.record;
+                round.found.retain(|old| {
+                    harm(record, &old.trial, &old.difference) == Harm::RepeatedEffect
+                });
+                round.found.push(found);
+            }
+            if self.is_remembered {
+                return Ok(());
             }
         }
         // A race in the background also makes the serial runs of other pairs differ.
@@ -151,7 +213,7 @@ impl PairTest {
             unstable
                 .map(|it| format!("some races in {it}, which differs even between serial runs")),
         );
-        if !round.has_broken_check {
+        if !round.has_broken_check && !self.rewinds {
             round.has_broken_check = self.broken_check(driver, &before)?.is_some();
         }
         Ok(())
@@ -177,20 +239,36 @@ impl PairTest {
             {
                 if self.breaks_check_again(driver, &schedule, id)? {
                     let difference = self.references.compare(&trial).unwrap_or_default();
-                    return Ok(Some((
-                        Found { schedule: position, trial, difference },
-                        Some(failure),
-                    )));
+                    let found = Found { schedule: position, trial, difference, digest: None };
+                    return Ok(Some((found, Some(failure))));
                 }
                 self.checks.retain(|it| *it != id);
+            }
+            if !has_checks && let Some(difference) = self.verified_difference(driver, &trial) {
+                let found = Found { schedule: position, trial, difference, digest: None };
+                return Ok(Some((found, None)));
             }
             found = self.confirm(driver, position, &schedule, &trial)?.or(found);
         }
         Ok(found.map(|it| (it, None)))
     }
 
-    /// The starts from which only one of the two requests should succeed.
-    pub(super) fn scarce_starts(&self, driver: &mut Driver<'_, '_>) -> Result<Vec<Start>, Halt> {
+    /// The trial's difference, if other trials have already ruled out every other explanation.
+    fn verified_difference(&self, driver: &Driver<'_, '_>, trial: &Trial) -> Option<Difference> {
+        let Experiment::Confirm(verified) = driver.run.environment.mode.experiment else {
+            return None;
+        };
+        self.difference(trial).filter(|difference| difference.fingerprint(trial) == verified)
+    }
+
+    /// The starts from which only one of the two requests should succeed. They are returned once.
+    pub(super) fn take_scarce_starts(
+        &mut self,
+        driver: &mut Driver<'_, '_>,
+    ) -> Result<Vec<Start>, Halt> {
+        if !std::mem::take(&mut self.may_be_scarce) {
+            return Ok(Vec::new());
+        }
         let (Pair { kind, steps, start }, (_, serial)) = (&self.pair, &self.references.trials[1]);
         let step = &driver.steps[steps[A]];
         if !kind.has_two_orders()
@@ -214,7 +292,8 @@ impl PairTest {
         } else {
             !reads.is_empty()
         };
-        if starts.is_empty() && may_have_limit && !step.request.is_once {
+        let is_page_view = step.request.method == "GET" && step.webhook.is_none();
+        if starts.is_empty() && may_have_limit && !step.request.is_once && !is_page_view {
             let accepted = TrialRun::new(driver, &self.pair)?.repeat(REPEATS_MAX)?;
             let repeated =
                 if start.restores() { Start::RepeatedFromSetup } else { Start::Repeated };
@@ -228,10 +307,11 @@ impl PairTest {
         driver: &mut Driver<'_, '_>,
         schedule: &Schedule,
     ) -> Result<Trial, Halt> {
-        let trial = TrialRun::new(driver, &self.pair)?.run(schedule)?.trial;
+        let run = TrialRun::prepare(driver, &self.pair, self.rewinds)?;
+        let trial = run.run_observed(schedule)?.trial;
         driver.totals.schedules += 1;
         driver.tried.extend(self.pair.steps);
-        (driver.run.environment.on_trial)();
+        (driver.run.environment.on_trials)(TrialNews::TrialFinished);
         Ok(trial)
     }
 
@@ -240,8 +320,13 @@ impl PairTest {
         driver: &mut Driver<'_, '_>,
         schedule: &Schedule,
     ) -> Result<&Trial, Halt> {
-        let (trial, trials) =
-            (TrialRun::new(driver, &self.pair)?.run(schedule)?.trial, &mut self.references.trials);
+        let trial = TrialRun::prepare(driver, &self.pair, self.rewinds)?.run(schedule)?.trial;
+        let trials = &mut self.references.trials;
+        if let Some((_, first)) = trials.iter().find(|(earlier, _)| earlier == schedule) {
+            let record = &driver.run.world.record;
+            self.is_remembered |=
+                trial.is_rewound && !References::is_repetition(record, first, &trial);
+        }
         self.is_spoiled |=
             trials.iter().any(|it| it.0 == *schedule && it.1.statuses() != trial.statuses());
         // Both requests are rejected once the earlier trials have used up a shared limit.
@@ -262,30 +347,60 @@ impl PairTest {
         schedule: &Schedule,
         trial: &Trial,
     ) -> Result<Option<Found>, Halt> {
+        let Some(original) = self.difference(trial) else {
+            self.note_two_winners(driver, trial);
+            return Ok(None);
+        };
+        let is_confirmation = driver.run.recipe.races != RaceRun::AllPairs;
+        let reports_first = !is_confirmation || driver.run.recipe.behavior().reports_first_trial;
+        let digest = (reports_first && is_confirmation)
+            .then(|| driver.run.world.record.digest_so_far(driver.run.system));
         for reference in self.further_references(schedule, trial) {
-            if self.difference(trial).is_some() {
+            if self.difference(trial).is_some() && !self.is_remembered {
                 driver.run.advance(OVER_A_SECOND)?;
                 self.add_reference(driver, &reference)?;
             }
         }
-        let Some(first) = self.difference(trial) else {
-            if !self.has_differed && self.references.both_won(trial) {
-                let name = &driver.steps[self.pair.steps[A]].name;
-                driver.totals.notes.insert(format!(
-                    "{name} succeeds twice at once, but not twice in a row. The rows are the same"
-                ));
-            }
+        let Some(first) = self.difference(trial).filter(|_| !self.is_remembered) else {
+            self.note_two_winners(driver, trial);
             return Ok(None);
         };
-        let is_same = |it: &Difference| {
-            it.id == first.id && (it.id == RACE_ERROR || it.subjects == first.subjects)
+        let Some((again, repeated)) = self.repeat(driver, schedule, trial, &first)? else {
+            return Ok(None);
         };
-        let is_conflict =
-            first.id == RACE_ERROR && conflict(&driver.run.world.record, trial).is_some();
-        let mut again = TrialRun::new(driver, &self.pair)?.run(schedule)?;
+        if first.id == RACE_ERROR {
+            self.schedules.clear();
+        }
+        self.has_differed = true;
+        let (trial, difference) = if !reports_first {
+            (again, repeated)
+        } else if original.fingerprint(trial) == first.fingerprint(trial) {
+            // A confirmation that skips the further references must give the same report.
+            (trial.clone(), original)
+        } else {
+            (trial.clone(), first)
+        };
+        Ok(Some(Found { schedule: position, trial, difference, digest }))
+    }
+
+    /// Returns another trial with the same difference, if that also outlasts late work.
+    fn repeat(
+        &self,
+        driver: &mut Driver<'_, '_>,
+        schedule: &Schedule,
+        trial: &Trial,
+        first: &Difference,
+    ) -> Result<Option<(Trial, Difference)>, Halt> {
+        let is_error = first.id == RACE_ERROR;
+        let is_same =
+            |it: &Difference| it.id == first.id && (is_error || it.subjects == first.subjects);
+        let is_conflict = is_error && conflict(&driver.run.world.record, trial).is_some();
+        // An error ends the trials of its requests, so a rewind must not be its cause.
+        let rewinds = self.rewinds && !is_error;
+        let mut again = TrialRun::prepare(driver, &self.pair, rewinds)?.run(schedule)?;
         for _ in (1..ATTEMPTS).filter(|_| is_conflict) {
             if self.difference(&again.trial).filter(is_same).is_none() {
-                again = TrialRun::new(driver, &self.pair)?.run(schedule)?;
+                again = TrialRun::prepare(driver, &self.pair, rewinds)?.run(schedule)?;
             }
         }
         let trial = again.trial.clone();
@@ -293,15 +408,19 @@ impl PairTest {
         let is_related = |late: Difference| {
             first.subjects.is_empty() || late.subjects.iter().any(|it| first.subjects.contains(it))
         };
-        if difference.id == RACE_ERROR {
-            self.schedules.clear();
-        } else if self.pair.kind != PairKind::Lag
-            && !self.difference(&again.much_later()?).is_some_and(is_related)
-        {
-            return Ok(None);
+        let is_lasting = is_error
+            || self.pair.kind == PairKind::Lag
+            || self.difference(&again.much_later()?).is_some_and(is_related);
+        Ok(is_lasting.then_some((trial, difference)))
+    }
+
+    fn note_two_winners(&self, driver: &mut Driver<'_, '_>, trial: &Trial) {
+        if !self.has_differed && !self.is_remembered && self.references.both_won(trial) {
+            let name = &driver.steps[self.pair.steps[A]].name;
+            driver.totals.notes.insert(format!(
+                "{name} succeeds twice at once, but not twice in a row. The rows are the same"
+            ));
         }
-        self.has_differed = true;
-        Ok(Some(Found { schedule: position, trial, difference }))
     }
 
     fn further_references(&self, schedule: &Schedule, trial: &Trial) -> Vec<Schedule> {
@@ -351,7 +470,7 @@ impl PairTest {
             return Ok(true);
         }
         for serial in Schedule::references(&self.pair.kind) {
-            TrialRun::new(driver, &self.pair)?.run(&serial)?;
+            TrialRun::prepare(driver, &self.pair, false)?.run(&serial)?;
             if checks::results(driver)?[id.0].is_some() {
                 return Ok(false);
             }
@@ -359,4 +478,12 @@ impl PairTest {
         self.try_schedule(driver, schedule)?;
         Ok(checks::results(driver)?[id.0].is_some())
     }
+}
+
+/// Whether a rewound trial went so badly that the service may have remembered the earlier ones, as
+/// a rate limiter does.
+fn is_suspicious(schedule: &Schedule, trial: &Trial) -> bool {
+    let missed_its_hold = matches!(schedule, Schedule::Held(..)) && trial.held.is_none();
+    let has_winner = [A, B].iter().any(|side| trial.has_succeeded(*side));
+    trial.is_rewound && (missed_its_hold || !has_winner || trial.is_throttled())
 }

@@ -26,8 +26,32 @@ const RESTORE: &str = "for _, key in ipairs(KEYS) do redis.call('select', 15) \
     redis.call('select', ARGV[1]) redis.call('del', key) \
     if value then redis.call('restore', key, 0, value) end end";
 
+/// Copies every key into the hash `ARGV[1]`, and its remaining time to live into a second one.
+const CHECKPOINT: &str = "for db = 0, 14 do redis.call('select', db) \
+    for _, key in ipairs(redis.call('keys', '*')) do \
+    local value, ttl = redis.call('dump', key), redis.call('pttl', key) redis.call('select', 15) \
+    redis.call('hset', ARGV[1] .. ':' .. db, key, value) \
+    redis.call('hset', ARGV[1] .. ':ttl:' .. db, key, math.max(ttl, 0)) \
+    redis.call('select', db) end end";
+/// Leaves streams alone, because deleting one would disconnect its consumers.
+const REWIND: &str = "for db = 0, 14 do redis.call('select', 15) local saved, ttls = {}, {} \
+    for _, key in ipairs(redis.call('hkeys', ARGV[1] .. ':' .. db)) do \
+    saved[key] = redis.call('hget', ARGV[1] .. ':' .. db, key) \
+    ttls[key] = redis.call('hget', ARGV[1] .. ':ttl:' .. db, key) end redis.call('select', db) \
+    for _, key in ipairs(redis.call('keys', '*')) do \
+    if redis.call('type', key).ok == 'stream' or redis.call('dump', key) == saved[key] \
+    then saved[key] = nil else redis.call('del', key) end end \
+    for key, value in pairs(saved) do redis.call('restore', key, ttls[key], value) end end";
+
+/// A checkpoint of all Redis servers.
+pub(super) struct SavedKeys {
+    name: String,
+    written: LiteMap<(HostId, String), BTreeSet<String>>,
+}
+
 #[derive(Default)]
 pub(super) struct Keys {
+    checkpoints: usize,
     /// The keys that have been written since the last restore, by server and database.
     written: LiteMap<(HostId, String), BTreeSet<String>>,
     /// The database that each connection has selected.
@@ -36,12 +60,19 @@ pub(super) struct Keys {
 
 impl Keys {
     pub(super) fn save(run: &mut Run<'_>) -> Result<(), Halt> {
-        let system = run.system;
-        let mut servers = system.hosts_in(Role::Machine).filter(|host| {
-            system.program(*host).protocol.is_some_and(|it| it.name == "redis")
-                && !system.replication.is_replica(*host)
-        });
-        servers.try_for_each(|server| send(run, server, &["EVAL", SAVE, "0"]))
+        send_to_all(run, &["EVAL", SAVE, "0"])
+    }
+
+    pub(super) fn checkpoint(&mut self, run: &mut Run<'_>) -> Result<SavedKeys, Halt> {
+        self.checkpoints += 1;
+        let name = format!("splitbrain:checkpoint:{}", self.checkpoints);
+        send_to_all(run, &["EVAL", CHECKPOINT, "0", &name])?;
+        Ok(SavedKeys { name, written: self.written.clone() })
+    }
+
+    pub(super) fn rewind(&mut self, run: &mut Run<'_>, saved: &SavedKeys) -> Result<(), Halt> {
+        self.written.clone_from(&saved.written);
+        send_to_all(run, &["EVAL", REWIND, "0", &saved.name])
     }
 
     pub(super) fn add(&mut self, call: &Call) {
@@ -66,6 +97,15 @@ impl Keys {
         }
         Ok(())
     }
+}
+
+fn send_to_all(run: &mut Run<'_>, command: &[&str]) -> Result<(), Halt> {
+    let system = run.system;
+    let mut servers = system.hosts_in(Role::Machine).filter(|host| {
+        system.program(*host).protocol.is_some_and(|it| it.name == "redis")
+            && !system.replication.is_replica(*host)
+    });
+    servers.try_for_each(|server| send(run, server, command))
 }
 
 fn send(run: &mut Run<'_>, server: HostId, command: &[&str]) -> Result<(), Halt> {

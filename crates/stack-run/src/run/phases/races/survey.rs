@@ -1,15 +1,18 @@
 //! Collects the clients' steps, and sends them for two users in turn to see what each one does.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use splitbrain_check::show::visible::listed;
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::config::{Builtin, Request, Role};
-use splitbrain_stack_model::ids::{CallId, HostId, ProgramId, Side};
-use splitbrain_stack_model::messages::http::{Message, Reader};
+use splitbrain_stack_model::ids::{CallId, HostId, Side};
+use splitbrain_stack_model::messages::http::{Body, Message, Reader};
 use splitbrain_stack_model::protocol::CallClass;
+use splitbrain_stack_model::recipe::pair::Suspect;
+use splitbrain_stack_model::text::secrets::{Secrecy, secrecy};
 use splitbrain_stack_model::time::SECOND;
 
 use super::activity::{BRIEF, service_calls};
@@ -22,6 +25,7 @@ use crate::races::trial::A;
 use crate::races::vary::walk;
 use crate::record::Call;
 use crate::run::coordinator::Run;
+use crate::run::monitor::{SlowRequest, TrialNews};
 use crate::run::phases::startup::bring_up_all;
 use crate::run::result::Halt;
 
@@ -29,9 +33,13 @@ use crate::run::result::Halt;
 const RECORDED_MAX: u32 = 40;
 /// A webhook may cause further ones without end.
 const WEBHOOKS_MAX: usize = 8;
+/// A request that takes less real time is not worth a warning, even if the others are faster.
+const SLOW_MIN: Duration = Duration::from_millis(250);
 
-pub(super) fn survey(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+/// Starts the system, and collects the steps.
+pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     bring_up_all(driver.run)?;
+    driver.switch_hooks(false);
     let (system, record) = (driver.run.system, &mut driver.run.world.record);
     (record.begin, record.has_begun) = (record.now, true);
     driver.run.advance(system.settle)?;
@@ -58,11 +66,33 @@ pub(super) fn survey(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
         driver.database.snapshot(driver.run, true)?;
         driver.database.restore(driver.run)?;
     }
+    Ok(())
+}
+
+pub(super) fn send_all(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+    let mut times = Vec::new();
     for pass in 0..2 {
-        clients.iter().try_for_each(|it| send_list(driver, it.0, pass))?;
+        times = send_lists(driver, pass, usize::MAX)?;
     }
     note_gaps(driver);
+    note_slow_request(driver, &times);
     Ok(())
+}
+
+/// Sends only the steps that a suspect needs, and only once. Returns `false`, and forgets what it
+/// has learned, if those are not known or have changed.
+pub(super) fn send_needed(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<bool, Halt> {
+    let Some(count) = suspect.steps_needed else { return Ok(false) };
+    send_lists(driver, 0, count)?;
+    let names = suspect.pair.steps.map(|position| Some(&driver.steps.get(position)?.name));
+    if names == suspect.requests.each_ref().map(Some) {
+        return Ok(true);
+    }
+    let requests = driver.steps.drain(..).filter(|step| step.webhook.is_none());
+    let steps =
+        requests.map(|Step { client, request, .. }| Step { client, request, ..Step::default() });
+    driver.steps = steps.collect();
+    Ok(false)
 }
 
 /// Runs one instance of a client program for a while, and turns its requests into a list.
@@ -105,34 +135,48 @@ fn record_program(run: &mut Run<'_>, host: HostId) -> Result<Vec<Request>, Halt>
     Ok(request_list(&Vec::from_iter(recorded)))
 }
 
+/// Sends the first `count` steps, with a new user for each client. Returns the real time of each.
 /// In the first pass, each webhook becomes a step after the one that caused it.
-fn send_list(driver: &mut Driver<'_, '_>, client: ProgramId, pass: usize) -> Result<(), Halt> {
-    let (mut user, mut position) = (driver.new_user(client, A), 0);
-    while position < driver.steps.len() {
-        let known = user.webhooks.len();
-        if driver.steps[position].client == client {
-            send_step(driver, &mut user, position, pass)?;
+fn send_lists(
+    driver: &mut Driver<'_, '_>,
+    pass: usize,
+    count: usize,
+) -> Result<Vec<(usize, Duration)>, Halt> {
+    let programs = driver.run.system.programs.iter_enumerated();
+    let mut times = Vec::new();
+    for (client, _) in programs.filter(|(_, program)| program.role == Role::Client) {
+        let (mut user, mut position) = (driver.new_user(client, A), 0);
+        while position < driver.steps.len().min(count) {
+            let known = user.webhooks.len();
+            if driver.steps[position].client == client {
+                times.push((position, send_step(driver, &mut user, position, pass)?));
+            }
+            position += 1;
+            let new = (known..user.webhooks.len().min(WEBHOOKS_MAX)).filter(|_| pass == 0);
+            let steps = new.map(|it| Step { client, webhook: Some(it), ..Step::default() });
+            driver.steps.splice(position..position, steps);
         }
-        position += 1;
-        let new = (known..user.webhooks.len().min(WEBHOOKS_MAX)).filter(|_| pass == 0);
-        let steps = new.map(|it| Step { client, webhook: Some(it), ..Step::default() });
-        driver.steps.splice(position..position, steps);
     }
-    Ok(())
+    Ok(times)
 }
 
+/// Returns how much real time the request took. That must never affect a run.
 fn send_step(
     driver: &mut Driver<'_, '_>,
     user: &mut User,
     position: usize,
     pass: usize,
-) -> Result<(), Halt> {
+) -> Result<Duration, Halt> {
     let before = driver.database.snapshot(driver.run, false)?;
     let request = driver.steps[position].request.clone();
-    let Some(connection) = driver.start(user, position, &request) else { return Ok(()) };
+    let Some(connection) = driver.start(user, position, &request) else {
+        return Ok(Duration::ZERO);
+    };
     let earlier = user.clone();
+    let sent = Instant::now();
     let (reply, response) = driver.finish(user, position, connection)?;
-    let Some(id) = reply.call else { return Ok(()) };
+    let time = sent.elapsed();
+    let Some(id) = reply.call else { return Ok(time) };
     let may_write = is_write(&driver.run.world.record.calls[id])
         || service_calls(driver.run, id.0).any(|it| is_write(it.1));
     let longest = driver.run.system.settle.max(driver.activity.longest_period());
@@ -143,7 +187,7 @@ fn send_step(
     (step.facts[pass], step.has_succeeded) = (facts, step.has_succeeded || reply.is_success());
     step.is_optional = (pass == 0 || step.is_optional) && !may_write && user.knows_only(&earlier);
     describe(driver, position, pass, id, &response);
-    Ok(())
+    Ok(time)
 }
 
 fn describe(
@@ -161,6 +205,7 @@ fn describe(
     let Footprint { touched, written } = Footprint::of(calls.iter().copied());
     step.footprint.touched.extend(touched);
     step.footprint.written.extend(written);
+    step.calls = calls.len();
     step.name = request.kind.signature.to_string();
     step.duration = step.duration.max(request.ended.map_or(0, |it| it - request.sent));
     step.returns_json = serde_json::from_slice::<Value>(&response.body).is_ok();
@@ -194,6 +239,23 @@ fn describe(
             step.from_stub.extend(captures.map(|it| (it.0.clone(), pointer.into())));
         });
     }
+}
+
+fn note_slow_request(driver: &Driver<'_, '_>, times: &[(usize, Duration)]) {
+    let Some(&(position, time)) = times.iter().max_by_key(|(_, time)| *time) else { return };
+    let total: Duration = times.iter().map(|(_, time)| *time).sum();
+    if time < SLOW_MIN || time * 2 < total {
+        return;
+    }
+    let step = &driver.steps[position];
+    let mut has_password = false;
+    if let Some(fields) = step.request.content.body.as_ref().and_then(Body::fields) {
+        walk(&fields, "", &mut |name, _| has_password |= secrecy(name) == Secrecy::All);
+    }
+    let mut name = step.name.clone();
+    driver.run.world.record.secrets.hide(&mut name);
+    let request = SlowRequest { name, time, total, has_password };
+    (driver.run.environment.on_trials)(TrialNews::Slow(request));
 }
 
 fn note_gaps(driver: &mut Driver<'_, '_>) {

@@ -9,16 +9,15 @@ use splitbrain_stack_model::time::MS;
 
 use super::activity::{LONG_WAIT, service_calls};
 use super::driver::{Driver, User};
+use super::rewind;
 use crate::races::facts::{Fact, FactKind, Ids};
+use crate::races::plan::later_reads;
 use crate::races::tables::Lines;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::races::vary::varied;
 use crate::run::result::Halt;
 
 pub(super) const OVER_A_SECOND: u64 = 1_100 * MS;
-/// How many of the list's reads follow a pair. Pages are expensive and reveal little.
-const JSON_READS_MAX: usize = 3;
-const PAGE_READS_MAX: usize = 1;
 pub(super) const REPEATS_MAX: u64 = 12;
 
 pub(super) struct TrialRun<'d, 'r, 'a> {
@@ -28,16 +27,43 @@ pub(super) struct TrialRun<'d, 'r, 'a> {
     requests: [Request; 2],
     before: Vec<Lines>,
     first_call: usize,
+    /// Whether the data could be brought into the state that the pair starts from.
+    is_ready: bool,
     pub(super) trial: Trial,
 }
 
 impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
+    /// Gets ready to send the pair, by rewinding the data if that is allowed and has been prepared.
+    pub(super) fn prepare(
+        driver: &'d mut Driver<'r, 'a>,
+        pair: &'d Pair,
+        may_rewind: bool,
+    ) -> Result<Self, Halt> {
+        if may_rewind {
+            wait_for_machines(driver)?;
+            if let Some(users) = rewind::restore(driver, pair)? {
+                let mut run = Self::with_users(driver, pair, users);
+                run.trial.is_rewound = true;
+                return Ok(run);
+            }
+        }
+        let requests_before = driver.requests;
+        let mut run = Self::new(driver, pair)?;
+        run.repeat(pair.start.repetitions())?;
+        if let Start::LastOne(counter) = &pair.start {
+            run.is_ready = run.driver.database.exhaust(run.driver.run, counter)?;
+        }
+        if may_rewind && run.is_ready {
+            let requests = run.driver.requests - requests_before;
+            rewind::save(run.driver, pair, &run.users, requests)?;
+        }
+        Ok(run)
+    }
+
     /// Brings new users to the point at which they send the pair.
     pub(super) fn new(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair) -> Result<Self, Halt> {
-        driver
-            .run
-            .until(driver.run.system.recovery, |run| run.world.unready_machine().is_none())?;
-        (driver.ids, driver.run.webhooks.kept) = (Ids::default(), Some(Vec::new()));
+        wait_for_machines(driver)?;
+        driver.ids = Ids::default();
         let is_scarce = matches!(pair.start, Start::LastOne(_));
         if std::mem::replace(&mut driver.database.is_exhausted, is_scarce) || pair.start.restores()
         {
@@ -58,12 +84,16 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
                 second.join(&first, &driver.steps);
             }
         }
+        Ok(Self::with_users(driver, pair, [first, second]))
+    }
+
+    fn with_users(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair, users: [User; 2]) -> Self {
         let requests = pair.steps.map(|it| driver.steps[it].request.clone());
         let (before, first_call, trial) = Default::default();
         let mut run =
-            Self { driver, pair, users: [first, second], requests, before, first_call, trial };
+            Self { driver, pair, users, requests, before, first_call, is_ready: true, trial };
         run.requests[B] = run.variant(B, 1);
-        Ok(run)
+        run
     }
 
     /// Sends A up to this many times, each time as a new user if the pair has two users. Returns
@@ -86,11 +116,16 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         Ok(None)
     }
 
+    /// Like `run`, for a trial that a report may show.
+    pub(super) fn run_observed(mut self, schedule: &Schedule) -> Result<Self, Halt> {
+        self.driver.switch_hooks(true);
+        self = self.run(schedule)?;
+        self.driver.switch_hooks(false);
+        Ok(self)
+    }
+
     pub(super) fn run(mut self, schedule: &Schedule) -> Result<Self, Halt> {
-        self.repeat(self.pair.start.repetitions())?;
-        if let Start::LastOne(counter) = &self.pair.start
-            && !self.driver.database.exhaust(self.driver.run, counter)?
-        {
+        if !self.is_ready {
             return Ok(self);
         }
         self.before = self.driver.database.snapshot(self.driver.run, false)?;
@@ -183,20 +218,9 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         self.trial.requests.retain(|_| self.pair.kind != PairKind::Timers);
     }
 
-    /// Caches are judged only by what later reads return.
     fn read(&mut self) -> Result<(), Halt> {
-        let sides = if self.pair.kind.has_two_users() { A..=B } else { A..=A };
-        for side in sides.filter(|_| self.pair.kind != PairKind::Retry) {
-            let (steps, own) = (&self.driver.steps, self.pair.steps[side]);
-            let reads = (own..steps.len()).chain(0..own).filter(|&it| {
-                steps[it].client == steps[own].client
-                    && self.pair.steps.iter().any(|other| steps[it].observes(&steps[*other]))
-                    && !self.driver.run.system.races.ignores(&steps[it].name)
-            });
-            let (json, pages): (Vec<_>, Vec<_>) = reads.partition(|it| steps[*it].returns_json);
-            for step in
-                json.into_iter().take(JSON_READS_MAX).chain(pages.into_iter().take(PAGE_READS_MAX))
-            {
+        for side in [A, B] {
+            for step in later_reads(self.driver.run.system, &self.driver.steps, self.pair, side) {
                 let request = self.driver.steps[step].request.clone();
                 if let Some((reply, response)) =
                     self.driver.send(&mut self.users[side], step, &request)?
@@ -212,4 +236,10 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         }
         Ok(())
     }
+}
+
+fn wait_for_machines(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+    driver.run.until(driver.run.system.recovery, |run| run.world.unready_machine().is_none())?;
+    driver.run.webhooks.kept = Some(Vec::new());
+    Ok(())
 }

@@ -97,11 +97,9 @@ impl TrialRun<'_, '_, '_> {
                 .filter(|_| self.trial.held.is_some() && !has_response(self.driver.run, first))
             {
                 let server = self.driver.run.world.network.hosts(id)[Side::Callee];
-                *self
-                    .driver
-                    .overlapped
-                    .entry(self.driver.run.system.hosts[server].program)
-                    .or_default() |= has_responded || has_worked;
+                let service = self.driver.run.system.hosts[server].program;
+                let has_overlapped = self.driver.totals.overlapped.entry(service).or_default();
+                *has_overlapped |= has_responded || has_worked;
             }
             self.driver.run.advance(self.work_time(other, self.hold_max(first)))?;
         }

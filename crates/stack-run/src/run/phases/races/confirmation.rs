@@ -1,0 +1,69 @@
+//! Tries one suspect on a freshly started system. Its trials never rewind the data.
+
+use splitbrain_stack_model::recipe::pair::{Pair, Suspect};
+
+use super::driver::Driver;
+use super::pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN};
+use super::survey;
+use crate::races::explain;
+use crate::races::facts::FactKind;
+use crate::races::trial::{A, B};
+use crate::run::result::Halt;
+
+/// Tries every schedule of one pair, and keeps only the failing trial in the log.
+pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Result<(), Halt> {
+    let Suspect { requests, schedule, .. } = suspect;
+    survey::start(driver)?;
+    if !survey::send_needed(driver, suspect)? {
+        survey::send_all(driver)?;
+    }
+    let Some(pair) = &locate(driver, suspect) else { return Ok(()) };
+    // A worker cannot tell when to resume, because it gets no request.
+    let has_workers = pair.steps.iter().any(|step| driver.steps[*step].background.is_some());
+    if has_workers {
+        driver.switch_hooks(true);
+        driver.pauses_hooks = false;
+    }
+    let mut test = PairTest::new(driver, pair);
+    if !test.run_references(driver)? {
+        return Ok(());
+    }
+    driver.totals.pairs += 1;
+    driver.totals.serial = test.serial_symptoms(driver)?;
+    test.start_with(*schedule);
+    let Some((found, check)) = test.run_with_checks(driver)? else { return Ok(()) };
+    let Found { trial, difference, digest, .. } = found;
+    driver.totals.reported = Some(trial.number);
+    let is_extra = |table: &str| difference.surplus.contains(&(FactKind::Inserted, table.into()));
+    driver.totals.serial.retain(|it, _| it.strip_prefix(ROWS_IN).is_none_or(is_extra));
+    let is_affected = |table: &str| difference.subjects.iter().any(|(_, name)| name == table);
+    driver.totals.serial.retain(|it, _| it.strip_prefix(NO_WRITES_TO).is_none_or(is_affected));
+    let (system, record) = (driver.run.system, &mut driver.run.world.record);
+    let mut failure = explain::failure(record, pair, requests, &trial, &difference);
+    if let Some(check) = check {
+        failure = explain::failed_check(check, failure, pair, requests);
+    }
+    record.digest = digest;
+    record.seal(system);
+    record.keep_only(system, trial.entries);
+    driver.run.checks.failures.push(failure);
+    Ok(())
+}
+
+/// The suspect's pair, which moves whenever an earlier request is added to a client or removed.
+fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> Option<Pair> {
+    let find = |side: usize| {
+        let named =
+            (0..driver.steps.len()).filter(|step| driver.steps[*step].name == requests[side]);
+        match Vec::from_iter(named)[..] {
+            [only] => Some(only),
+            ref all => all.contains(&pair.steps[side]).then_some(pair.steps[side]),
+        }
+    };
+    let steps = [find(A)?, find(B)?];
+    let is_possible = steps == pair.steps
+        || steps[A].cmp(&steps[B]) == pair.steps[A].cmp(&pair.steps[B])
+            && (pair.kind.has_two_users()
+                || driver.steps[steps[A]].client == driver.steps[steps[B]].client);
+    is_possible.then(|| Pair { steps, ..pair.clone() })
+}

@@ -1,0 +1,318 @@
+//! Goes through the pairs of one shard, and reports each suspect as soon as it is seen.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use splitbrain_stack_model::collect::set_of;
+use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Selection, Start, Suspect};
+
+use super::driver::Driver;
+use super::pairs::{Found, PairTest, Round};
+use super::survey;
+use crate::check::CHECK;
+use crate::check::race::{Harm, RACE_ERROR};
+use crate::races::shards::{self, Shard};
+use crate::races::trial::{A, PairOutcome, PairResult, Sighting};
+use crate::races::{explain, plan};
+use crate::run::monitor::TrialNews;
+use crate::run::result::{Halt, RunResult};
+
+/// How many schedules each pair gets before any pair gets more.
+const FIRST_ROUND: usize = 4;
+/// Each suspect costs another run.
+const SUSPECTS_MAX: usize = 8;
+
+#[derive(Default)]
+struct Explorer {
+    queue: VecDeque<Pair>,
+    started: Vec<Pair>,
+    unfinished: VecDeque<PairTest>,
+    /// The pair whose trials are running.
+    current: Option<Pair>,
+    /// Every suspect so far, including those that a worse one has replaced.
+    known: Vec<Sighting>,
+}
+
+pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+    survey::start(driver)?;
+    survey::send_all(driver)?;
+    let shard = own_shard(driver);
+    driver.max_requests = shard.max_requests;
+    // A retest of certain requests is the fallback for when a rewind has misled the trials.
+    driver.rewinds.is_enabled = driver.run.recipe.selection.requests.is_empty();
+    let planned = set_of(shard.pairs.iter().flat_map(|pair| pair.steps));
+    for pair in &shard.pairs {
+        note_outcome(driver, pair, PairOutcome::Passed);
+    }
+
+    let mut explorer = Explorer { queue: shard.pairs.into(), ..Explorer::default() };
+    let outcome = explorer.try_pairs(driver);
+    explorer.note_remaining(driver, outcome.is_ok());
+    for (position, step) in driver.steps.iter().enumerate() {
+        if step.writes && planned.contains(&position) {
+            let was_tried = driver.tried.contains(&position);
+            *driver.totals.tried.entry(step.name.clone()).or_default() |= was_tried;
+        }
+    }
+    outcome
+}
+
+/// Plans all pairs, and returns those that the recipe selects.
+fn own_shard(driver: &mut Driver<'_, '_>) -> Shard {
+    let Driver { run, steps, totals, .. } = driver;
+    let Selection { shard, requests, known } = &run.recipe.selection;
+    let mut pairs = plan::pairs(run.system, steps);
+    if !requests.is_empty() {
+        pairs.retain(|pair| pair.steps.iter().any(|step| requests.contains(&steps[*step].name)));
+    }
+    pairs.retain(|pair| {
+        let fingerprint = plan::fingerprint(run.system, steps, pair);
+        let is_known = known.contains(&fingerprint);
+        totals.reused.extend(is_known.then_some(fingerprint));
+        !is_known
+    });
+    let max_requests = run.system.races.max_requests;
+    let Some(position) = *shard else { return Shard { pairs, max_requests } };
+    let all = shards::divide(steps, &pairs, max_requests);
+    let sizes = all.iter().map(|shard| shard.pairs.len()).collect();
+    (run.environment.on_trials)(TrialNews::Planned(sizes));
+    totals.is_empty_part = position > 0 && position >= all.len();
+    all.into_iter().nth(position).unwrap_or_default()
+}
+
+impl Explorer {
+    fn try_pairs(&mut self, driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+        while driver.has_budget() && driver.totals.suspects.len() < SUSPECTS_MAX {
+            let left = self.queue.len() + self.unfinished.len();
+            (driver.run.environment.on_trials)(TrialNews::PairsLeft(left));
+            // A lost connection may break a service for good, so the retries come last.
+            let is_due =
+                |next: &mut Pair| next.kind != PairKind::Retry || self.unfinished.is_empty();
+            if let Some(pair) = self.queue.pop_front_if(is_due) {
+                self.current = Some(pair.clone());
+                self.start(driver, &pair)?;
+            } else if let Some(test) = self.unfinished.pop_front() {
+                self.current = Some(test.pair.clone());
+                self.resume(driver, test)?;
+            } else {
+                break;
+            }
+            self.current = None;
+        }
+        Ok(())
+    }
+
+    /// Accounts for the pairs that did not get all of their trials.
+    fn note_remaining(&self, driver: &mut Driver<'_, '_>, has_ended_normally: bool) {
+        let unfinished = self.unfinished.iter().map(|test| &test.pair);
+        let is_out_of_budget = has_ended_normally && !driver.has_budget();
+        for pair in self.queue.iter().chain(unfinished).chain(&self.current) {
+            if is_settled(driver, pair) {
+                continue;
+            }
+            driver.totals.unfinished += u64::from(has_ended_normally);
+            driver.totals.has_many_suspects |= has_ended_normally && !is_out_of_budget;
+            let outcome =
+                if is_out_of_budget { PairOutcome::Unfinished } else { PairOutcome::Unknown };
+            note_outcome(driver, pair, outcome);
+        }
+    }
+
+    fn start(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<(), Halt> {
+        if self.started.contains(pair) || is_settled(driver, pair) {
+            return Ok(());
+        }
+        self.started.push(pair.clone());
+        driver.totals.has_started = true;
+        let mut test = PairTest::new(driver, pair);
+        let has_references = test.run_references(driver)?;
+        if test.is_remembered {
+            self.start_over(driver, pair);
+            return Ok(());
+        }
+        if !has_references {
+            self.retry_from_setup(driver, pair);
+            return Ok(());
+        }
+        driver.totals.pairs += 1;
+        self.resume(driver, test)
+    }
+
+    fn resume(&mut self, driver: &mut Driver<'_, '_>, mut test: PairTest) -> Result<(), Halt> {
+        if is_settled(driver, &test.pair) {
+            return Ok(());
+        }
+        let mut round = Round::default();
+        // What a round has found still counts if the rest of it is cancelled.
+        let outcome = test.run(driver, FIRST_ROUND, &mut round);
+        if !matches!(outcome, Ok(()) | Err(Halt::Cancelled)) {
+            return outcome;
+        }
+        if test.is_remembered {
+            driver.totals.pairs -= 1;
+            self.start_over(driver, &test.pair);
+            return outcome;
+        }
+        let needs_only_check = round.found.is_empty() && round.has_broken_check;
+        self.report(driver, &test.pair, round);
+        outcome?;
+        self.add_scarce_starts(driver, &mut test)?;
+        if needs_only_check {
+            return Ok(());
+        }
+        if test.is_spoiled {
+            self.retry_from_setup(driver, &test.pair);
+        } else if !test.is_finished() {
+            self.unfinished.push_back(test);
+        }
+        Ok(())
+    }
+
+    fn add_scarce_starts(
+        &mut self,
+        driver: &mut Driver<'_, '_>,
+        test: &mut PairTest,
+    ) -> Result<(), Halt> {
+        if is_settled(driver, &test.pair) {
+            return Ok(());
+        }
+        for start in test.take_scarce_starts(driver)? {
+            let is_same = |pair: &Pair| pair.steps == test.pair.steps && pair.start == start;
+            if !self.started.iter().chain(&self.queue).any(is_same) {
+                let position =
+                    self.queue.iter().take_while(|pair| pair.kind != PairKind::Retry).count();
+                self.queue.insert(position, Pair { start, ..test.pair.clone() });
+            }
+        }
+        Ok(())
+    }
+
+    fn report(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair, round: Round) {
+        let Round { found, has_broken_check } = round;
+        if has_broken_check {
+            note_outcome(driver, pair, PairOutcome::Unknown);
+        }
+        if has_broken_check && found.is_empty() {
+            let sighting = Sighting {
+                suspect: suspect(driver, pair, 0),
+                id: CHECK,
+                difference: None,
+                subjects: BTreeSet::new(),
+                harm: Harm::FailedCheck,
+                is_rewound: false,
+            };
+            driver.totals.suspects.push(sighting.clone());
+            (driver.run.environment.on_trials)(TrialNews::Seen(sighting.into(), None));
+        }
+        for found in &found {
+            let sighting = sighting(driver, pair, found, has_broken_check);
+            let original = self.known.iter().find(|earlier| sighting.repeats(earlier));
+            note_outcome(driver, pair, original.unwrap_or(&sighting).outcome());
+            if original.is_some() {
+                continue;
+            }
+            let suspects = &mut driver.totals.suspects;
+            suspects.retain(|old| old.suspect.pair != *pair || old.harm == Harm::RepeatedEffect);
+            suspects.push(sighting.clone());
+            self.known.push(sighting.clone());
+            let run = unconfirmed_run(driver, &sighting.suspect, found);
+            (driver.run.environment.on_trials)(TrialNews::Seen(sighting.into(), Some(run.into())));
+        }
+    }
+
+    /// The service has remembered something from before a rewind, so each trial needs new users.
+    fn start_over(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair) {
+        driver.rewinds.forbid(pair);
+        self.started.retain(|started| started != pair);
+        self.queue.push_front(pair.clone());
+    }
+
+    /// Earlier trials may have used up the stock, or a race may have damaged a shared row.
+    fn retry_from_setup(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair) {
+        if matches!(pair.start, Start::Current | Start::Repeated(_)) {
+            self.queue.push_front(Pair { start: Start::Initial, ..pair.clone() });
+        } else if pair.start == Start::Initial && !pair.kind.is_guess() {
+            let name = &driver.steps[pair.steps[A]].name;
+            let gap = format!("some races of {name}, which stopped succeeding");
+            driver.totals.not_tested.insert(gap);
+        }
+    }
+}
+
+fn suspect(driver: &Driver<'_, '_>, pair: &Pair, schedule: usize) -> Suspect {
+    let steps = plan::steps_under_test(driver.run.system, &driver.steps, pair);
+    Suspect {
+        pair: pair.clone(),
+        requests: driver.names(pair),
+        schedule,
+        serial: BTreeMap::new(),
+        steps_needed: steps.iter().max().map(|last| last + 1),
+    }
+}
+
+fn sighting(
+    driver: &Driver<'_, '_>,
+    pair: &Pair,
+    found: &Found,
+    has_broken_check: bool,
+) -> Sighting {
+    let Found { schedule, trial, difference, .. } = found;
+    let record = &driver.run.world.record;
+    let is_error = difference.id == RACE_ERROR;
+    let subjects = match explain::conflict(record, trial) {
+        Some(call) if is_error => [call.kind.signature.to_string()].into(),
+        _ if is_error => [RACE_ERROR.into()].into(),
+        _ => set_of(difference.subjects.iter().map(|(_, name)| name.clone())),
+    };
+    Sighting {
+        suspect: suspect(driver, pair, *schedule),
+        id: difference.id,
+        difference: (!has_broken_check).then(|| difference.fingerprint(trial)),
+        subjects,
+        harm: explain::harm(record, trial, difference),
+        is_rewound: trial.is_rewound && !is_error,
+    }
+}
+
+/// The trial on its own, with the recipe that would confirm it.
+fn unconfirmed_run(driver: &Driver<'_, '_>, suspect: &Suspect, found: &Found) -> RunResult {
+    let Found { trial, difference, .. } = found;
+    let system = driver.run.system;
+    let mut record = driver.run.world.record.clone();
+    let failure = explain::failure(&record, &suspect.pair, &suspect.requests, trial, difference);
+    record.keep_only(system, trial.entries.clone());
+    record.secrets.extend(&system.secrets);
+    // `replay --at` would stop in the confirming run, whose steps may differ.
+    record.hides_steps = true;
+    let recipe = Recipe {
+        races: RaceRun::OnePair(suspect.clone().into()),
+        selection: Selection::default(),
+        ..driver.run.recipe.clone()
+    };
+    RunResult { recipe, record, failure: Some(failure), ..RunResult::default() }
+}
+
+/// Keeps the worst outcome of a pair's variants.
+fn note_outcome(driver: &mut Driver<'_, '_>, pair: &Pair, outcome: PairOutcome) {
+    let Driver { run, steps, totals, .. } = driver;
+    let fingerprint = plan::fingerprint(run.system, steps, pair);
+    let result = totals.results.entry(fingerprint).or_insert_with(|| {
+        let tested = plan::steps_under_test(run.system, steps, pair).into_iter();
+        let requests = tested.map(|step| steps[step].name.clone()).collect();
+        PairResult { requests, outcome: PairOutcome::Passed }
+    });
+    let has_two_races = matches!(
+        (&result.outcome, &outcome),
+        (PairOutcome::Race(..), PairOutcome::Race(..)) if result.outcome != outcome
+    );
+    result.outcome =
+        if has_two_races { PairOutcome::Unknown } else { outcome.max(result.outcome.clone()) };
+}
+
+/// Whether these requests are already known to get an error. If so, that is also their outcome.
+fn is_settled(driver: &mut Driver<'_, '_>, pair: &Pair) -> bool {
+    let error = driver.totals.suspects.iter().find(|sighting| sighting.settles(pair));
+    let Some(outcome) = error.map(Sighting::outcome) else { return false };
+    note_outcome(driver, pair, outcome);
+    true
+}
