@@ -7,6 +7,9 @@ inputs:
   args:
     description: Options for `splitbrain sim`, separated by whitespace. Quotes have no effect.
     default: ''
+  cache:
+    description: Whether to keep the setup cache and the results for --changed between jobs.
+    default: 'false'
   archive:
     description: >
       The path of a .tar.gz file from `cargo xtask dist`. Without one, the action compiles
@@ -22,6 +25,8 @@ runs:
     - id: prepare
       shell: bash
       run: '"$GITHUB_ACTION_PATH/tools/action/action.sh" prepare'
+      env:
+        FILE: ${{ inputs.file }}
     - id: cache
       if: inputs.archive == ''
       uses: actions/cache/restore@v5
@@ -38,6 +43,12 @@ runs:
       with:
         path: ${{ runner.temp }}/splitbrain/bin
         key: ${{ steps.prepare.outputs.key }}
+    - if: inputs.cache == 'true'
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ steps.prepare.outputs.results }}
+        key: ${{ steps.prepare.outputs.results-prefix }}${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: ${{ steps.prepare.outputs.results-prefix }}
     - id: test
       if: inputs.file != ''
       shell: bash
@@ -45,3 +56,9 @@ runs:
       env:
         FILE: ${{ inputs.file }}
         ARGS: ${{ inputs.args }}
+    # What has passed is worth keeping even if something else has failed.
+    - if: ${{ !cancelled() && inputs.cache == 'true' && steps.test.outputs.exit-code != '' }}
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ steps.prepare.outputs.results }}
+        key: ${{ steps.prepare.outputs.results-prefix }}${{ github.run_id }}-${{ github.run_attempt }}

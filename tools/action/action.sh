@@ -19,7 +19,13 @@ prepare() {
         find Cargo.* course crates demos/shop docs guide nodes scenarios -type f \
             -exec sha256sum {} + | sort
     } | sha256sum)
-    echo "key=splitbrain-$(uname -m)-${hash::20}" >>"$GITHUB_OUTPUT"
+    # Each job and file has its own results, because a cache entry cannot be updated.
+    test_hash=$(echo "${GITHUB_JOB:-} ${FILE:-}" | sha256sum)
+    {
+        echo "key=splitbrain-$(uname -m)-${hash::20}"
+        echo "results=${XDG_CACHE_HOME:-$HOME/.cache}/splitbrain"
+        echo "results-prefix=splitbrain-results-$(uname -m)-${hash::20}-${test_hash::8}-"
+    } >>"$GITHUB_OUTPUT"
 }
 
 install_splitbrain() {
