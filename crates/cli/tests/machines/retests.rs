@@ -153,11 +153,13 @@ fn a_race_that_was_shown_can_be_replayed_after_ctrl_c() {
 #[test]
 fn a_long_visit_fits_on_one_screen_unless_the_verdict_is_verbose() {
     let here = folder("retests-screen");
-    let names = ('a'..='e').flat_map(|first| ('a'..='f').map(move |last| format!("{first}{last}")));
     let mut requests = String::new();
-    for name in names {
-        write(&here, &format!("page-{name}"), "");
-        requests += &format!("{{ get = \"{{app}}/page-{name}\" }},");
+    for section in ["shop", "blog", "help", "news", "team"] {
+        fs::create_dir(here.join(section)).unwrap();
+        for page in ["one", "two", "list", "top", "old", "new"] {
+            write(&here, &format!("{section}/{page}"), "");
+            requests += &format!("{{ get = \"{{app}}/{section}/{page}\" }},");
+        }
     }
     let machines = "machines.app = \"python3 -m http.server {port}\"";
     write(&here, "system.toml", &format!("{machines}\nclients.user.requests = [{requests}]"));

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 
 use splitbrain_check::Value;
 use splitbrain_check::object::Object;
@@ -72,6 +73,8 @@ pub struct System {
     pub context: Context,
     pub env: Vec<(String, Template)>,
     pub source: Source,
+    /// The installed versions, as a bug report lists them. Finding them starts several programs.
+    pub versions: OnceLock<String>,
     /// The secrets in the file and its env files.
     pub secrets: Secrets,
 }

@@ -73,7 +73,7 @@ pub(super) fn render(
             report.timeline() + &details("Event log", &block("text", &report.redact(listing))),
         ),
         ("Code", report.code()),
-        ("Versions", Versions::find(system).markdown()),
+        ("Versions", system.versions.get_or_init(|| Versions::find(system).markdown()).clone()),
         (
             "How to reproduce",
             report.steps() + &recipe.map_or_else(String::new, |it| report.replay(it)),

@@ -47,6 +47,7 @@ impl Obligations {
             env: _,
             secrets: _,
             source: _,
+            versions: _,
         } = system;
         let mut all = Self::default();
         all.require(Subject::Baseline, "the fault-free run did not finish".into());

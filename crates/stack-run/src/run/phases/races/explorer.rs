@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Selection, Start, Suspect};
 
 use super::driver::Driver;
@@ -287,6 +288,7 @@ fn unconfirmed_run(driver: &Driver<'_, '_>, suspect: &Suspect, found: &Found) ->
     let recipe = Recipe {
         races: RaceRun::OnePair(suspect.clone().into()),
         selection: Selection::default(),
+        observers: Observers::ALL,
         ..driver.run.recipe.clone()
     };
     RunResult { recipe, record, failure: Some(failure), ..RunResult::default() }
