@@ -2,18 +2,18 @@
 
 use serde_json::{Value, json};
 
+use crate::bad_day::BadDay;
 use crate::controls::{self, CONTROLS, Control};
 use crate::format::rounded;
 use crate::levels::{LEVELS, Level};
 use crate::scenario::Product;
 use crate::setup::Setup;
-use crate::{estimates, goals, pricing};
+use crate::{MODEL_VERSION, estimates, goals, growth, pricing};
 
 pub(crate) fn catalog() -> Result<Value, String> {
     let levels = LEVELS.into_iter().map(describe).collect::<Result<Value, _>>()?;
-    Ok(
-        json!({"levels": levels, "controls": Value::from_iter(CONTROLS.iter().map(Control::to_json))}),
-    )
+    let controls = Value::from_iter(CONTROLS.iter().map(Control::to_json));
+    Ok(json!({"model": MODEL_VERSION, "levels": levels, "controls": controls}))
 }
 
 /// The cost and the moving parts of the best known design.
@@ -24,12 +24,16 @@ pub(crate) fn par(level: &'static Level) -> Result<(u64, Vec<&'static str>), Str
 
 fn describe(level: &'static Level) -> Result<Value, String> {
     let setup = |settings: &str| Setup::new(level, &controls::parse(settings)?);
-    let start = setup(level.previous.map_or("", |previous| previous.solutions[0]))?;
+    let won = controls::parse(level.previous.map_or("", |previous| previous.solutions[0]))?;
+    let start = growth::carry_forward(level, &won)?;
     let solutions = level.solutions.iter().map(|it| setup(it).map(|it| it.choices()));
     let is_open = level.scenario.product != Product::Photos;
     let users = if is_open { "people online" } else { "daily users" };
     let controls = CONTROLS.iter().map(|control| control.id).filter(|id| level.offers(id));
-    let goals = goals::of(level).into_iter().map(|(id, text)| json!({"id": id, "text": text}));
+    let bad_day = |day: &BadDay| {
+        let goals = describe_goals(&start.on(*day)?);
+        Ok(json!({"id": day, "title": day.title(), "brief": day.brief(), "goals": goals}))
+    };
     let estimates = level.estimates.iter().map(|it| estimates::question(&start, *it));
     let (cost, parts) = par(level)?;
     Ok(json!({
@@ -43,11 +47,17 @@ fn describe(level: &'static Level) -> Result<Value, String> {
         "controls": Value::from_iter(controls),
         "start": start.choices(),
         "solutions": solutions.collect::<Result<Value, _>>()?,
-        "goals": Value::from_iter(goals),
+        "goals": describe_goals(&start),
+        "badDays": level.bad_days.iter().map(bad_day).collect::<Result<Value, String>>()?,
+        "grows": level.sizes.is_some(),
         "estimates": Value::from_iter(estimates),
         "facts": estimates::facts(&start),
         "hints": level.hints,
         "lesson": level.lesson,
         "story": level.story,
     }))
+}
+
+fn describe_goals(setup: &Setup) -> Value {
+    goals::of(setup).into_iter().map(|(id, text)| json!({"id": id, "text": text})).collect()
 }

@@ -1,6 +1,7 @@
-//! Checks what the users saw. It knows when machines crashed, but nothing about the design.
+//! Checks what the users saw, and what the databases kept. It knows nothing about the design.
 //!
-//! Requests may fail or be slow just after a crash, but a wrong response is never excused.
+//! Requests may fail or be slow just after a crash, but a wrong response is never excused. A write
+//! that a failover has lost counts as lost, and not once more for each reader who misses it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -10,17 +11,13 @@ use serde::{Deserialize, Serialize};
 use crate::request::{Error, Request};
 use crate::scenario::{DURATION, FRESHNESS_TARGET, Kind, MS, READ_TARGET};
 
-/// How long a site may take to recover from a crash.
-pub(crate) const RECOVERY: u64 = 1_200 * MS;
-/// A crash also hits the requests that were sent this long before it.
-const IN_FLIGHT: u64 = 600 * MS;
 /// The resolution of the charts.
 pub(crate) const INTERVAL: u64 = 200 * MS;
 const SAMPLE_SIZE: usize = 600;
 
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Analysis {
-    /// The time before the first crash, and the time after each recovery.
+    /// The spans of time that the goals are about.
     pub(crate) phases: Vec<Period>,
     pub(crate) intervals: Vec<Period>,
     /// A user sees their own write.
@@ -29,6 +26,10 @@ pub(crate) struct Analysis {
     pub(crate) freshness: Rule,
     /// Each sale is for a different ticket.
     pub(crate) sales: Rule,
+    /// A confirmed write is still there at the end.
+    pub(crate) durability: Rule,
+    /// A write is saved at most once.
+    pub(crate) single_writes: Rule,
     pub(crate) sample: Vec<(Request, Outcome)>,
 }
 
@@ -41,7 +42,8 @@ pub(crate) enum Outcome {
     Wrong,
 }
 
-/// The requests that were sent in a span of time, without deliveries.
+/// The pages that ordinary users asked for in a span of time. A photo only counts if it is missing,
+/// because anything else that holds up photos holds up pages too.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Period {
     pub(crate) span: Range<u64>,
@@ -49,9 +51,10 @@ pub(crate) struct Period {
     pub(crate) slow: u64,
     pub(crate) failed: u64,
     pub(crate) wrong: u64,
+    pub(crate) retries: u64,
     /// Of the reads that got a response.
     pub(crate) p99: u64,
-    /// A typical request that failed, or else a slow one.
+    /// An early request that failed or was slow. Later ones often suffer from the retries instead.
     pub(crate) example: Option<(Request, Outcome)>,
 }
 
@@ -61,6 +64,16 @@ pub(crate) struct Rule {
     pub(crate) broken: u64,
     /// The first request that broke it.
     pub(crate) example: Option<Request>,
+}
+
+/// What the checker needs to know to judge a response.
+struct Evidence<'a> {
+    phases: &'a [Range<u64>],
+    /// How often each request's write is in the databases at the end.
+    saved: &'a BTreeMap<u64, usize>,
+    /// The confirmed writes that are still there, by key.
+    writes: BTreeMap<u64, Vec<&'a Request>>,
+    sold: BTreeSet<u64>,
 }
 
 impl Rule {
@@ -76,27 +89,33 @@ impl Rule {
 
 impl Period {
     fn new(span: Range<u64>, all: &[(&Request, Outcome)]) -> Self {
-        let [from, to] = [span.start, span.end].map(|at| all.partition_point(|it| it.0.sent < at));
-        let requests = || all[from..to].iter().filter(|it| it.0.kind != Kind::Delivery);
-        let with = |outcome| requests().filter(move |it| it.1 == outcome);
-        let reads =
-            requests().filter(|(it, _)| it.error.is_none() && it.kind.target() == READ_TARGET);
-        let mut latencies = Vec::from_iter(reads.map(|(it, _)| it.latency()));
+        let position = |time| all.partition_point(|(request, _)| request.sent < time);
+        let in_span = all[position(span.start)..position(span.end)].iter().copied();
+        let requests = Vec::from_iter(in_span.filter(|(request, _)| match request.kind {
+            Kind::Delivery => false,
+            Kind::Photo => request.first_error() == Some(Error::MissingPhoto),
+            _ => true,
+        }));
+        let count = |wanted| requests.iter().filter(|(_, outcome)| *outcome == wanted).count();
+        let reads = requests
+            .iter()
+            .filter(|(request, _)| request.error.is_none() && request.kind.target() == READ_TARGET);
+        let mut latencies = Vec::from_iter(reads.map(|(request, _)| request.latency()));
         latencies.sort_unstable();
-        let typical = |outcome| {
-            let traced = Vec::from_iter(with(outcome).filter(|(it, _)| !it.hops.is_empty()));
-            traced.get(traced.len() / 2).copied()
-        };
-        let example = typical(Outcome::Failed).or_else(|| typical(Outcome::Slow));
         Self {
             span,
-            total: requests().count() as u64,
-            slow: with(Outcome::Slow).count() as u64,
-            failed: with(Outcome::Failed).count() as u64,
-            wrong: with(Outcome::Wrong).count() as u64,
+            total: requests.len() as u64,
+            slow: count(Outcome::Slow) as u64,
+            failed: count(Outcome::Failed) as u64,
+            wrong: count(Outcome::Wrong) as u64,
+            retries: requests.iter().map(|(request, _)| u64::from(request.retries)).sum(),
             p99: latencies.get(latencies.len() * 99 / 100).copied().unwrap_or(0),
-            example: example.map(|&(request, outcome)| (request.clone(), outcome)),
+            example: example(&requests),
         }
+    }
+
+    pub(crate) const fn on_time(&self) -> u64 {
+        self.total - self.slow - self.failed
     }
 
     pub(crate) const fn is_healthy(&self) -> bool {
@@ -107,67 +126,101 @@ impl Period {
     }
 }
 
-pub(crate) fn analyze(mut requests: Vec<&Request>, crashes: &[u64]) -> Analysis {
+fn example(requests: &[(&Request, Outcome)]) -> Option<(Request, Outcome)> {
+    let unhappy = requests.iter().filter(|(request, outcome)| {
+        matches!(outcome, Outcome::Slow | Outcome::Failed) && !request.path().is_empty()
+    });
+    let unhappy = Vec::from_iter(unhappy);
+    // The first few may just have been unlucky.
+    let rest = &unhappy[unhappy.len() / 20..];
+    let failed = rest.iter().find(|(_, outcome)| *outcome == Outcome::Failed);
+    let (request, outcome) = failed.or_else(|| rest.first())?;
+    Some(((*request).clone(), *outcome))
+}
+
+/// `saved` says how often each request's write is in the databases at the end.
+pub(crate) fn analyze(
+    mut requests: Vec<&Request>,
+    saved: &BTreeMap<u64, usize>,
+    phases: &[Range<u64>],
+) -> Analysis {
+    requests.retain(|request| !request.is_hot);
     requests.sort_by_key(|request| request.sent);
-    let starts = [0].into_iter().chain(crashes.iter().map(|at| at + RECOVERY));
-    let ends = crashes.iter().map(|at| at - IN_FLIGHT).chain([DURATION]);
-    let phases = Vec::from_iter(starts.zip(ends).map(|(start, end)| start..end));
-    let mut analysis = Analysis::default();
-    let outcomes = analysis.check_responses(&requests, &phases);
-    let mut all = Vec::from_iter(requests.into_iter().zip(outcomes));
-    let interval =
-        |n| Period { example: None, ..Period::new(n * INTERVAL..(n + 1) * INTERVAL, &all) };
-    analysis.intervals = (0..DURATION / INTERVAL).map(interval).collect();
-    // A fixed step could fall in time with the traffic mix, and always pick the same kind.
-    let chunks = all.chunks(all.len().div_ceil(SAMPLE_SIZE).max(1)).enumerate();
-    let sample = chunks.map(|(n, chunk)| chunk[n % chunk.len()]).filter(|it| !it.0.hops.is_empty());
-    analysis.sample = sample.map(|(request, outcome)| (request.clone(), outcome)).collect();
-    analysis.sample.sort_by_key(|(request, _)| request.start);
-    // A request from before a crash is only lost in it if it was already waiting in a long queue.
-    for (_, outcome) in all.iter_mut().filter(|(it, _)| it.error == Some(Error::NoResponse)) {
-        *outcome = Outcome::Slow;
+    let mut evidence = Evidence { phases, saved, writes: BTreeMap::new(), sold: BTreeSet::new() };
+    for write in requests.iter().filter(|request| request.kind.is_write()) {
+        if write.is_confirmed() && saved.contains_key(&write.id) {
+            evidence.writes.entry(write.key).or_default().push(write);
+        }
     }
-    analysis.phases = phases.into_iter().map(|span| Period::new(span, &all)).collect();
+    let mut analysis = Analysis::default();
+    let all = Vec::from_iter(requests.into_iter().map(|request| {
+        let is_correct = analysis.check(request, &mut evidence);
+        let outcome = match request.error {
+            Some(_) => Outcome::Failed,
+            None if request.latency() > request.kind.target() => Outcome::Slow,
+            None if !is_correct => Outcome::Wrong,
+            None => Outcome::Ok,
+        };
+        (request, outcome)
+    }));
+    let interval = |number| {
+        let span = number * INTERVAL..(number + 1) * INTERVAL;
+        Period { example: None, ..Period::new(span, &all) }
+    };
+    analysis.intervals = (0..DURATION / INTERVAL).map(interval).collect();
+    analysis.phases = phases.iter().map(|span| Period::new(span.clone(), &all)).collect();
+    analysis.sample = sample(&all);
     analysis
 }
 
+fn sample(all: &[(&Request, Outcome)]) -> Vec<(Request, Outcome)> {
+    // A fixed step could fall in time with the traffic mix, and always pick the same kind.
+    let chunks = all.chunks(all.len().div_ceil(SAMPLE_SIZE).max(1)).enumerate();
+    let picked = chunks.map(|(number, chunk)| chunk[number % chunk.len()]);
+    let traced = picked.filter(|(request, _)| !request.path().is_empty());
+    let mut sample = Vec::from_iter(traced.map(|(request, outcome)| (request.clone(), outcome)));
+    sample.sort_by_key(|(request, _)| request.start);
+    sample
+}
+
 impl Analysis {
-    fn check_responses(&mut self, requests: &[&Request], phases: &[Range<u64>]) -> Vec<Outcome> {
-        let mut writes: BTreeMap<u64, Vec<&Request>> = BTreeMap::new();
-        for write in requests.iter().filter(|it| it.kind.is_write() && it.error.is_none()) {
-            writes.entry(write.key).or_default().push(write);
-        }
-        let mut sold = BTreeSet::new();
-        let outcome = |request: &&Request| {
-            let is_slow = request.latency() > request.kind.target();
-            let is_current = request.version >= request.expected;
-            let is_correct = match (request.kind, request.error, request.ticket) {
-                (Kind::Delivery, error, _)
-                    if phases.iter().any(|it| it.contains(&request.sent)) =>
-                {
-                    self.freshness.check(request, error.is_none() && !is_slow && is_current)
-                }
-                (Kind::Reload, None, _) => self.own_writes.check(request, is_current),
-                (Kind::Purchase, None, Some(ticket)) => {
-                    self.sales.check(request, sold.insert(ticket))
-                }
-                (Kind::Profile | Kind::Poll, None, _) => {
-                    let earlier = writes.get(&request.key).into_iter().flatten();
-                    let due = earlier.filter(|write| write.end + FRESHNESS_TARGET <= request.start);
-                    let newest = due.map(|write| write.version).max();
-                    newest.is_none_or(|newest| {
-                        self.freshness.check(request, request.version >= newest)
-                    })
-                }
-                _ => true,
-            };
-            match request.error {
-                Some(_) => Outcome::Failed,
-                None if !is_correct => Outcome::Wrong,
-                None if is_slow => Outcome::Slow,
-                None => Outcome::Ok,
+    /// Adds up one of the counts over the whole run.
+    pub(crate) fn sum(&self, count: fn(&Period) -> u64) -> u64 {
+        self.intervals.iter().map(count).sum()
+    }
+
+    /// Applies the rules to a request, and returns whether its result was correct.
+    fn check(&mut self, request: &Request, evidence: &mut Evidence<'_>) -> bool {
+        let is_current = request.version >= request.expected;
+        let is_saved = evidence.saved.contains_key(&request.id);
+        match request.kind {
+            Kind::Post | Kind::Purchase => self.check_write(request, evidence),
+            Kind::Delivery if is_saved => {
+                let is_due = evidence.phases.iter().any(|phase| phase.contains(&request.sent));
+                let is_on_time = request.error.is_none() && request.latency() <= FRESHNESS_TARGET;
+                !is_due || self.freshness.check(request, is_on_time && is_current)
             }
-        };
-        requests.iter().map(outcome).collect()
+            _ if request.error.is_some() => true,
+            Kind::Reload if is_saved => self.own_writes.check(request, is_current),
+            Kind::Profile | Kind::Poll => {
+                let earlier = evidence.writes.get(&request.key).into_iter().flatten();
+                let due = earlier.filter(|write| write.end + FRESHNESS_TARGET <= request.start);
+                let newest = due.map(|write| write.version).max();
+                newest.is_none_or(|newest| self.freshness.check(request, request.version >= newest))
+            }
+            _ => true,
+        }
+    }
+
+    fn check_write(&mut self, write: &Request, evidence: &mut Evidence<'_>) -> bool {
+        let copies = evidence.saved.get(&write.id).copied().unwrap_or(0);
+        let is_single = copies == 0 || self.single_writes.check(write, copies == 1);
+        if !write.is_confirmed() {
+            return is_single;
+        }
+        let is_kept = self.durability.check(write, copies > 0);
+        let is_unique =
+            write.ticket.is_none_or(|ticket| self.sales.check(write, evidence.sold.insert(ticket)));
+        is_single && is_kept && is_unique
     }
 }

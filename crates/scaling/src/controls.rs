@@ -67,9 +67,11 @@ pub(crate) fn parse(settings: &str) -> Result<Choices, String> {
 }
 
 const DATABASE: (&str, &str) = ("database", "Move the database to its own machine first.");
+const REPLICA: (&str, &str) = ("replicas", "Add a replica first.");
+const SHARD: (&str, &str) = ("shards", "Add a second shard first.");
 const REDIS: (&str, &str) = ("caches", "Add Redis first.");
 
-pub(crate) static CONTROLS: [Control; 21] = [
+pub(crate) static CONTROLS: [Control; 26] = [
     Control {
         id: "cores",
         tier: Tier::App,
@@ -205,7 +207,7 @@ pub(crate) static CONTROLS: [Control; 21] = [
                 "A user who has just written skips the cache and reads from the primary.",
             ],
         ]),
-        needs: &[("replicas", "Add a replica first.")],
+        needs: &[REPLICA],
     },
     Control {
         id: "shards",
@@ -225,7 +227,7 @@ pub(crate) static CONTROLS: [Control; 21] = [
             ["owner", "Owner", "All rows of one user or conversation stay together."],
             ["random", "Random ID", "Rows are scattered, so every read has to ask every shard."],
         ]),
-        needs: &[("shards", "Add a second shard first.")],
+        needs: &[SHARD],
     },
     Control {
         id: "checkout",
@@ -357,5 +359,76 @@ pub(crate) static CONTROLS: [Control; 21] = [
             ["replicas", "Replicas too", "Asia also gets its own replicas of each shard."],
         ]),
         needs: &[],
+    },
+    Control {
+        id: "replication",
+        tier: Tier::Database,
+        label: "Confirm a write",
+        help: "If the primary crashes, whatever its replicas haven't received is gone.",
+        options: Options::Named(&[
+            ["async", "Right away", "Replicas receive it about 200 ms later."],
+            [
+                "sync",
+                "Once a replica has it",
+                "Each commit takes 2 ms longer, and writes stop while there is no replica.",
+            ],
+        ]),
+        needs: &[REPLICA],
+    },
+    Control {
+        id: "shedding",
+        tier: Tier::Balancer,
+        label: "When a queue gets long",
+        help: "This applies to the uplink, the app servers and the databases.",
+        options: Options::Named(&[
+            ["off", "Let requests wait", "They wait for up to 2 s, even if their users have left."],
+            ["on", "Shed load", "A request that would wait for 100 ms gets a 503 right away."],
+        ]),
+        needs: &[],
+    },
+    Control {
+        id: "retries",
+        tier: Tier::Users,
+        label: "Retries",
+        help: "Your client code waits a second for a response. It can then try twice more.",
+        options: Options::Named(&[
+            ["always", "Always retry", "This hides most errors, and can triple your traffic."],
+            [
+                "budget",
+                "Retry budget",
+                "There is at most one retry for every ten requests, so more errors reach your users.",
+            ],
+        ]),
+        needs: &[],
+    },
+    Control {
+        id: "keys",
+        tier: Tier::App,
+        label: "When a write is retried",
+        help: "A client that gets no response can't tell whether its write was saved.",
+        options: Options::Named(&[
+            ["off", "Save it again", "Each attempt that reaches the database is a new write."],
+            [
+                "on",
+                "Idempotency keys",
+                "The database recognizes a retry. Storing the keys takes 20% more disk writes.",
+            ],
+        ]),
+        needs: &[],
+    },
+    Control {
+        id: "cells",
+        tier: Tier::App,
+        label: "Who shares app servers",
+        help: "Whatever one user does to a server, everyone else on it feels too.",
+        options: Options::Named(&[
+            ["off", "Everyone", "Any server handles any user, so they all cover for one another."],
+            [
+                "on",
+                "Cells",
+                "Each shard gets its own share of the servers, and each share needs its own spare.",
+            ],
+        ]),
+        needs: &[SHARD],
     },
 ];

@@ -27,6 +27,11 @@ pub(crate) struct Design {
     pub(crate) checkout: Checkout,
     pub(crate) admit: u64,
     pub(crate) delivery: Delivery,
+    pub(crate) replication: Replication,
+    pub(crate) shedding: Shedding,
+    pub(crate) retries: Retries,
+    pub(crate) keys: Keys,
+    pub(crate) cells: Cells,
 }
 
 /// Where sessions and uploaded photos live.
@@ -133,6 +138,46 @@ pub(crate) enum Delivery {
     SlowPoll,
     FastPoll,
     Push,
+}
+
+/// Whether a commit waits for a replica.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Replication {
+    Async,
+    Sync,
+}
+
+/// Whether a machine rejects the requests that would wait for long.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Shedding {
+    Off,
+    On,
+}
+
+/// When clients retry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Retries {
+    Always,
+    Budget,
+}
+
+/// Whether writes have idempotency keys.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Keys {
+    Off,
+    On,
+}
+
+/// Whether each shard has app servers of its own.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Cells {
+    Off,
+    On,
 }
 
 /// A group of machines with the same job.

@@ -4,12 +4,11 @@
 
 use serde_json::{Value, json};
 
-use crate::design::{PROCESSES_PER_CORE, WORKER_CORES};
+use crate::design::{Keys, PROCESSES_PER_CORE, Tier, WORKER_CORES};
 use crate::format::{duration, number, ratio, rounded};
 use crate::levels::Estimate;
 use crate::scenario::{
-    FEED_PERCENT, PAGES_PER_DAY, PEAK_FACTOR, PHOTO_BYTES, POPULAR_PERCENT, POST_PERCENT, Product,
-    SECOND,
+    PAGES_PER_DAY, PEAK_FACTOR, PHOTO_BYTES, POPULAR_PERCENT, Product, SECOND, Scenario,
 };
 use crate::service_times::{API_CALL_US, ROW_LOCK_US, SOCKET_SEND_US};
 use crate::setup::Setup;
@@ -46,11 +45,26 @@ pub(crate) fn question(setup: &Setup, estimate: Estimate) -> Value {
         if value / divisor < 100 { ratio(value, divisor) } else { rounded(value / divisor) };
     let answer: Value = result.replace(',', "").parse().expect("answers are below a million");
     let working = format!("{sum} ≈ {result} {unit}");
-    json!({"question": question, "unit": unit, "answer": answer, "working": working})
+    let tier = tier_of(estimate);
+    json!({"question": question, "unit": unit, "answer": answer, "working": working, "tier": tier})
+}
+
+/// The part of the picture whose controls need an estimate.
+const fn tier_of(estimate: Estimate) -> Tier {
+    match estimate {
+        Estimate::Pages | Estimate::AppCores => Tier::App,
+        Estimate::Connections | Estimate::FeedCores | Estimate::Writes => Tier::Database,
+        Estimate::Bandwidth => Tier::Balancer,
+        Estimate::Storage => Tier::Storage,
+        Estimate::PopularCores => Tier::Cache,
+        Estimate::WorkerCores => Tier::Worker,
+        Estimate::RoundTrip => Tier::Users,
+    }
 }
 
 /// Returns the calculation in words, and its result as a fraction.
 fn calculate(Setup { scenario, times, .. }: &Setup, estimate: Estimate) -> (String, u64, u64) {
+    let Scenario { feed_percent, post_percent, .. } = *scenario;
     let pages = scenario.peak_pages();
     let rate = format!("{} pages/s", rounded(pages));
     let daily = format!("{} users × {PAGES_PER_DAY} pages", rounded(scenario.users));
@@ -72,14 +86,14 @@ fn calculate(Setup { scenario, times, .. }: &Setup, estimate: Estimate) -> (Stri
             (format!("{rate} × {kilobytes} kB × 8 bits"), pages * kilobytes * 8, 1_000_000)
         }
         Estimate::Storage => (
-            format!("{daily} × {POST_PERCENT}% × {kilobytes} kB"),
-            scenario.users * PAGES_PER_DAY * POST_PERCENT / 100 * kilobytes,
+            format!("{daily} × {post_percent}% × {kilobytes} kB"),
+            scenario.users * PAGES_PER_DAY * post_percent / 100 * kilobytes,
             1_000_000,
         ),
-        Estimate::FeedCores => cores(FEED_PERCENT, times.feed_of_us(scenario.followers)),
+        Estimate::FeedCores => cores(feed_percent, times.feed_of_us(scenario.followers)),
         Estimate::PopularCores => cores(POPULAR_PERCENT, times.popular_us),
-        Estimate::WorkerCores => cores(POST_PERCENT, scenario.followers * times.fan_out_ns / 1_000),
-        Estimate::Writes => (format!("{rate} × {POST_PERCENT}%"), pages * POST_PERCENT, 100),
+        Estimate::WorkerCores => cores(post_percent, scenario.followers * times.fan_out_ns / 1_000),
+        Estimate::Writes => (format!("{rate} × {post_percent}%"), pages * post_percent, 100),
         Estimate::RoundTrip => ("2 × 15,000 km ÷ 200 km/ms".into(), 2 * 15_000, 200),
     }
 }
@@ -119,13 +133,16 @@ pub(crate) fn facts(setup: &Setup) -> Vec<(&'static str, String)> {
         ));
     }
     if level.offers("shards") {
-        facts
-            .push(("A database's disk", format!("{} writes/s", number(times.writes_per_second()))));
+        facts.push((
+            "A database's disk",
+            format!("{} writes/s", number(times.writes_per_second(Keys::Off))),
+        ));
     }
     facts
 }
 
 fn photo_facts(Setup { level, scenario, times, .. }: &Setup) -> Vec<(&'static str, String)> {
+    let Scenario { feed_percent, post_percent, .. } = *scenario;
     let per_post = |each_ns| scenario.followers * each_ns / 1_000;
     let [feed, profile, write] =
         [times.feed_of_us(scenario.followers), times.profile_us, times.write_us].map(duration);
@@ -149,7 +166,7 @@ fn photo_facts(Setup { level, scenario, times, .. }: &Setup) -> Vec<(&'static st
         (
             true,
             "Pages",
-            format!("{FEED_PERCENT}% feeds, {POST_PERCENT}% new posts, most others profiles"),
+            format!("{feed_percent}% feeds, {post_percent}% new posts, most others profiles"),
         ),
         (
             true,

@@ -34,6 +34,14 @@ pub(crate) fn percent(part: u64, whole: u64) -> String {
     format!("{}%", ratio(100 * part, whole.max(1)))
 }
 
+/// For example, `99.9%` or `70%`.
+pub(crate) fn tenths_of_percent(tenths: u64) -> String {
+    match tenths % 10 {
+        0 => format!("{}%", tenths / 10),
+        digit => format!("{}.{digit}%", tenths / 10),
+    }
+}
+
 pub(crate) fn duration(microseconds: u64) -> String {
     match microseconds {
         0..500 => format!("{microseconds} µs"),

@@ -5,6 +5,7 @@ mod problems;
 
 use serde::Serialize;
 
+use crate::bad_day::BadDay;
 use crate::scenario::Scenario;
 use photo_site::{CONNECTIONS, FEEDS, LAUNCH, PHOTOS, READS, REGIONS, SERVERS, SHARDS};
 use problems::{CHAT, TICKETS};
@@ -29,9 +30,13 @@ pub(crate) struct Level {
     /// The level whose controls and best design this one starts with.
     pub(crate) previous: Option<&'static Self>,
     new_controls: &'static [&'static str],
+    /// If the previous design grows with the traffic, the least that its other tiers grow to.
+    pub(crate) sizes: Option<&'static str>,
+    pub(crate) bad_days: &'static [BadDay],
     pub(crate) estimates: &'static [Estimate],
     pub(crate) hints: &'static [&'static str],
-    /// Winning designs. The first sets the par: of those we know, it is the simplest and cheapest.
+    /// Winning designs. The first sets the par: it is the simplest that we know to survive the bad
+    /// days.
     pub(crate) solutions: &'static [&'static str],
     pub(crate) lesson: &'static str,
     pub(crate) story: Story,

@@ -3,7 +3,10 @@
 //! The prices are made up, in roughly the proportions of a public cloud. Bytes stored and sent are
 //! left out, because they are about the same for every design in a level.
 
-use crate::design::{Cdn, Connections, Feeds, Placement, ShardKey, State, Tier};
+use crate::design::{
+    Cdn, Cells, Connections, Feeds, Invalidation, Placement, Refresh, Replication, Retries,
+    ShardKey, Shedding, State, Tier,
+};
 use crate::format::plural;
 use crate::setup::Setup;
 
@@ -61,10 +64,18 @@ pub(crate) fn moving_parts(Setup { design, .. }: &Setup) -> Vec<&'static str> {
         ("Shards", design.shards > 1),
         ("Reads that ask every shard", design.shard_key == ShardKey::Random),
         ("Redis", design.caches > 0),
+        ("Invalidation from the log", design.invalidation == Invalidation::Log),
+        ("Cache leases", design.refresh == Refresh::Lease),
         ("Job queue", design.workers > 0),
         ("Celebrity merging", design.feeds == Feeds::Hybrid),
         ("Second region", design.regions() > 1),
         ("Waiting room", design.admit > 0),
+        ("Synchronous replication", design.replication == Replication::Sync),
+        (
+            "Overload protection",
+            design.shedding == Shedding::On || design.retries == Retries::Budget,
+        ),
+        ("Cells", design.cells == Cells::On),
     ];
     parts.into_iter().filter_map(|(name, is_used)| is_used.then_some(name)).collect()
 }

@@ -1,6 +1,8 @@
-//! Plays a level, and reports the result to the page.
+//! Plays a level or one of its bad days, and reports the result to the page.
 
+mod bottleneck;
 mod diagnosis;
+mod lessons;
 mod playback;
 mod verdict;
 
@@ -8,30 +10,38 @@ use serde_json::{Value, json};
 
 use crate::checker::INTERVAL;
 use crate::format::{duration, number, percent, rounded};
-use crate::goals::{self, Goal};
+use crate::goals;
 use crate::scenario::{DURATION, READ_TARGET, SECOND};
 use crate::setup::Setup;
 use crate::simulation::Run;
 use crate::{board, catalog, pricing};
 
+pub(crate) use verdict::is_fast_enough;
+
 pub(crate) fn play(setup: &Setup) -> Result<Value, String> {
     let run = Run::simulate(setup)?;
-    let (mut goals, mut missed) = (Vec::new(), Vec::new());
-    for (goal, text) in goals::of(setup.level) {
+    let mut goals = Vec::new();
+    let mut missed = Vec::new();
+    for (goal, text) in goals::of(setup) {
         let (met, measured) = verdict::check(&run, goal);
         goals.push(json!({"id": goal, "text": text, "met": met, "measured": measured}));
         missed.extend((met != Some(true)).then_some((goal, met)));
     }
     let failure = missed.iter().min_by_key(|(_, met)| met.is_none());
     let failure = failure.map(|(goal, _)| diagnosis::explain(&run, *goal));
-    let sample =
-        run.analysis.sample.iter().map(|(it, outcome)| playback::request(setup, it, *outcome));
-    let (stars, spare_parts) = score(setup)?;
+    let sample = run.analysis.sample.iter();
+    let requests = sample.map(|(request, outcome)| playback::request(setup, request, *outcome));
+
+    let (_, par_parts) = catalog::par(setup.level)?;
+    let mut parts = pricing::moving_parts(setup);
+    let is_simple = parts.len() <= par_parts.len();
+    parts.retain(|part| !par_parts.contains(part));
     Ok(json!({
         "board": board::describe(setup),
+        "day": setup.day,
         "won": missed.is_empty(),
-        "stars": if missed.is_empty() { stars } else { 0 },
-        "spareParts": spare_parts,
+        "isSimple": is_simple,
+        "spareParts": parts,
         "goals": goals,
         "failure": failure,
         "scale": setup.scale(),
@@ -42,50 +52,40 @@ pub(crate) fn play(setup: &Setup) -> Result<Value, String> {
         "interval": INTERVAL,
         "traffic": playback::traffic(&run),
         "usage": playback::usage(&run),
-        "requests": Value::from_iter(sample),
+        "requests": Value::from_iter(requests),
     }))
 }
 
-/// Finds the most pages per second at which a design meets the latency target, to within 1%.
-pub(crate) fn capacity(mut setup: Setup) -> Result<u64, String> {
-    let (mut enough, mut too_many) = (10_000_u64, 1_000_000_000);
-    while too_many - enough > enough / 100 {
-        setup.scenario.users = (enough * too_many).isqrt();
-        match verdict::check(&Run::simulate(&setup)?, Goal::Speed) {
-            (Some(true), _) => enough = setup.scenario.users,
-            _ => too_many = setup.scenario.users,
+/// Plays the level and, after a win, each of its bad days.
+pub(crate) fn assess(setup: &Setup) -> Result<Value, String> {
+    let mut report = play(setup)?;
+    let mut days = Vec::new();
+    let mut stars = 0;
+    if report["won"] == true {
+        for day in setup.level.bad_days {
+            days.push(play(&setup.on(*day)?)?);
         }
+        let has_survived = days.iter().all(|day| day["won"] == true);
+        stars = 1 + u8::from(report["isSimple"] == true) + u8::from(has_survived);
     }
-    setup.scenario.users = enough;
-    Ok(setup.scenario.peak_pages())
-}
-
-/// The stars that a win would earn, and the moving parts that the best known design does without.
-fn score(setup: &Setup) -> Result<(u8, Vec<&'static str>), String> {
-    let (par_cost, par_parts) = catalog::par(setup.level)?;
-    let mut parts = pricing::moving_parts(setup);
-    let is_cheap = 10 * pricing::cost(setup) <= 11 * par_cost;
-    let is_simple = parts.len() <= par_parts.len();
-    parts.retain(|part| !par_parts.contains(part));
-    Ok((1 + u8::from(is_simple) + u8::from(is_simple && is_cheap), parts))
+    report["stars"] = stars.into();
+    report["badDays"] = days.into();
+    Ok(report)
 }
 
 fn measurements(run: &Run<'_>) -> Vec<(&'static str, String)> {
     let Run { setup, analysis, .. } = run;
-    let total: u64 = analysis.intervals.iter().map(|it| it.total).sum();
-    let failed: u64 = analysis.intervals.iter().map(|it| it.failed).sum();
+    let total = analysis.sum(|interval| interval.total);
+    let failed = analysis.sum(|interval| interval.failed);
+    let retries = analysis.sum(|interval| interval.retries);
     let p99 = analysis.phases.iter().map(|phase| phase.p99).max().filter(|p99| *p99 > 0);
-    let busiest = verdict::busiest(run, analysis.phases.last().expect("a run has a phase"));
-    let requests = if setup.scenario.has_photos {
-        "Pages and photos per second"
-    } else {
-        "Requests per second"
-    };
+    let last_phase = analysis.phases.last().expect("a run has a phase");
     vec![
-        (requests, rounded(total * setup.scale() * SECOND / DURATION)),
+        ("Requests per second", rounded(total * setup.scale() * SECOND / DURATION)),
         ("p99 of successful reads", p99.map_or_else(|| "none succeeded".into(), duration)),
-        ("Errors, including during crashes", percent(failed, total)),
-        ("Busiest at the end", busiest.describe(setup)),
+        ("Errors in the whole run", percent(failed, total)),
+        ("Extra traffic from retries", percent(retries, total)),
+        ("Busiest at the end", verdict::describe(setup, &verdict::busiest(run, &last_phase.span))),
         ("Cost per month", format!("${}", number(pricing::cost(setup)))),
         ("Moving parts", pricing::moving_parts(setup).len().to_string()),
     ]

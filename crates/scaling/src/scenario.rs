@@ -17,9 +17,7 @@ pub(crate) const FRESHNESS_TARGET: u64 = 2 * SECOND;
 pub(crate) const PAGES_PER_DAY: u64 = 30;
 /// Traffic in the busiest hour, as a multiple of the average.
 pub(crate) const PEAK_FACTOR: u64 = 3;
-pub(crate) const POST_PERCENT: u64 = 5;
 pub(crate) const POPULAR_PERCENT: u64 = 5;
-pub(crate) const FEED_PERCENT: u64 = 50;
 pub(crate) const PHOTO_BYTES: u64 = 200_000;
 pub(crate) const CELEBRITY_POSTS_AT: u64 = SECOND;
 pub(crate) const TICKETS: u64 = 35_000;
@@ -82,6 +80,9 @@ pub(crate) struct Scenario {
     /// How many people receive an average post, which is also how many accounts a feed covers.
     pub(crate) followers: u64,
     pub(crate) celebrity_followers: u64,
+    /// The shares of the photo site's pages that are feeds, and that are new posts.
+    pub(crate) feed_percent: u64,
+    pub(crate) post_percent: u64,
     pub(crate) has_photos: bool,
     pub(crate) has_popular_page: bool,
     pub(crate) has_crashes: bool,
@@ -89,6 +90,11 @@ pub(crate) struct Scenario {
 }
 
 impl Scenario {
+    /// The number of regions with users.
+    pub(crate) const fn regions(&self) -> u64 {
+        if self.has_distant_users { 2 } else { 1 }
+    }
+
     pub(crate) const fn peak_pages(&self) -> u64 {
         self.users * PAGES_PER_DAY * PEAK_FACTOR / 86_400
     }
@@ -100,10 +106,10 @@ impl Scenario {
             Product::Photos => {
                 let popular = if self.has_popular_page { POPULAR_PERCENT } else { 0 };
                 let percentages = [
-                    (Kind::Feed, FEED_PERCENT),
-                    (Kind::Post, POST_PERCENT),
+                    (Kind::Feed, self.feed_percent),
+                    (Kind::Post, self.post_percent),
                     (Kind::Popular, popular),
-                    (Kind::Profile, 100 - FEED_PERCENT - 2 * POST_PERCENT - popular),
+                    (Kind::Profile, 100 - self.feed_percent - 2 * self.post_percent - popular),
                     (Kind::Photo, if self.has_photos { 100 } else { 0 }),
                 ];
                 percentages.map(|(kind, percent)| (kind, self.peak_pages() * percent / 100)).into()

@@ -5,6 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::design::Keys;
+
 /// The app server's CPU time for a small JSON request, in the ticket sale and the chat.
 pub(crate) const API_CALL_US: u64 = 1_000;
 /// A worker's CPU time to send a chat message to one recipient.
@@ -12,6 +14,10 @@ pub(crate) const SOCKET_SEND_US: u64 = 100;
 /// How long an updated row stays locked, which includes waiting for the commit.
 pub(crate) const ROW_LOCK_US: u64 = 1_000;
 pub(crate) const REPLICA_LAG_US: u64 = 200_000;
+/// How long a replica in another zone takes to confirm a write.
+pub(crate) const CONFIRMATION_US: u64 = 2_000;
+/// An idempotency key adds an index entry to each write.
+const KEY_PAGES: u64 = 1;
 const DISK_PAGES_PER_SECOND: u64 = 10_000;
 
 /// The CPU time of each operation.
@@ -65,7 +71,8 @@ impl ServiceTimes {
     }
 
     /// The most writes that one database's disk can keep up with.
-    pub(crate) fn writes_per_second(&self) -> u64 {
-        DISK_PAGES_PER_SECOND.div_ceil(self.write_pages.max(1))
+    pub(crate) fn writes_per_second(&self, keys: Keys) -> u64 {
+        let pages = self.write_pages + if keys == Keys::On { KEY_PAGES } else { 0 };
+        DISK_PAGES_PER_SECOND.div_ceil(pages.max(1))
     }
 }

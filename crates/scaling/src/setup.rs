@@ -4,18 +4,23 @@
 //! simulated machines as the parameters of their deployment.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use serde_json::{Value, json};
+use splitbrain_core::NodeId;
 
+use crate::bad_day::{BadDay, RECOVERY};
 use crate::controls::{self, CONTROLS, Choices};
 use crate::design::Design;
 use crate::levels::{self, CALIBRATION, LEVELS, Level};
-use crate::scenario::Scenario;
+use crate::scenario::{DURATION, MS, Scenario};
 use crate::service_times::ServiceTimes;
 use crate::topology::{self, Machine};
 
 /// The most arrivals per second that a run simulates.
 const SIMULATED_RATE_MAX: u64 = 1_200;
+/// A crash also hits the requests that were sent this long before it.
+const IN_FLIGHT: u64 = 600 * MS;
 
 #[derive(Clone)]
 pub(crate) struct Setup {
@@ -26,6 +31,10 @@ pub(crate) struct Setup {
     pub(crate) selected: Vec<usize>,
     pub(crate) design: Design,
     pub(crate) machines: Vec<Machine>,
+    /// Without a bad day, it is the level's usual peak.
+    pub(crate) day: Option<BadDay>,
+    /// The game always uses the same one, so a shared design always gets the same result.
+    pub(crate) seed: u64,
 }
 
 impl Setup {
@@ -46,6 +55,11 @@ impl Setup {
             selected.push(if is_usable { index } else { 0 });
         }
         Ok(Self::from_selected(level, selected))
+    }
+
+    /// A site with these service times, whose traffic is still to be chosen.
+    pub(crate) fn calibrated(choices: &Choices, times: ServiceTimes) -> Result<Self, String> {
+        Ok(Self { times, ..Self::new(&CALIBRATION, choices)? })
     }
 
     pub(crate) fn from_code(code: &str) -> Result<Self, String> {
@@ -71,6 +85,7 @@ impl Setup {
         Self {
             scenario: Scenario { users: parameters["users"], ..level.scenario },
             times: serde_json::from_value(json!(parameters)).expect("service times are numbers"),
+            day: BadDay::ALL.get(index("day")).copied(),
             ..Self::from_selected(level, CONTROLS.iter().map(|it| index(it.id)).collect())
         }
     }
@@ -83,6 +98,8 @@ impl Setup {
             CONTROLS.iter().map(|it| it.id).zip(&self.selected).chain([("level", &level)]);
         parameters.extend(indexes.map(|(name, index)| (name.into(), *index as u64)));
         parameters.insert("users".into(), self.scenario.users);
+        let day = BadDay::ALL.iter().take_while(|day| Some(**day) != self.day).count();
+        parameters.insert("day".into(), day as u64);
         parameters
     }
 
@@ -95,9 +112,41 @@ impl Setup {
         self.scenario.traffic(&self.design).iter().map(|(_, rate)| rate).sum()
     }
 
-    /// How many real requests each simulated request stands for.
+    /// How many real requests each simulated request stands for. The queues treat a request that
+    /// only stands for itself as a special one, so this is at least 2.
     pub(crate) fn scale(&self) -> u64 {
-        self.rate().div_ceil(SIMULATED_RATE_MAX).max(1)
+        self.rate().div_ceil(SIMULATED_RATE_MAX).max(2)
+    }
+
+    /// The same design on one of its level's bad days.
+    pub(crate) fn on(&self, day: BadDay) -> Result<Self, String> {
+        if !self.level.bad_days.contains(&day) {
+            return Err(format!("the level {:?} has no bad day {}", self.level.id, json!(day)));
+        }
+        Ok(Self { day: Some(day), ..self.clone() })
+    }
+
+    /// Each machine that crashes, with its time.
+    pub(crate) fn crashes(&self) -> Vec<(u64, NodeId)> {
+        match self.day {
+            None if self.scenario.has_crashes => topology::usual_crashes(&self.machines),
+            Some(BadDay::LostZone) => topology::zone_crashes(&self.machines),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The spans of time that the goals are about. On a usual day, those are the time before the
+    /// first crash, and the time after the site should have recovered from the last.
+    pub(crate) fn phases(&self) -> Vec<Range<u64>> {
+        if let Some(day) = self.day {
+            let service = day.service().map(|(span, _)| span);
+            return service.into_iter().chain(day.aftermath()).collect();
+        }
+        let crashes = self.crashes();
+        match crashes.first().zip(crashes.last()) {
+            Some(((first, _), (last, _))) => vec![0..first - IN_FLIGHT, last + RECOVERY..DURATION],
+            None => std::iter::once(0..DURATION).collect(),
+        }
     }
 
     pub(crate) fn name(&self, machine: u16) -> String {
@@ -108,7 +157,7 @@ impl Setup {
         let design = serde_json::from_value(choices(&selected)).expect("the controls match Design");
         let (scenario, times) = (level.scenario, ServiceTimes::default());
         let machines = topology::machines(&design, &scenario);
-        Self { level, scenario, times, selected, design, machines }
+        Self { level, scenario, times, selected, design, machines, day: None, seed: 1 }
     }
 }
 

@@ -1,29 +1,30 @@
-//! Runs a setup on the load simulator, and reads its meters.
+//! Runs a setup on the simulator, and reads its meters.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
+use splitbrain_core::workload::Workload;
 use splitbrain_core::{
     DiskLoss, Fault, History, Injection, Moment, NodeId, Target, Time, Verdict, us,
 };
 use splitbrain_sim::deployment::{Deployment, Load, Part};
 use splitbrain_sim::measures::{Measures, Row};
 use splitbrain_sim::{
-    Config, Detail, Hosted, Judging, Latency, Links, Recipe, RecipeError, Variety, draw_deployed,
-    run_measured,
+    Cluster, Config, Detail, Hosted, Judging, Latency, Links, Planned, Recipe, RecipeError,
+    Subject, Variety, draw_deployed, run_measured,
 };
 
 use crate::checker::{self, Analysis};
-use crate::request::Visits;
-use crate::scenario::{DURATION, MS, SECOND};
+use crate::request::{Audit, Log};
+use crate::scenario::{DURATION, SECOND};
 use crate::setup::Setup;
+use crate::site::Site;
 use crate::site::resource::Resource;
-use crate::site::{Site, VISIT_TIMEOUT};
 use crate::topology;
 
-/// Every design faces the same arrivals, so a shared design always gets the same result.
-const SEED: u64 = 1;
-/// How long the last visits get to finish.
-const DRAIN: u64 = VISIT_TIMEOUT + SECOND;
+/// How long the last requests get to finish, before the machines are asked for their logs.
+const DRAIN: u64 = 6 * SECOND;
+const END: u64 = DURATION + DRAIN + SECOND;
 /// The name under which the checker's analysis is attached to the verdict.
 const ANALYSIS: &str = "analysis";
 
@@ -34,11 +35,42 @@ pub(crate) struct Run<'a> {
     measures: Measures,
 }
 
+/// How much of one resource's capacity was requested, as percentages.
+#[derive(Clone, Copy)]
+pub(crate) struct Usage {
+    pub(crate) machine: NodeId,
+    pub(crate) resource: Resource,
+    /// By first attempts.
+    pub(crate) percent: u64,
+    pub(crate) with_retries: u64,
+}
+
+/// The site, without the simulator's determinism check. That copies a machine's state every now
+/// and then, which would take most of the time.
+struct Trusted(Hosted<Site>);
+
+impl Subject for Trusted {
+    fn name(&self) -> &str {
+        "site"
+    }
+
+    fn workload(&self) -> &'static str {
+        Audit::NAME
+    }
+
+    fn cluster(&self, recipe: &Recipe) -> Result<Box<dyn Cluster>, RecipeError> {
+        let Self(site) = self;
+        let mut cluster = site.cluster(recipe)?;
+        cluster.trust_handlers();
+        Ok(cluster)
+    }
+}
+
 impl<'a> Run<'a> {
     pub(crate) fn simulate(setup: &'a Setup) -> Result<Self, String> {
-        let judging = Judging { judge: |_, _| Verdict::NOTHING, write: |_| String::new() };
-        let site = Hosted::<Site>::new("site", judging).knowing_faults(check);
-        let crashes = topology::crashes(&setup.machines, &setup.scenario);
+        let judging = Judging { judge: check, write: |_| String::new() };
+        let site = Trusted(Hosted::new("site", judging));
+        let crashes = setup.crashes();
         let (run, measures) = recipe(&site, setup, &crashes)
             .and_then(|recipe| run_measured(&site, &recipe, Detail::Verdict))
             .map_err(|error| error.to_string())?;
@@ -61,16 +93,18 @@ impl<'a> Run<'a> {
         *self.rows(span).iter().filter_map(|row| row.tally.gauges.get(&meter)).max().unwrap_or(&0)
     }
 
-    /// The work that a resource was asked to do, as a percentage of its capacity.
-    fn load(&self, machine: NodeId, resource: Resource, span: &Range<u64>) -> u64 {
-        let available_ns: u64 = self.rows(span).iter().map(|row| row.tally.ns).sum();
-        (100 * self.count(machine, resource.name(), span)).div_ceil(available_ns.max(1))
-    }
-
-    /// The load and identity of a machine's busiest resource.
-    pub(crate) fn busiest(&self, machine: NodeId, span: &Range<u64>) -> (u64, Resource) {
-        let loads = Resource::ALL.map(|resource| (self.load(machine, resource, span), resource));
-        loads.into_iter().fold(loads[0], |most, it| if it.0 > most.0 { it } else { most })
+    /// The usage of a machine's busiest resource.
+    pub(crate) fn usage(&self, machine: NodeId, span: &Range<u64>) -> Usage {
+        let available_ns = self.rows(span).iter().map(|row| row.tally.ns).sum::<u64>().max(1);
+        let percent = |work_ns: u64| (100 * work_ns).div_ceil(available_ns);
+        let usages = Resource::ALL.map(|resource| {
+            let first = self.count(machine, resource.name(), span);
+            let retries = self.count(machine, resource.retry_counter(), span);
+            let with_retries = percent(first + retries);
+            Usage { machine, resource, percent: percent(first), with_retries }
+        });
+        let busiest = usages.into_iter().rev().max_by_key(|usage| usage.with_retries);
+        busiest.expect("a machine has resources")
     }
 
     fn rows(&self, span: &Range<u64>) -> &[Row] {
@@ -80,45 +114,41 @@ impl<'a> Run<'a> {
     }
 }
 
-fn recipe(
-    site: &Hosted<Site>,
-    setup: &Setup,
-    crashes: &[(u64, NodeId)],
-) -> Result<Recipe, RecipeError> {
-    let rate = u32::try_from(setup.rate() / setup.scale()).expect("the rate is scaled down");
-    let mut load = Load::default().phase("peak", us(DURATION), rate).phase("drain", us(DRAIN), 0);
-    load.timeout_ms = DRAIN / MS;
+fn recipe(site: &Trusted, setup: &Setup, crashes: &[(u64, NodeId)]) -> Result<Recipe, RecipeError> {
     let machines = &setup.machines;
     let total = u16::try_from(machines.len()).expect("each machine has a node ID");
-    let users = 1 + u16::from(setup.scenario.has_distant_users);
-    let mut deployment = Deployment::default()
-        .part(Part::new("users", users))
-        .part(Part::new("site", total - users))
-        .under(load);
+    // The users' machines make their own traffic, so this load only sets the length of the run.
+    let load = Load::default().phase("day", us(END), 0);
+    let mut deployment = Deployment::default().part(Part::new("site", total)).under(load);
     deployment.parameters = setup.parameters();
     let latencies = |from| machines.iter().map(|to| 1_000 * to.latency_to(from)).collect();
     let base = Some(machines.iter().map(latencies).collect());
     let links = Links { base, ..Links::perfect(Latency::Constant(0)) };
     let config = Config { links, settle: us(0), ..Config::standard().calm() };
-    let mut recipe = draw_deployed(site, &deployment, Variety::None, &config, SEED)?;
+    let mut recipe = draw_deployed(site, &deployment, Variety::None, &config, setup.seed)?;
     recipe.faults.extend(crashes.iter().map(|&(at, machine)| Injection {
         at: Time::ZERO + us(at),
-        lasts: us(DURATION + DRAIN - at),
+        lasts: us(END - at),
         fault: Fault::Crash {
             target: Target::Node(machine),
             moment: Moment::Now,
             disk: DiskLoss::KeepAll,
         },
     }));
+    let at = Time::ZERO + us(DURATION + DRAIN);
+    let audit = |(index, node)| Planned { at, client: 0, node, index, last: false, request: None };
+    recipe.config.clients = 1;
+    recipe.operations = (0..).zip(topology::witnesses(machines, crashes)).map(audit).collect();
     Ok(recipe)
 }
 
-fn check(history: &History<Visits>, faults: &[Injection]) -> Verdict {
-    let visits: Option<Vec<_>> = history.operations.iter().map(|visit| visit.response()).collect();
-    let Some(visits) = visits else { return Verdict::NOTHING };
-    let mut crashes = Vec::from_iter(faults.iter().map(|fault| fault.at.as_nanos() / 1_000));
-    crashes.sort_unstable();
-    let analysis = checker::analyze(visits.into_iter().flatten().collect(), &crashes);
+fn check(history: &History<Audit>, _models: &[String]) -> Verdict {
+    let logs: Option<Vec<&Log>> = history.operations.iter().map(|audit| audit.response()).collect();
+    let Some(logs @ [first, ..]) = logs.as_deref() else { return Verdict::NOTHING };
+    let requests = logs.iter().flat_map(|log| &log.requests).collect();
+    let saved = BTreeMap::from_iter(logs.iter().flat_map(|log| log.saved.clone()));
+    let phases = Vec::from_iter(first.phases.iter().map(|&(start, end)| start..end));
+    let analysis = checker::analyze(requests, &saved, &phases);
     let json = serde_json::to_string(&analysis).expect("an analysis is plain data");
     Verdict { remarks: vec![(ANALYSIS.into(), json)], ..Verdict::default() }
 }

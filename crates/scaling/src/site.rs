@@ -11,22 +11,27 @@ mod database;
 mod edge;
 mod fan_out;
 mod health;
+mod queue;
+mod replication;
 pub(crate) mod resource;
 mod routing;
+mod traffic;
 mod users;
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::{Context, Node, NodeId, RequestId, us};
+use splitbrain_core::{Context, Node, NodeId, RequestId, Rng, us};
 
+use crate::bad_day::{self, BadDay};
 use crate::design::{Design, Tier};
-use crate::request::{Error, Hop, Request, Step, Visits};
+use crate::request::{Audit, Error, Hop, Log, Request, Step};
 use crate::scenario::{Kind, Scenario};
-use crate::service_times::ServiceTimes;
+use crate::service_times::{CONFIRMATION_US, ServiceTimes};
 use crate::setup::Setup;
 use crate::topology::Machine;
-use resource::{Demand, Resource};
-pub(crate) use users::VISIT_TIMEOUT;
+use database::Write;
+use resource::{Demand, Load};
+pub(crate) use users::USER_TIMEOUT;
 
 type Cx = Context<Site>;
 
@@ -37,6 +42,7 @@ pub(crate) struct Site {
     scenario: Scenario,
     times: ServiceTimes,
     scale: u64,
+    day: Option<BadDay>,
     /// The machines that haven't failed a health check.
     running: Vec<Machine>,
     /// The requests that are queued or being worked on, by timer.
@@ -45,6 +51,7 @@ pub(crate) struct Site {
     queues: resource::Queues,
     /// When each machine last sent a heartbeat.
     heartbeats: BTreeMap<NodeId, u64>,
+    traffic: traffic::Traffic,
     users: users::Users,
     edge: edge::Edge,
     cache: cache::Cache,
@@ -55,18 +62,10 @@ pub(crate) struct Site {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Message {
     Request(Box<Request>),
-    /// Nanoseconds of work for the real requests that a simulated one stands for.
-    Load(Resource, u64),
-    Fill {
-        key: cache::Key,
-        version: u64,
-    },
+    Load(Load),
+    Fill { key: cache::Key, version: u64 },
     Invalidate(cache::Key),
-    Replicate {
-        key: u64,
-        version: u64,
-        sold: u64,
-    },
+    Replicate(Write),
     Acknowledge(u64),
     Heartbeat,
     Down(NodeId),
@@ -75,8 +74,12 @@ pub(crate) enum Message {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Timer {
     Done(u64),
-    Replay { key: u64, version: u64 },
-    Invalidate { key: u64, version: u64 },
+    Arrival,
+    HotArrival,
+    Ship(Write),
+    Replay(Write),
+    Invalidate(Write),
+    EmptyCache,
     Tick,
 }
 
@@ -90,7 +93,7 @@ enum Next {
 }
 
 impl Node for Site {
-    type Api = Visits;
+    type Api = Audit;
     type Message = Message;
     type Timer = Timer;
     type Disk = ();
@@ -101,17 +104,27 @@ impl Node for Site {
         if me.can_crash() || matches!(me.tier, Tier::Users | Tier::Balancer) {
             cx.set_timer(Timer::Tick, us(0));
         }
+        if me.tier == Tier::Users {
+            cx.set_timer(Timer::Arrival, us(0));
+            cx.set_timer(Timer::HotArrival, us(bad_day::START));
+        }
+        if me.tier == Tier::Cache && setup.day == Some(BadDay::ColdCache) {
+            cx.set_timer(Timer::EmptyCache, us(bad_day::START));
+        }
+        let mut rng = Rng::new(random_below(cx, u64::MAX));
         Self {
             me,
             design: setup.design,
             scenario: setup.scenario,
             times: setup.times,
             scale: setup.scale(),
+            day: setup.day,
             in_progress: BTreeMap::new(),
             next_timer: 0,
-            queues: resource::Queues::default(),
+            queues: resource::Queues::new(&me, &setup.design, &mut rng),
             heartbeats: BTreeMap::new(),
-            users: users::Users::new(&setup),
+            traffic: traffic::Traffic::new(&setup),
+            users: users::Users::default(),
             edge: edge::Edge::new(cx, me.tier, setup.design.cdn),
             cache: cache::Cache::default(),
             database: database::Database::default(),
@@ -121,16 +134,19 @@ impl Node for Site {
     }
 
     fn on_request(&mut self, cx: &mut Cx, id: RequestId, (): ()) {
-        self.start_visit(cx, id);
+        let setup = Setup::from_parameters(&cx.parameters().into_iter().collect());
+        let phases = setup.phases().iter().map(|phase| (phase.start, phase.end)).collect();
+        let requests = self.take_results(cx);
+        cx.reply(id, Log { requests, saved: self.database.saved_writes(), phases });
     }
 
     fn on_message(&mut self, cx: &mut Cx, from: NodeId, message: Message) {
         match message {
             Message::Request(request) => self.arrive(cx, request),
-            Message::Load(resource, work_ns) => _ = self.reserve(cx, resource, work_ns),
+            Message::Load(load) => _ = self.add_load(cx, load),
             Message::Fill { key, version } => self.on_fill(cx, key, version),
             Message::Invalidate(key) => self.cache.invalidate(key),
-            Message::Replicate { key, version, sold } => self.on_replicate(cx, key, version, sold),
+            Message::Replicate(write) => self.on_replicate(cx, write),
             Message::Acknowledge(job) => self.jobs.acknowledge(job),
             Message::Heartbeat => _ = self.heartbeats.insert(from, now(cx)),
             Message::Down(machine) => self.on_down(cx, machine),
@@ -144,11 +160,15 @@ impl Node for Site {
                 self.leave_queue(cx, &request);
                 self.perform(cx, request);
             }
-            Timer::Replay { key, version } => self.apply(cx, key, version),
-            Timer::Invalidate { key, .. } => self.invalidate(cx, key),
+            Timer::Arrival => self.on_arrival(cx),
+            Timer::HotArrival => self.on_hot_arrival(cx),
+            Timer::Ship(write) => self.ship(cx, write),
+            Timer::Replay(write) => self.apply(cx, write),
+            Timer::Invalidate(write) => self.invalidate(cx, write.key),
+            Timer::EmptyCache => self.cache.empty(),
             Timer::Tick => {
                 self.check_health(cx);
-                self.expire_visits(cx);
+                self.time_out(cx);
             }
         }
     }
@@ -164,6 +184,7 @@ impl Site {
             Step::Authorize => Demand::Delay(app::PAYMENT_LATENCY),
             Step::CheckCache => self.cache_demand(&request),
             Step::Query | Step::Lock | Step::Commit => self.database_demand(cx, &request),
+            Step::Confirm => Demand::Delay(CONFIRMATION_US),
             Step::FanOut | Step::UpdateFeeds => self.fan_out_demand(&request),
             _ => Demand::Delay(0),
         };
@@ -192,6 +213,7 @@ impl Site {
             (Step::Query, _) => self.query(&mut request),
             (Step::Lock, _) => self.lock(&mut request),
             (Step::Commit, _) => self.commit(cx, &mut request),
+            (Step::Confirm, _) => replication::confirm(&mut request),
             (Step::Respond, _) => self.respond(cx, &mut request),
             (Step::Enqueue, _) => self.enqueue(cx, &mut request),
             (Step::FanOut, _) => self.fan_out(cx, &mut request),
@@ -223,6 +245,10 @@ impl Site {
     fn reply(&self, request: &mut Request, note: &'static str) -> Next {
         request.note(note);
         Next::Go(self.nearest(Tier::Users, request.region), Step::Receive)
+    }
+
+    fn is_during(&self, day: BadDay, time: u64) -> bool {
+        self.day == Some(day) && day.cause().contains(&time)
     }
 
     /// Whether a delivery relies on its recipient asking for it.

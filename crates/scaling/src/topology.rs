@@ -2,13 +2,14 @@
 
 use splitbrain_core::NodeId;
 
+use crate::bad_day;
 use crate::design::{Cdn, Design, Placement, SecondRegion, State, Tier, WORKER_CORES};
 use crate::scenario::{MS, SECOND, Scenario};
 
 pub(crate) const REGIONS: [&str; 2] = ["America", "Asia"];
 /// One-way latencies in microseconds.
 pub(crate) const OCEAN_LATENCY: u64 = 100 * MS;
-const USER_LATENCY: u64 = 10 * MS;
+pub(crate) const USER_LATENCY: u64 = 10 * MS;
 const LOCAL_LATENCY: u64 = 250;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -96,10 +97,42 @@ pub(crate) fn machines(design: &Design, scenario: &Scenario) -> Vec<Machine> {
 }
 
 /// The first machine of each kind crashes, one after another. Returns the time of each crash.
-pub(crate) fn crashes(machines: &[Machine], scenario: &Scenario) -> Vec<(u64, NodeId)> {
-    let is_victim =
-        |it: &&Machine| scenario.has_crashes && it.can_crash() && it.index + it.shard == 0;
+pub(crate) fn usual_crashes(machines: &[Machine]) -> Vec<(u64, NodeId)> {
+    let is_victim = |machine: &&Machine| machine.can_crash() && machine.index + machine.shard == 0;
     let victims = Vec::from_iter(machines.iter().filter(is_victim));
-    let gap = 10 * SECOND / (victims.len() as u64).max(1);
-    (0..).zip(victims).map(|(turn, victim)| (6 * SECOND + turn * gap, victim.id)).collect()
+    let gap = 8 * SECOND / (victims.len() as u64).max(1);
+    (0..).zip(victims).map(|(turn, victim)| (bad_day::START + turn * gap, victim.id)).collect()
+}
+
+/// The first third of each kind crashes at once, which includes the primary of every shard.
+pub(crate) fn zone_crashes(machines: &[Machine]) -> Vec<(u64, NodeId)> {
+    let is_victim = |machine: &&Machine| {
+        let place = |other: &Machine| (other.tier, other.region, other.shard);
+        let group = machines.iter().filter(|other| place(other) == place(machine)).count() as u64;
+        machine.can_crash() && machine.index < ((group + 1) / 3).max(1)
+    };
+    machines.iter().filter(is_victim).map(|victim| (bad_day::START, victim.id)).collect()
+}
+
+/// The machines that know what happened in a run: the users, and each shard's final primary.
+pub(crate) fn witnesses(machines: &[Machine], crashes: &[(u64, NodeId)]) -> Vec<NodeId> {
+    let is_colocated = machines.iter().all(|machine| machine.tier != Tier::Database);
+    let mut witnesses = Vec::new();
+    let mut next_shard = 0;
+    for machine in machines {
+        let is_database = match machine.tier {
+            Tier::Database => true,
+            Tier::App => is_colocated && machine.index == 0,
+            _ => false,
+        };
+        let has_crashed = crashes.iter().any(|(_, crashed)| *crashed == machine.id);
+        if machine.tier == Tier::Users {
+            witnesses.push(machine.id);
+        } else if is_database && machine.region == 0 && !has_crashed && machine.shard >= next_shard
+        {
+            witnesses.push(machine.id);
+            next_shard = machine.shard + 1;
+        }
+    }
+    witnesses
 }

@@ -1,10 +1,11 @@
-"""Measures service times, and compares a real site's saturation point with the simulated one."""
+"""Measures service times, and compares a real site's saturation and p99 with the simulated ones."""
 
 import argparse
 import asyncio
 import json
 import os
 import random
+import statistics
 import subprocess
 import sys
 
@@ -18,12 +19,15 @@ from servers import Server
 
 DESIGN = {"cores": 1, "caches": 1, "invalidation": "write"}
 SIMULATED_TIMES = ["page_us", "query_us", "profile_us", "feed_us", "write_us", "cache_us"]
+# The loads at which the p99 is compared, as percentages of each site's own saturation point.
+LOADS = [70, 90]
+LATENCY_RUNS = 3
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("simulator", help="the `respond` example of splitbrain-scaling")
-    parser.add_argument("--quick", action="store_true", help="try each rate for 1 s instead of 6")
+    parser.add_argument("--quick", action="store_true", help="try each rate for a second or two")
     options = parser.parse_args()
     if sys.platform != "linux" or len(os.sched_getaffinity(0)) < 2:
         sys.exit("error: this benchmark needs Linux and two cores")
@@ -43,10 +47,16 @@ def main() -> None:
             for name, value in times.items():
                 print(f"  {name:<16}{value:>12,.1f}")
             real = real_saturation(app, postgres, seconds=1 if options.quick else 6)
+            seconds = 2 if options.quick else 20
+            real_p99s = [real_p99(app, postgres, real * share // 100, seconds) for share in LOADS]
 
-    simulated = simulated_saturation(options.simulator, times)
+    simulated = simulate(options.simulator, times, op="capacity")["pagesPerSecond"]
     print(f"\nsaturation point in pages per second: real {real}, simulated {simulated}", end=" ")
     print(f"({simulated / real - 1:+.0%})")
+    for share, real_ms in zip(LOADS, real_p99s):
+        pages = simulated * share // 100
+        simulated_ms = simulate(options.simulator, times, op="latency", pages=pages)["p99"] / 1000
+        print(f"p99 at {share}% of that: real {real_ms:.0f} ms, simulated {simulated_ms:.0f} ms")
 
 
 def populate(postgres: Server, redis: Server) -> None:
@@ -70,10 +80,17 @@ def real_saturation(app: Server, postgres: Server, seconds: float) -> int:
     return load.saturation(sustains)
 
 
-def simulated_saturation(simulator: str, times: dict[str, float]) -> int:
+def real_p99(app: Server, postgres: Server, rate: int, seconds: float) -> float:
+    """The median of several runs, each as long as one of the game's."""
+    steps = [asyncio.run(load.run_step(app, postgres, rate, seconds)) for _ in range(LATENCY_RUNS)]
+    return statistics.median(step.p99_ms for step in steps)
+
+
+def simulate(simulator: str, times: dict[str, float], **order: object) -> dict[str, int]:
     rounded = {name: round(times[name]) for name in SIMULATED_TIMES}
-    order = json.dumps({"op": "capacity", "design": DESIGN, "times": rounded})
-    return int(json.loads(subprocess.check_output([simulator, order]))["pagesPerSecond"])
+    text = json.dumps({**order, "design": DESIGN, "times": rounded})
+    response: dict[str, int] = json.loads(subprocess.check_output([simulator, text]))
+    return response
 
 
 if __name__ == "__main__":

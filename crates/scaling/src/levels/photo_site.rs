@@ -1,6 +1,7 @@
 //! The levels in which the photo site grows.
 
 use super::{Estimate, Level, Story};
+use crate::bad_day::BadDay;
 use crate::scenario::{Product, Scenario};
 
 pub(super) static LAUNCH: Level = Level {
@@ -12,6 +13,8 @@ pub(super) static LAUNCH: Level = Level {
         users: 250_000,
         followers: 100,
         celebrity_followers: 0,
+        feed_percent: 50,
+        post_percent: 5,
         has_photos: true,
         has_popular_page: false,
         has_crashes: false,
@@ -20,12 +23,15 @@ pub(super) static LAUNCH: Level = Level {
     budget: 400,
     previous: None,
     new_controls: &["cores", "database", "database-cores"],
+    sizes: None,
+    bad_days: &[BadDay::Peak],
     estimates: &[Estimate::Pages, Estimate::AppCores],
     hints: &[
         "One core does 1,000 ms of work per second. Compare your estimate with the cores that you have.",
         "Select the app server, and give it more cores.",
+        "Queues grow steeply above about 70% load. Leave room for a day that's busier than your forecast.",
     ],
-    solutions: &["cores=4", "cores=4,database=separate"],
+    solutions: &["cores=8", "cores=4,database=separate"],
     lesson: "A bigger machine is the simplest way to scale, and it goes a long way. Remember the shortcut: 1,000 daily users make about one page per second at the peak. But everything now depends on one machine.",
     story: Story {
         text: "In 2020, Let's Encrypt's main database server was more than 90% busy. Instead of splitting the database, the team moved it from 24 cores to 64, with more memory and faster disks. The median request went from about 90 ms to 9.",
@@ -37,19 +43,21 @@ pub(super) static LAUNCH: Level = Level {
 pub(super) static SERVERS: Level = Level {
     id: "servers",
     title: "A machine dies",
-    brief: "People rely on your site now. From here on, one machine of each kind crashes during the peak and stays down. You have about a second to recover.",
+    brief: "People rely on your site now. From here on, one machine of each kind crashes during the peak and stays down. You have three seconds to recover from the last one.",
     scenario: Scenario { users: 1_000_000, has_crashes: true, ..LAUNCH.scenario },
-    budget: 1_700,
+    budget: 1_900,
     previous: Some(&LAUNCH),
-    new_controls: &["servers", "state", "replicas"],
+    new_controls: &["servers", "state", "replicas", "replication"],
+    sizes: None,
+    bad_days: &[BadDay::Peak, BadDay::LostZone],
     estimates: &[Estimate::Pages, Estimate::AppCores],
     hints: &[
-        "You need enough cores even after one app server has crashed.",
+        "You need enough cores even after an app server has crashed, with room for the retries.",
         "A server can only be replaced if it stores nothing. Move the photos and the database off it.",
-        "The database crashes too. Give it a replica that can take over.",
+        "The database crashes too. Give it a replica that can take over, and some headroom.",
     ],
     solutions: &[
-        "state=shared,database=separate,cores=4,servers=4,replicas=1",
+        "state=shared,database=separate,cores=4,servers=5,replicas=1,database-cores=4",
         "state=shared,database=separate,cores=16,servers=2,replicas=1",
     ],
     lesson: "Stateless servers are interchangeable, so you can add them and lose them freely. Smaller servers make the spare one cheaper. But each new server opens its own connections to the database.",
@@ -65,17 +73,19 @@ pub(super) static CONNECTIONS: Level = Level {
     title: "Too many clients",
     brief: "Traffic has more than tripled. Adding app servers worked last time, so it ought to work again.",
     scenario: Scenario { users: 3_500_000, ..SERVERS.scenario },
-    budget: 3_800,
+    budget: 4_000,
     previous: Some(&SERVERS),
-    new_controls: &["connections"],
+    new_controls: &["connections", "shedding", "retries"],
+    sizes: None,
+    bad_days: &[BadDay::Peak, BadDay::RetryStorm],
     estimates: &[Estimate::AppCores, Estimate::Connections, Estimate::FeedCores],
     hints: &[
-        "Start with enough app cores, plus one spare server.",
-        "The database has more queries to run, so it needs more cores as well.",
+        "Start with enough app cores to be about 70% busy. The database needs more cores as well.",
         "PostgreSQL accepts 100 connections by default. Raise the limit, or put a pooler in front of it.",
+        "Retries can keep a site down all by themselves. Limit them at the users, or shed load at the balancer.",
     ],
     solutions: &[
-        "state=shared,database=separate,cores=8,servers=6,replicas=1,database-cores=8,connections=raised",
+        "state=shared,database=separate,cores=8,servers=7,replicas=1,database-cores=8,connections=raised,retries=budget",
         "state=shared,database=separate,connections=pooled,cores=16,servers=4,replicas=1,database-cores=8",
     ],
     lesson: "A database can run out of connections long before it runs out of CPU. A higher limit buys you time, and a pooler solves the problem for good. With pages flowing again, the photos are filling up your uplink.",
@@ -91,18 +101,20 @@ pub(super) static PHOTOS: Level = Level {
     title: "Heavy photos",
     brief: "So far you've counted requests. Now count bytes: every page shows a photo, and they all leave through one 10 Gbit/s link.",
     scenario: Scenario { users: 9_000_000, ..CONNECTIONS.scenario },
-    budget: 8_800,
+    budget: 12_000,
     previous: Some(&CONNECTIONS),
-    new_controls: &["cdn", "uplink"],
+    new_controls: &["cdn", "uplink", "keys"],
+    sizes: None,
+    bad_days: &[BadDay::RetryStorm, BadDay::LostZone],
     estimates: &[Estimate::AppCores, Estimate::Bandwidth, Estimate::Storage],
     hints: &[
         "Many people view the same photos. A CDN can serve those without asking you.",
-        "Grow the app servers and the database to match the traffic.",
-        "More than 100 app cores open more than 300 connections, so it's time for PgBouncer.",
+        "Grow the app servers and the database to match the traffic. More than 100 app cores open more than 300 connections, so it's time for PgBouncer.",
+        "A retried post may already have been saved. Let the app servers recognize it.",
     ],
     solutions: &[
-        "state=shared,database=separate,connections=pooled,cores=16,servers=7,replicas=1,database-cores=16,cdn=small",
-        "state=shared,database=separate,connections=pooled,cores=8,servers=14,replicas=1,database-cores=16,uplink=40",
+        "state=shared,database=separate,connections=pooled,cores=16,servers=10,replicas=1,database-cores=32,cdn=small,shedding=on,keys=on",
+        "state=shared,database=separate,connections=pooled,cores=8,servers=17,replicas=1,database-cores=16,uplink=40,shedding=on",
     ],
     lesson: "You can buy a bigger link, but a few photos get most of the views, so even a small CDN takes half of the traffic. Photos are easy to cache because they never change. Your database is next, and its data changes all the time.",
     story: Story {
@@ -117,9 +129,11 @@ pub(super) static READS: Level = Level {
     title: "Copies go stale",
     brief: "You've added a Popular page, whose query takes 300 ms. Caches and replicas can take reads off the database, but users will notice if a new post is missing.",
     scenario: Scenario { users: 15_000_000, has_popular_page: true, ..PHOTOS.scenario },
-    budget: 12_800,
+    budget: 14_000,
     previous: Some(&PHOTOS),
     new_controls: &["caches", "invalidation", "refresh", "reads"],
+    sizes: Some(""),
+    bad_days: &[BadDay::Peak, BadDay::ColdCache, BadDay::RetryStorm],
     estimates: &[Estimate::PopularCores, Estimate::FeedCores, Estimate::Bandwidth],
     hints: &[
         "Cache the Popular page in Redis, and add a second Redis server for when one crashes. Check the uplink too.",
@@ -127,8 +141,8 @@ pub(super) static READS: Level = Level {
         "Reading from several small replicas is cheaper than an idle standby. Then authors must read from the primary, and replicas must delete cached keys.",
     ],
     solutions: &[
-        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,cores=16,servers=11,replicas=3,database-cores=8,caches=2",
-        "state=shared,database=separate,connections=pooled,uplink=40,reads=sticky,invalidation=log,refresh=lease,cores=16,servers=11,replicas=2,database-cores=16,caches=2",
+        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,cores=16,servers=14,replicas=2,database-cores=16,caches=2,retries=budget,keys=on",
+        "state=shared,database=separate,connections=pooled,uplink=40,reads=sticky,invalidation=log,refresh=lease,cores=32,servers=7,replicas=3,database-cores=8,caches=2,shedding=on",
     ],
     lesson: "Every copy needs a plan for when the original changes, and for when the copy disappears. Caching hasn't helped with feeds, though, because every user's feed is different.",
     story: Story {
@@ -141,25 +155,27 @@ pub(super) static READS: Level = Level {
 pub(super) static FEEDS: Level = Level {
     id: "feeds",
     title: "A celebrity posts",
-    brief: "People now follow 400 accounts each, which makes feeds slow to build. Meanwhile, a singer with eight million followers is about to post.",
+    brief: "People now follow 600 accounts each, which makes feeds slow to build. Meanwhile, a singer with eight million followers is about to post.",
     scenario: Scenario {
         users: 25_000_000,
-        followers: 400,
+        followers: 600,
         celebrity_followers: 8_000_000,
         ..READS.scenario
     },
-    budget: 20_000,
+    budget: 24_500,
     previous: Some(&READS),
     new_controls: &["workers", "feeds"],
+    sizes: Some("caches=12"),
+    bad_days: &[BadDay::ColdCache, BadDay::LostZone],
     estimates: &[Estimate::FeedCores, Estimate::WorkerCores],
     hints: &[
         "Feeds are read ten times as often as people post. Add workers, and build the feeds on every post.",
-        "Fan-out keeps Redis busy. When a Redis server crashes, the database has to rebuild its share of the feeds.",
         "Eight million deliveries would hold up everyone else's posts. Make an exception for celebrities.",
+        "Without its cache, the database can't build every feed. It can still build some, if it turns the rest away.",
     ],
     solutions: &[
-        "state=shared,database=separate,connections=pooled,cdn=large,invalidation=write,refresh=lease,replicas=1,cores=16,servers=18,database-cores=16,caches=7,workers=3,feeds=hybrid",
-        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,cores=64,servers=6,replicas=3,database-cores=8,caches=7,workers=4,feeds=hybrid",
+        "state=shared,database=separate,connections=pooled,cdn=large,invalidation=write,refresh=lease,replicas=1,cores=32,servers=13,database-cores=32,caches=12,workers=5,feeds=hybrid,shedding=on,keys=on",
+        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,cores=64,servers=6,replicas=2,database-cores=16,caches=10,workers=5,feeds=hybrid,retries=budget",
     ],
     lesson: "You can pay for a feed when it's read or when it's written. Paying on write is cheaper for ordinary accounts, and ruinous for huge ones. Either way, every post still goes through one primary database.",
     story: Story {
@@ -172,22 +188,30 @@ pub(super) static FEEDS: Level = Level {
 pub(super) static SHARDS: Level = Level {
     id: "shards",
     title: "Too many writes",
-    brief: "Traffic has doubled again. Caches and replicas multiply the reads that you can serve, but every database still has to write every post to its disk.",
-    scenario: Scenario { users: 50_000_000, ..FEEDS.scenario },
-    budget: 36_000,
+    brief: "Live comments have changed everything: people now post more often than they open their feeds, and the Popular page is gone. Every database has to write every post to its disk.",
+    scenario: Scenario {
+        users: 50_000_000,
+        feed_percent: 10,
+        post_percent: 12,
+        has_popular_page: false,
+        ..FEEDS.scenario
+    },
+    budget: 44_000,
     previous: Some(&FEEDS),
     new_controls: &["shards", "shard-key"],
+    sizes: Some("uplink=40"),
+    bad_days: &[BadDay::HotShard, BadDay::Peak],
     estimates: &[Estimate::Writes, Estimate::Bandwidth],
     hints: &[
-        "Double the app cores, and nearly double the workers and Redis servers. Check the uplink too.",
         "More cores or replicas won't make a disk faster. Split the rows into shards.",
-        "All new posts have today's date. Choose a shard key that spreads them out.",
+        "Fan-out pays for every post to make reading cheap. That's now the wrong way around.",
+        "All new posts have today's date, and one account can be huge. Choose a shard key that spreads them out.",
     ],
     solutions: &[
-        "state=shared,database=separate,connections=pooled,cdn=large,invalidation=write,refresh=lease,replicas=1,uplink=40,cores=32,servers=18,database-cores=8,caches=11,workers=5,feeds=hybrid,shards=3,shard-key=owner",
-        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,uplink=40,cores=64,servers=10,replicas=3,database-cores=8,caches=11,workers=6,feeds=hybrid,shards=2,shard-key=owner",
+        "state=shared,database=separate,connections=pooled,cdn=large,uplink=40,invalidation=write,replicas=1,cores=32,servers=24,database-cores=16,caches=4,shards=5,shard-key=random",
+        "state=shared,database=separate,connections=pooled,cdn=large,uplink=40,invalidation=write,replicas=1,cores=64,servers=12,database-cores=16,caches=4,shards=5,shard-key=owner",
     ],
-    lesson: "Shards divide the writes, provided that the key spreads them evenly. In exchange, a query that spans users has to ask every shard. You can now buy as much capacity as you like, but it's all in one place.",
+    lesson: "Shards divide the writes, provided that the key spreads them evenly. A random key always does, but then every read has to ask every shard. And fan-out, which saved you last time, only pays when reads far outnumber writes.",
     story: Story {
         text: "One PostgreSQL database lasted Notion five years. The team then split it into 480 shards on 32 databases. They kept each workspace's rows together, because people usually work in one workspace at a time.",
         title: "Lessons learned from sharding Postgres at Notion (2021)",
@@ -198,20 +222,28 @@ pub(super) static SHARDS: Level = Level {
 pub(super) static REGIONS: Level = Level {
     id: "regions",
     title: "The speed of light",
-    brief: "Fifty million people in Asia have joined, and they expect the same speed as everyone else. A post and the reload after it may take a second, but other pages may not.",
-    scenario: Scenario { users: 100_000_000, has_distant_users: true, ..SHARDS.scenario },
-    budget: 70_000,
+    brief: "The comment craze is over, and people are back to their feeds and the Popular page. Fifty million people in Asia have joined, and they expect the same speed as everyone else. Only a post and the reload after it may take a second.",
+    scenario: Scenario {
+        users: 100_000_000,
+        followers: 400,
+        has_distant_users: true,
+        ..FEEDS.scenario
+    },
+    budget: 75_000,
     previous: Some(&SHARDS),
-    new_controls: &["region"],
+    new_controls: &["region", "cells"],
+    sizes: Some("caches=12,workers=7"),
+    bad_days: &[BadDay::Flood, BadDay::Peak],
     estimates: &[Estimate::RoundTrip, Estimate::Writes],
     hints: &[
         "No machine in America can be fast enough. Open a second region, with replicas, and read from them.",
-        "Both regions write to the same primaries, so you need more shards.",
+        "People read far more than they write again, so reconsider your feeds and your shard key.",
         "An app server only clears its own region's cache. Let the replicas do it, and send authors to the primary.",
+        "To contain one user's traffic, keep each user on a few servers and one shard.",
     ],
     solutions: &[
-        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,uplink=40,cores=32,servers=18,replicas=1,database-cores=8,caches=11,workers=6,feeds=hybrid,shards=4,shard-key=owner,region=replicas",
-        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,uplink=40,cores=64,servers=10,replicas=2,database-cores=8,caches=11,workers=6,feeds=hybrid,shards=4,shard-key=owner,region=replicas",
+        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,uplink=40,database-cores=8,caches=12,workers=7,feeds=hybrid,shards=4,shard-key=owner,region=replicas,cores=32,servers=24,replicas=1,cells=on,shedding=on",
+        "state=shared,database=separate,connections=pooled,cdn=large,reads=sticky,invalidation=log,refresh=lease,uplink=40,database-cores=8,caches=12,workers=7,feeds=hybrid,shards=4,shard-key=owner,region=replicas,cores=64,servers=11,replicas=2",
     ],
     lesson: "Reads can be local everywhere, but writes still cross the ocean, and each region sees the other's a little late. You're serving a hundred million users, and you added each part only when the numbers called for it.",
     story: Story {

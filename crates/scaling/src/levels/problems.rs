@@ -1,6 +1,7 @@
 //! The open design problems, which start from one server and have no hints.
 
 use super::{Level, Story};
+use crate::bad_day::BadDay;
 use crate::scenario::{Product, Scenario};
 
 pub(super) static TICKETS: Level = Level {
@@ -12,12 +13,14 @@ pub(super) static TICKETS: Level = Level {
         users: 180_000,
         followers: 0,
         celebrity_followers: 0,
+        feed_percent: 0,
+        post_percent: 0,
         has_photos: false,
         has_popular_page: true,
         has_crashes: true,
         has_distant_users: false,
     },
-    budget: 4_500,
+    budget: 4_000,
     previous: None,
     new_controls: &[
         "cores",
@@ -34,14 +37,20 @@ pub(super) static TICKETS: Level = Level {
         "refresh",
         "checkout",
         "admit",
+        "replication",
+        "shedding",
+        "retries",
+        "keys",
     ],
+    sizes: None,
+    bad_days: &[BadDay::RetryStorm, BadDay::Peak],
     estimates: &[],
     hints: &[],
     solutions: &[
-        "database=separate,cores=4,servers=7,replicas=1,database-cores=4,caches=2,invalidation=write,refresh=lease,checkout=seats,admit=1800",
-        "database=separate,cores=8,servers=4,replicas=1,database-cores=2,caches=2,invalidation=write,refresh=lease,checkout=counter,shards=3,shard-key=owner",
+        "database=separate,cores=4,servers=8,replicas=2,database-cores=2,caches=2,invalidation=write,refresh=lease,checkout=seats,shards=3,shard-key=owner,replication=sync,keys=on,retries=budget",
+        "database=separate,cores=8,servers=4,replicas=2,database-cores=8,caches=2,invalidation=write,refresh=lease,checkout=seats,admit=1800,replication=sync",
     ],
-    lesson: "The seat map can be a few seconds old, but a sale can't. You can scale the writes to meet the rush, or slow the rush to what one database can handle. An interviewer would now ask who gets in first, and what happens if a payment fails.",
+    lesson: "The seat map can be a few seconds old, but a sale can't, even in a failover. You can scale the writes to meet the rush, or slow the rush to what one database can handle. An interviewer would now ask who gets in first, and what happens if a payment fails.",
     story: Story {
         text: "To survive flash sales, Shopify limited how fast shoppers could enter checkout, and made the rest wait. At first, a latecomer could get in ahead of someone who had waited from the start. Shopify fixed that by noting when each shopper first tried.",
         title: "Surviving Flashes of High-Write Traffic (2017)",
@@ -52,7 +61,7 @@ pub(super) static TICKETS: Level = Level {
 pub(super) static CHAT: Level = Level {
     id: "chat",
     title: "A chat",
-    brief: "Each person opens a conversation every ten seconds, and sends a message every 20 seconds. A message goes to 20 people, and its sender reloads the conversation. Every message must be stored.",
+    brief: "Each person opens a conversation every ten seconds, and sends a message every 20 seconds. A message goes to 20 people, and its sender reloads the conversation. A message that was confirmed must never be lost.",
     scenario: Scenario {
         product: Product::Chat,
         users: 60_000,
@@ -60,7 +69,7 @@ pub(super) static CHAT: Level = Level {
         has_popular_page: false,
         ..TICKETS.scenario
     },
-    budget: 7_000,
+    budget: 8_800,
     previous: None,
     new_controls: &[
         "cores",
@@ -76,12 +85,19 @@ pub(super) static CHAT: Level = Level {
         "invalidation",
         "workers",
         "delivery",
+        "replication",
+        "shedding",
+        "retries",
+        "keys",
+        "cells",
     ],
+    sizes: None,
+    bad_days: &[BadDay::RetryStorm, BadDay::LostZone],
     estimates: &[],
     hints: &[],
     solutions: &[
-        "database=separate,cores=8,servers=3,replicas=1,database-cores=4,shards=3,shard-key=owner,workers=2,delivery=push",
-        "database=separate,connections=raised,cores=16,servers=6,replicas=1,database-cores=8,shards=2,shard-key=owner,delivery=fast-poll,caches=4,invalidation=write",
+        "database=separate,cores=4,servers=6,replicas=2,database-cores=4,shards=4,shard-key=owner,workers=2,delivery=push,replication=sync,keys=on,shedding=on",
+        "database=separate,connections=raised,cores=16,servers=6,replicas=2,database-cores=8,shards=2,shard-key=owner,delivery=fast-poll,caches=4,invalidation=write,replication=sync",
     ],
     lesson: "A chat has so many writes that it needs shards early. Polling costs you for everyone who is online, while pushing costs you for each message. An interviewer would now ask how you keep messages in order, and how a phone catches up after a tunnel.",
     story: Story {

@@ -4,300 +4,329 @@ use serde::Serialize;
 use serde_json::Value;
 use splitbrain_core::NodeId;
 
-use super::playback;
-use super::verdict::{self, Usage};
+use super::bottleneck::{self, Cause};
+use super::lessons::{self, Lesson};
+use super::{playback, verdict};
+use crate::bad_day::BadDay;
 use crate::checker::{Outcome, Period};
 use crate::design::{
-    Feeds, Invalidation, PROCESSES_PER_CORE, Placement, Reads, Refresh, SecondRegion, ShardKey,
+    Cells, Checkout, Invalidation, PROCESSES_PER_CORE, Placement, Reads, Retries, SecondRegion,
     State, Tier,
 };
-use crate::format::{duration, number, percent, ratio, rounded};
+use crate::format::{duration, number, percent, rounded};
 use crate::goals::Goal;
 use crate::pricing;
 use crate::request::{Error, Request};
-use crate::scenario::{Kind, MS, TICKETS};
+use crate::scenario::{Kind, Product, TICKETS};
+use crate::service_times::REPLICA_LAG_US;
 use crate::setup::Setup;
 use crate::simulation::Run;
-use crate::site::resource::Resource;
 use crate::topology::OCEAN_LATENCY;
-
-const DOUBLE_SALE: &str = "Both buyers read the same free ticket before either had saved their order. Nothing locked it while their cards were being authorized.";
 
 #[derive(Serialize)]
 pub(super) struct Failure {
     headline: String,
     explanation: String,
+    lesson: Lesson,
     machine: Option<u16>,
     request: Option<Value>,
 }
-
-/// The machine at fault, and what went wrong there.
-type Cause = (u16, String);
 
 pub(super) fn explain(run: &Run<'_>, goal: Goal) -> Failure {
     let Run { setup, analysis, .. } = run;
     let noun = setup.scenario.product.noun();
     let (rule, headline) = match goal {
-        Goal::Speed | Goal::Crashes => return explain_outage(run),
+        Goal::Speed | Goal::Crashes | Goal::Service | Goal::Recovery => {
+            return explain_outage(run, goal);
+        }
+        Goal::FewErrors => return unhidden_errors(run),
+        Goal::SellOut => return slow_sale(run),
+        Goal::Budget => return over_budget(setup),
         Goal::OwnWrites => (&analysis.own_writes, format!("Alice can't see her own {noun}")),
         Goal::Freshness => (&analysis.freshness, format!("A new {noun} doesn't show up in time")),
         Goal::UniqueTickets => (&analysis.sales, "Two people bought the same ticket".into()),
-        Goal::SellOut => {
-            let [sold, all] = [verdict::tickets_sold(run), TICKETS].map(number);
-            return without_request(
-                "The sale is too slow",
-                format!(
-                    "Too few buyers got into checkout, so you only sold {sold} of the {all} tickets."
-                ),
-            );
+        Goal::Durability => (&analysis.durability, format!("A confirmed {noun} has disappeared")),
+        Goal::SingleWrites if setup.scenario.product == Product::Tickets => {
+            (&analysis.single_writes, "Alice is charged twice".into())
         }
-        Goal::Budget => {
-            let excess = number(pricing::cost(setup) - setup.level.budget);
-            return without_request(
-                "It works, but you can't afford it",
-                format!(
-                    "The design is ${excess} a month over budget. Look for machines that are mostly idle at the end of the run."
-                ),
-            );
-        }
+        Goal::SingleWrites => (&analysis.single_writes, format!("Alice's {noun} appears twice")),
     };
     let Some(request) = &rule.example else {
         return without_request("Nothing could be checked", format!("No {noun} was saved."));
     };
-    let phase = analysis.phases.iter().rfind(|phase| phase.span.start <= request.sent);
-    let is_stale = request.kind != Kind::Delivery || request.version < request.expected;
-    let (machine, explanation) = match request.kind {
-        Kind::Purchase => (request.source, DOUBLE_SALE.into()),
-        _ if request.error.is_none() && is_stale => (request.source, stale_read(setup, request)),
-        _ => trace(run, request, phase.unwrap_or(&analysis.phases[0])),
+    let is_late = request.kind == Kind::Delivery && request.version >= request.expected;
+    let (cause, outcome) = match goal {
+        Goal::UniqueTickets if setup.design.checkout == Checkout::Unlocked => {
+            (unlocked_sale(request), Outcome::Wrong)
+        }
+        Goal::UniqueTickets | Goal::Durability => (lost_writes(run), Outcome::Wrong),
+        Goal::SingleWrites => (repeated_write(run, request), Outcome::Wrong),
+        _ if request.error.is_none() && !is_late => (stale_read(setup, request), Outcome::Wrong),
+        _ => {
+            let phase = analysis.phases.iter().rfind(|phase| phase.span.start <= request.sent);
+            let outcome = if request.error.is_some() { Outcome::Failed } else { Outcome::Slow };
+            (trace(run, request, phase.unwrap_or(&analysis.phases[0])), outcome)
+        }
     };
-    let outcome = match request.error {
-        Some(_) => Outcome::Failed,
-        None if is_stale => Outcome::Wrong,
-        None => Outcome::Slow,
-    };
-    let request = Some(playback::request(setup, request, outcome));
-    Failure { headline, explanation, machine: Some(machine), request }
+    failure(headline, cause, Some(playback::request(setup, request, outcome)))
+}
+
+fn failure(headline: String, cause: Cause, request: Option<Value>) -> Failure {
+    let Cause { machine, text, lesson } = cause;
+    Failure { headline, explanation: text, lesson, machine: Some(machine), request }
 }
 
 fn without_request(headline: &str, explanation: String) -> Failure {
-    Failure { headline: headline.into(), explanation, machine: None, request: None }
+    let lesson = lessons::SIZING;
+    Failure { headline: headline.into(), explanation, lesson, machine: None, request: None }
 }
 
-fn explain_outage(run: &Run<'_>) -> Failure {
-    let phase = verdict::first_bad_phase(run, &run.analysis.phases).expect("the goal was missed");
+fn slow_sale(run: &Run<'_>) -> Failure {
+    let [sold, all] = [verdict::tickets_sold(run), TICKETS].map(number);
+    let text =
+        format!("Too few buyers got into checkout, so you only sold {sold} of the {all} tickets.");
+    let cause =
+        Cause { machine: first(run.setup, Tier::Balancer), text, lesson: lessons::OVERLOAD };
+    failure("The sale is too slow".into(), cause, None)
+}
+
+fn unhidden_errors(run: &Run<'_>) -> Failure {
+    let Run { setup, analysis, .. } = run;
+    if setup.design.retries == Retries::Always {
+        return explain_outage(run, Goal::Service);
+    }
+    let total = analysis.sum(|interval| interval.total);
+    let share = percent(analysis.sum(|interval| interval.failed), total);
+    let text = "Until the health checks noticed, most requests went to machines that were gone. Another try would have worked, but the retry budget was used up at once.";
+    let cause = Cause { machine: 0, text: text.into(), lesson: lessons::RETRY_BUDGET };
+    failure(format!("{share} of the day's requests end in an error"), cause, None)
+}
+
+fn over_budget(setup: &Setup) -> Failure {
+    let excess = number(pricing::cost(setup) - setup.level.budget);
+    let explanation = format!(
+        "The design is ${excess} a month over budget. Look for machines that are mostly idle at the end of the run."
+    );
+    without_request("It works, but you can't afford it", explanation)
+}
+
+fn explain_outage(run: &Run<'_>, goal: Goal) -> Failure {
+    let phases = &run.analysis.phases;
+    let phase = match goal {
+        Goal::Service => phases.first(),
+        Goal::Recovery => phases.last(),
+        _ => verdict::first_bad_phase(run, phases),
+    };
+    let phase = phase.expect("the goal was missed");
     let example = phase.example.as_ref().filter(|_| !phase.is_healthy());
-    let mut headline = match phase.failed {
+    let cause = match example {
+        Some((request, _)) => trace(run, request, phase),
+        None => bottleneck::explain(run, &verdict::busiest(run, &phase.span), &phase.span),
+    };
+    let mut headline = symptom(run, goal, phase);
+    let is_affected =
+        example.is_none_or(|(request, _)| request.region == 0 || request.kind.is_write());
+    if goal == Goal::Crashes && is_affected {
+        headline.extend(related_crash(run, &cause).map(|name| format!(" after {name} crashes")));
+    }
+    let wait = |request: &Request| {
+        request.path().iter().filter(|hop| hop.machine == cause.machine).map(|hop| hop.wait).max()
+    };
+    let example =
+        example.or_else(|| run.analysis.sample.iter().max_by_key(|(request, _)| wait(request)));
+    let request = example.map(|(request, outcome)| playback::request(run.setup, request, *outcome));
+    failure(headline, cause, request)
+}
+
+fn symptom(run: &Run<'_>, goal: Goal, phase: &Period) -> String {
+    let is_down = |period: &Period| 2 * period.on_time() < period.total;
+    let stays_down = run.analysis.intervals.last().is_some_and(is_down);
+    let mut symptom = match phase.failed {
+        _ if goal == Goal::Recovery && stays_down => match run.setup.day {
+            Some(BadDay::RetryStorm) => {
+                "The network is fine again, but your site stays down".into()
+            }
+            _ => "The cause has gone, but your site stays down".into(),
+        },
+        _ if goal == Goal::Recovery => "Your site is slow to recover".into(),
         0 if phase.is_healthy() => "A queue keeps growing".into(),
         0 => format!("{} of requests are too slow", percent(phase.slow, phase.total)),
+        failed if failed < phase.slow => {
+            format!("{} of requests are slow or fail", percent(failed + phase.slow, phase.total))
+        }
         failed => format!("{} of requests fail", percent(failed, phase.total)),
     };
-    headline[..1].make_ascii_uppercase();
-    let (machine, explanation) = match example {
-        Some((request, _)) => trace(run, request, phase),
-        None => overload(run, &verdict::busiest(run, phase), phase),
-    };
-    // A queue takes time to fill, so the latest crash isn't necessarily the one to blame.
+    symptom[..1].make_ascii_uppercase();
+    symptom
+}
+
+/// A queue takes time to fill, so the latest crash isn't necessarily the one to blame.
+fn related_crash(run: &Run<'_>, cause: &Cause) -> Option<String> {
     let tier = |machine: u16| run.setup.machines[usize::from(machine)].tier;
-    let is_related = |crashed| {
-        crashed == tier(machine) || (crashed, tier(machine)) == (Tier::Cache, Tier::Database)
-    };
-    let crash =
-        run.crashes.iter().rfind(|(at, it)| *at < phase.span.start && is_related(tier(it.0)));
-    if let Some((_, crashed)) =
-        crash.filter(|_| example.is_none_or(|(it, _)| it.region == 0 || it.kind.is_write()))
-    {
-        headline = format!("{headline} after {} crashes", run.setup.name(crashed.0));
-    }
-    let wait = |it: &Request| {
-        it.hops.iter().filter(|hop| hop.machine == machine).map(|hop| hop.wait).max()
-    };
-    let example = example.or_else(|| run.analysis.sample.iter().max_by_key(|(it, _)| wait(it)));
-    let request = example.map(|(request, outcome)| playback::request(run.setup, request, *outcome));
-    Failure { headline, explanation, machine: Some(machine), request }
+    let blamed = tier(cause.machine);
+    let crashed = |wanted| run.crashes.iter().find(|(_, machine)| tier(machine.0) == wanted);
+    let is_rebuilding = blamed == Tier::Database && cause.lesson == lessons::CACHES;
+    let (_, machine) =
+        crashed(Tier::Cache).filter(|_| is_rebuilding).or_else(|| crashed(blamed))?;
+    Some(run.setup.name(machine.0))
 }
 
 /// Finds out why a request failed or was slow.
 fn trace(run: &Run<'_>, request: &Request, phase: &Period) -> Cause {
-    let (setup, design) = (run.setup, &run.setup.design);
-    if let Some(cause) = request.error.and_then(|error| rejection(run, request, error)) {
+    if let Some(cause) = rejection(run.setup, request).or_else(|| distance(run.setup, request)) {
         return cause;
     }
-    let Some(hop) = request.hops.iter().max_by_key(|hop| hop.wait + hop.work) else {
-        return overload(run, &verdict::busiest(run, phase), phase);
+    let shed_at = request.trouble.as_ref().filter(|trouble| trouble.error == Error::Shed);
+    let slowest = request.path().iter().max_by_key(|hop| hop.wait + hop.work);
+    let machine = shed_at.map(|trouble| trouble.source).or(slowest.map(|hop| hop.machine));
+    let usage = match machine {
+        Some(machine) => run.usage(NodeId(machine), &phase.span),
+        None => verdict::busiest(run, &phase.span),
     };
-    let machine = |id: u16| setup.machines[usize::from(id)];
-    let abroad = request.hops.iter().find(|it| machine(it.machine).region != request.region);
-    if let Some(abroad) =
-        abroad.filter(|_| request.error.is_none() && request.kind.target() <= 2 * OCEAN_LATENCY)
+    if let Some(hop) = slowest
+        && run.setup.machines[usage.machine.index()].tier == Tier::Users
     {
-        let reason = match (design.region, design.reads) {
-            (SecondRegion::None, _) => "All your servers are in America",
-            (SecondRegion::Replicas, Reads::Primary) if design.replicas > 0 => {
-                "Reads still go to the primary in America"
-            }
-            _ => "Asia has no database, so a cache miss goes to America",
-        };
-        let trip = duration(2 * OCEAN_LATENCY);
-        // The controls for the second region belong to its users.
-        let blamed =
-            if design.region == SecondRegion::Replicas { abroad } else { &request.hops[0] };
-        return (blamed.machine, format!("{reason}. The round trip alone takes {trip}."));
+        let delay = duration(hop.work);
+        let text =
+            format!("The message was saved, but Bob's app didn't ask for it until {delay} later.");
+        return Cause { machine: hop.machine, text, lesson: lessons::JOBS };
     }
-    if machine(hop.machine).tier == Tier::Users {
-        return (
-            hop.machine,
-            format!(
-                "The message was saved, but Bob's app didn't ask for it until {} later.",
-                duration(hop.work)
-            ),
-        );
-    }
-    let (id, explanation) = overload(run, &Usage::of(run, NodeId(hop.machine), phase), phase);
-    match hop.wait {
-        0..MS => (id, explanation),
-        wait => (id, format!("{explanation} This request waited there for {}.", duration(wait))),
-    }
+    bottleneck::explain(run, &usage, &phase.span)
 }
 
-fn rejection(run: &Run<'_>, request: &Request, error: Error) -> Option<Cause> {
-    let (setup, design) = (run.setup, &run.setup.design);
-    let first = |tier| {
-        setup.machines.iter().find(|it| it.tier == tier).map_or(request.source, |it| it.id.0)
+/// The cause of a slow read that had to cross the ocean.
+fn distance(setup: &Setup, request: &Request) -> Option<Cause> {
+    let design = &setup.design;
+    let region = |machine: u16| setup.machines[usize::from(machine)].region;
+    let abroad = request.path().iter().find(|hop| region(hop.machine) != request.region)?;
+    let has_waited = request.path().iter().any(|hop| hop.wait > OCEAN_LATENCY);
+    if request.kind.target() > 2 * OCEAN_LATENCY || has_waited && design.regions() > 1 {
+        return None;
+    }
+    let reason = match (design.region, design.reads) {
+        (SecondRegion::None, _) => "All your servers are in America",
+        (SecondRegion::Replicas, Reads::Primary) if design.replicas > 0 => {
+            "Reads still go to the primary in America"
+        }
+        _ => "Asia has no database, so a cache miss goes to America",
     };
-    let is_colocated = design.database == Placement::Colocated;
-    let (machine, explanation) = match error {
-        Error::QueueTimeout | Error::NoResponse => return None,
-        Error::NoServer => (first(Tier::App), "That was your only app server."),
+    // The controls for the second region belong to its users.
+    let blamed = if design.region == SecondRegion::Replicas { abroad } else { &request.path()[0] };
+    let text = format!("{reason}. The round trip alone takes {}.", duration(2 * OCEAN_LATENCY));
+    Some(Cause { machine: blamed.machine, text, lesson: lessons::REGIONS })
+}
+
+fn rejection(setup: &Setup, request: &Request) -> Option<Cause> {
+    let design = &setup.design;
+    let (error, source) = match &request.trouble {
+        Some(trouble) => (trouble.error, trouble.source),
+        None => (request.error?, request.source),
+    };
+    let app = first(setup, Tier::App);
+    let (machine, text, lesson) = match error {
+        Error::QueueTimeout | Error::Shed | Error::NoResponse => return None,
+        Error::NoServer if design.cells == Cells::On => {
+            (app, "One of your cells has no app server left.".into(), lessons::CELLS)
+        }
+        Error::NoServer => (app, "That was your only app server.".into(), lessons::BALANCING),
         Error::NoWorker if design.workers == 0 => {
-            (request.source, "There are no workers to hold the WebSocket connections.")
+            let text = "There are no workers to hold the WebSocket connections.";
+            (source, text.into(), lessons::JOBS)
         }
         Error::NoWorker => {
-            (first(Tier::Worker), "Your only worker crashed, so nothing is delivered.")
+            let text = "Your only worker crashed, so nothing is delivered.";
+            (first(setup, Tier::Worker), text.into(), lessons::JOBS)
         }
-        Error::NoDatabase if is_colocated => {
-            (first(Tier::App), "PostgreSQL ran on App server 1, and went down with it.")
+        Error::NoDatabase => return Some(no_database(setup)),
+        Error::NoReplica => {
+            let text = "Your only replica has become the primary, so nothing can confirm a write. Waiting for a replica takes a third machine.";
+            (source, text.into(), lessons::SYNC_REPLICATION)
         }
-        Error::NoDatabase => (first(Tier::Database), "The database has no replica to take over."),
         Error::MissingPhoto if design.state == State::Sticky => {
-            (first(Tier::App), "The only copy of this photo was stored on App server 1.")
+            let text = "The only copy of this photo was stored on App server 1.";
+            (app, text.into(), lessons::BALANCING)
         }
         Error::MissingPhoto => {
-            let (owner, server) = (request.key % design.servers + 1, setup.name(request.source));
-            return Some((
-                request.source,
-                format!(
-                    "This photo is stored on App server {owner}, but the request went to {server}. Servers that keep their own files can't stand in for one another."
-                ),
-            ));
+            let text = format!(
+                "This photo is stored on App server {}, but the request went to {}. Servers that keep their own files can't stand in for one another.",
+                request.key % design.servers + 1,
+                setup.name(source)
+            );
+            (source, text, lessons::BALANCING)
         }
         Error::TooManyConnections => {
             let cores = design.cores * design.servers * design.regions();
             let [cores, wanted, limit] =
                 [cores, cores * PROCESSES_PER_CORE, design.connection_limit()].map(number);
-            return Some((
-                request.source,
-                format!(
-                    "Your {cores} app cores run {wanted} processes, and each one wants its own connection. PostgreSQL only accepts {limit}."
-                ),
-            ));
+            let text = format!(
+                "Your {cores} app cores run {wanted} processes, and each one wants its own connection. PostgreSQL only accepts {limit}."
+            );
+            (source, text, lessons::SIZING)
         }
     };
-    Some((machine, explanation.into()))
+    Some(Cause { machine, text, lesson })
 }
 
-fn overload(run: &Run<'_>, usage: &Usage, phase: &Period) -> Cause {
-    let (setup, design) = (run.setup, &run.setup.design);
-    let (machine, load) = (setup.machines[usage.machine.index()], usage.percent);
-    let needed = |units| ratio(load * units, 100);
-    let (name, cores) = (machine.name(design), machine.cores(design));
-    let measured = match usage.resource {
-        Resource::Uplink if load <= 101 => "The photos fill the whole uplink.".into(),
-        resource if load <= 100 => format!(
-            "On average, the {} of {name} is only {load}% busy, but it can't keep up with bursts.",
-            resource.name()
-        ),
-        Resource::Cpu if cores == 1 && load < 150 || needed(cores) == number(cores) => {
-            format!("{name} is at {load}% of its CPU capacity.")
+fn no_database(setup: &Setup) -> Cause {
+    let (tier, text) = match setup.design.database {
+        Placement::Colocated => {
+            (Tier::App, "PostgreSQL ran on App server 1, and went down with it.")
         }
-        Resource::Cpu if load >= 1_000 => {
-            format!("{name} has work for {} cores, but only has {cores}.", needed(cores))
-        }
-        Resource::Cpu => format!(
-            "{name} is at {}% of its capacity: it has work for {} cores, but only has {cores}.",
-            number(load),
-            needed(cores)
-        ),
-        Resource::Uplink => format!(
-            "The photos need {} Gbit/s, but the uplink only carries {}.",
-            needed(design.uplink),
-            design.uplink
-        ),
-        Resource::Disk => format!(
-            "{name} gets {} writes per second, but its disk only manages {}.",
-            needed(setup.times.writes_per_second()),
-            number(setup.times.writes_per_second())
-        ),
-        Resource::Lock => format!(
-            "Every buyer locks the same row on {name}, one at a time. That lock is at {load}% of its capacity, and more cores won't help."
-        ),
+        Placement::Separate => (Tier::Database, "The database has no replica to take over."),
     };
-    let sentences = [measured].into_iter().chain(extra_work(run, usage, phase));
-    (machine.id.0, Vec::from_iter(sentences).join(" "))
+    Cause { machine: first(setup, tier), text: text.into(), lesson: lessons::FAILOVER }
 }
 
-/// Says where a machine's work comes from, if that isn't simply the traffic.
-fn extra_work(run: &Run<'_>, usage: &Usage, phase: &Period) -> Option<String> {
-    let Setup { design, scenario, machines, .. } = run.setup;
-    let tier = machines[usage.machine.index()].tier;
-    if design.feeds == Feeds::Push && matches!(tier, Tier::Worker | Tier::Cache) {
-        return Some(format!(
-            "The celebrity's post alone has to be added to {} feeds.",
-            rounded(scenario.celebrity_followers)
-        ));
+fn unlocked_sale(purchase: &Request) -> Cause {
+    let text = "Both buyers read the same free ticket before either had saved their order. Nothing locked it while their cards were being authorized.";
+    Cause { machine: purchase.source, text: text.into(), lesson: lessons::LOST_UPDATE }
+}
+
+fn lost_writes(run: &Run<'_>) -> Cause {
+    let Run { setup, analysis, .. } = run;
+    if setup.design.replicas == 0 {
+        return no_database(setup);
     }
-    let count = |name| run.count(usage.machine, name, &phase.span);
-    let is_mostly = |name| {
-        usage.resource == Resource::Cpu
-            && 5 * count(name)
-                > count(Resource::Cpu.name()) * machines[usage.machine.index()].cores(design)
+    let lost = rounded(analysis.durability.broken * setup.scale());
+    let consequence = match setup.scenario.product {
+        Product::Tickets => "sales, and sold those tickets again".into(),
+        product => format!(
+            "{}s, although their authors had been told that they were saved",
+            product.noun()
+        ),
     };
-    let lost_cache = run
-        .crashes
-        .iter()
-        .any(|(at, it)| *at < phase.span.start && machines[it.index()].tier == Tier::Cache);
-    let reason = if is_mostly("popular-ns") && design.caches == u64::from(lost_cache) {
-        "With no cache, every view of the shared page runs its slow query."
-    } else if is_mostly("popular-ns") && design.refresh == Refresh::Everyone {
-        "This is a cache stampede: when the shared page expires, every request runs its slow query until one of them has refilled the cache."
-    } else if tier != Tier::Database {
-        return None;
-    } else if design.active_shards() < design.shards {
-        "All recent rows are in the same range of dates, so the other shards are idle."
-    } else if usage.resource == Resource::Disk {
-        "Replicas don't help, because each one repeats every write."
-    } else if design.shard_key == ShardKey::Random && usage.resource == Resource::Cpu {
-        "With rows split at random, every read has to ask every shard."
-    } else if is_mostly("feed-ns") && design.feeds == Feeds::Pull {
-        "Much of that work is building feeds."
-    } else if lost_cache && usage.resource == Resource::Cpu {
-        "It also has to rebuild everything that the crashed Redis server held."
-    } else {
-        return None;
-    };
-    Some(reason.into())
+    let text = format!(
+        "The replica that took over was {} behind. It had never heard of about {lost} {consequence}.",
+        duration(REPLICA_LAG_US)
+    );
+    Cause { machine: first(setup, Tier::Database), text, lesson: lessons::FAILOVER }
 }
 
-fn stale_read(setup: &Setup, request: &Request) -> String {
-    let (design, name) = (&setup.design, setup.name(request.source));
-    let source = setup.machines[usize::from(request.source)];
-    let has_local_database = source.region == 0
-        || setup.machines.iter().any(|it| (it.tier, it.region) == (Tier::Database, source.region));
+fn repeated_write(run: &Run<'_>, write: &Request) -> Cause {
+    let repeated = rounded(run.analysis.single_writes.broken * run.setup.scale());
+    let text = format!(
+        "Her first attempt was saved, but its response never arrived. The app took her retry for a new request. The same happened about {repeated} times."
+    );
+    let is_app = |machine: &u16| run.setup.machines[usize::from(*machine)].tier == Tier::App;
+    let app = write.path().iter().map(|hop| hop.machine).find(is_app);
+    let machine = app.unwrap_or_else(|| first(run.setup, Tier::App));
+    Cause { machine, text, lesson: lessons::IDEMPOTENCY }
+}
+
+fn stale_read(setup: &Setup, request: &Request) -> Cause {
+    let Setup { design, machines, .. } = setup;
+    let name = setup.name(request.source);
+    let source = machines[usize::from(request.source)];
     if source.tier != Tier::Cache {
-        return format!(
+        let text = format!(
             "The write went to the primary, but this read went to {name}, a replica that hadn't replayed it yet."
         );
+        return Cause { machine: request.source, text, lesson: lessons::REPLICA_LAG };
     }
+    let has_local_database = source.region == 0
+        || machines
+            .iter()
+            .any(|other| (other.tier, other.region) == (Tier::Database, source.region));
     let reason = match design.invalidation {
         Invalidation::Expiry => "Nothing deletes it before it expires.",
         Invalidation::Write if design.regions() > 1 => {
@@ -313,5 +342,12 @@ fn stale_read(setup: &Setup, request: &Request) -> String {
             "The app deleted it, but another reader then fetched it from a lagging replica and put it back."
         }
     };
-    format!("{name} returned the old value. {reason}")
+    let text = format!("{name} returned the old value. {reason}");
+    Cause { machine: request.source, text, lesson: lessons::STALE_CACHE }
+}
+
+/// The first machine of a tier, or else the users.
+fn first(setup: &Setup, tier: Tier) -> u16 {
+    let machine = setup.machines.iter().find(|machine| machine.tier == tier);
+    machine.map_or(0, |machine| machine.id.0)
 }

@@ -2,15 +2,26 @@
 
 use serde_json::{Value, json};
 
-use crate::checker::{INTERVAL, Outcome, Period, RECOVERY};
-use crate::request::Request;
+use crate::bad_day::{BadDay, RECOVERY};
+use crate::checker::{INTERVAL, Outcome, Period};
+use crate::request::{Hop, Request};
 use crate::scenario::{CELEBRITY_POSTS_AT, DURATION, Kind, Product, SECOND};
 use crate::setup::Setup;
-use crate::simulation::Run;
+use crate::simulation::{Run, Usage};
 use crate::topology::Machine;
 
 pub(super) fn request(setup: &Setup, request: &Request, outcome: Outcome) -> Value {
-    let Request { start, end, hops, .. } = request;
+    let Request { start, end, .. } = *request;
+    let mut hops = request.path().to_vec();
+    if let Some(user) = hops.first().filter(|_| request.retries > 0) {
+        let note = match (request.retries, request.error) {
+            (1, None) => "gets a response on the second try",
+            (_, None) => "gets a response on the third try",
+            (_, Some(_)) => "retries in vain, and gives up",
+        };
+        let at = hops.last().map_or(end, |last| end.max(last.at));
+        hops.push(Hop { machine: user.machine, at, wait: 0, work: 0, note: note.into() });
+    }
     let kind = match request.kind {
         Kind::Post | Kind::Purchase => "write",
         Kind::Photo => "photo",
@@ -24,22 +35,37 @@ pub(super) fn request(setup: &Setup, request: &Request, outcome: Outcome) -> Val
 }
 
 pub(super) fn events(run: &Run<'_>) -> Value {
-    let at = CELEBRITY_POSTS_AT;
-    let celebrity = (run.setup.scenario.celebrity_followers > 0)
-        .then(|| json!({"at": at, "until": at, "text": "A celebrity posts", "machine": null}));
-    let crashes = run.crashes.iter().map(|(at, machine)| {
-        let text = format!("{} crashes", run.setup.name(machine.0));
-        json!({"at": at, "until": at + RECOVERY, "text": text, "machine": machine.0})
-    });
-    celebrity.into_iter().chain(crashes).collect()
+    let Run { setup, crashes, .. } = run;
+    let event = |at, until, text| json!({"at": at, "until": until, "text": text, "machines": []});
+    let mut events = Vec::new();
+    if let Some(day) = setup.day {
+        let cause = day.cause();
+        let until = if day == BadDay::LostZone { cause.end + RECOVERY } else { cause.end };
+        let mut event = event(cause.start, until, day.event().to_owned());
+        event["machines"] = crashes.iter().map(|(_, machine)| machine.0).collect();
+        return json!([event]);
+    }
+    if setup.scenario.celebrity_followers > 0 {
+        events.push(event(CELEBRITY_POSTS_AT, CELEBRITY_POSTS_AT, "A celebrity posts".into()));
+    }
+    let recovered = run.analysis.phases.last().map_or(0, |phase| phase.span.start);
+    for (position, &(at, machine)) in crashes.iter().enumerate() {
+        let until = crashes.get(position + 1).map_or(recovered, |(next, _)| *next);
+        let mut event = event(at, until, format!("{} crashes", setup.name(machine.0)));
+        event["machines"] = json!([machine.0]);
+        events.push(event);
+    }
+    events.into()
 }
 
 pub(super) fn traffic(run: &Run<'_>) -> Value {
-    let interval = |&Period { total, slow, failed, wrong, p99, .. }: &Period| {
-        let counts = [total - slow - failed - wrong, slow, failed, wrong];
-        let [ok, slow, failed, wrong] =
+    let interval = |&Period { total, slow, failed, wrong, retries, p99, .. }: &Period| {
+        let counts = [total - slow - failed - wrong, slow, failed, wrong, retries];
+        let [ok, slow, failed, wrong, retries] =
             counts.map(|count| count * run.setup.scale() * SECOND / INTERVAL);
-        json!({"ok": ok, "slow": slow, "failed": failed, "wrong": wrong, "p99": p99})
+        json!({
+            "ok": ok, "slow": slow, "failed": failed, "wrong": wrong, "retries": retries, "p99": p99,
+        })
     };
     run.analysis.intervals.iter().map(interval).collect()
 }
@@ -49,9 +75,11 @@ pub(super) fn usage(run: &Run<'_>) -> Value {
     let machine = |&Machine { id, .. }: &Machine| {
         // A machine gets only a few simulated requests per interval, so this averages a second.
         let ends = spans().map(|span| span.end.max(SECOND));
-        let busiest = ends.map(|end| run.busiest(id, &(end - SECOND..end)));
-        let (load, resource): (Vec<_>, Vec<_>) =
-            busiest.map(|(load, it)| (load, if load == 0 { "" } else { it.name() })).unzip();
+        let busiest = ends.map(|end| run.usage(id, &(end - SECOND..end)));
+        let describe = |Usage { with_retries, resource, .. }| {
+            (with_retries, if with_retries == 0 { "" } else { resource.name() })
+        };
+        let (load, resource): (Vec<_>, Vec<_>) = busiest.map(describe).unzip();
         let queue = Value::from_iter(spans().map(|span| run.longest_queue(id, span)));
         let hits =
             (100 * run.count(id, "hits", &whole)).checked_div(run.count(id, "lookups", &whole));

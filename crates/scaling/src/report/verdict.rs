@@ -1,59 +1,46 @@
 //! Decides whether a run met each goal.
 
-use splitbrain_core::NodeId;
+use std::ops::Range;
 
+use crate::bad_day::BadDay;
 use crate::checker::{Period, Rule};
 use crate::design::Tier;
-use crate::format::{duration, number, percent};
-use crate::goals::{Goal, SOLD_PERCENT};
+use crate::format::{duration, number, percent, rounded, tenths_of_percent};
+use crate::goals::{ERRORS_MAX, Goal, SOLD_PERCENT};
 use crate::pricing;
-use crate::scenario::{DURATION, TICKETS};
+use crate::scenario::{DURATION, Product, SECOND, TICKETS};
 use crate::setup::Setup;
-use crate::simulation::Run;
+use crate::simulation::{Run, Usage};
 use crate::site::resource::Resource;
 
-/// How much of one resource's capacity was requested.
-pub(super) struct Usage {
-    pub(super) machine: NodeId,
-    pub(super) resource: Resource,
-    pub(super) percent: u64,
-}
+/// How many in 1,000 requests are on time once a site is back to normal.
+const NORMAL: u64 = 990;
 
-impl Usage {
-    pub(super) fn of(run: &Run<'_>, machine: NodeId, phase: &Period) -> Self {
-        let (percent, resource) = run.busiest(machine, &phase.span);
-        Self { machine, resource, percent }
-    }
+/// Whether a goal was met, unless the run couldn't tell, and what was measured.
+type Result = (Option<bool>, String);
 
-    pub(super) fn describe(&self, setup: &Setup) -> String {
-        if self.percent == 0 {
-            return "nothing is running".into();
-        }
-        format!(
-            "{}, {} at {}%",
-            setup.name(self.machine.0),
-            self.resource.name(),
-            number(self.percent)
-        )
-    }
-}
-
-/// Returns whether the goal was met, unless the run couldn't tell, and what was measured.
-pub(super) fn check(run: &Run<'_>, goal: Goal) -> (Option<bool>, String) {
+pub(super) fn check(run: &Run<'_>, goal: Goal) -> Result {
     let Run { setup, analysis, .. } = run;
-    // A nearly full uplink may overflow at any time, but never because of a crash.
-    let usage = first_bad_phase(run, &analysis.phases).map(|phase| busiest(run, phase));
-    let is_uplink = usage.is_some_and(|it| it.resource == Resource::Uplink && it.percent > 100);
-    let (before, after) =
-        analysis.phases.split_at(if is_uplink { analysis.phases.len() } else { 1 });
-    let works = first_bad_phase(run, before).is_none();
+    let (before, after) = split_at_crashes(run);
     match goal {
         Goal::Speed => check_phases(run, before),
-        Goal::Crashes if !works => (None, "it fails even without a crash".into()),
+        Goal::Crashes if !is_fast_enough(run) => (None, "it fails even without a crash".into()),
         Goal::Crashes => check_phases(run, after),
+        Goal::Service => {
+            let (_, wanted) = setup.day.and_then(BadDay::service).expect("the day has this goal");
+            check_on_time(&analysis.phases[0], wanted)
+        }
+        Goal::Recovery => check_on_time(&analysis.phases[analysis.phases.len() - 1], NORMAL),
+        Goal::FewErrors => {
+            let total = analysis.sum(|interval| interval.total);
+            let failed = analysis.sum(|interval| interval.failed);
+            (Some(1_000 * failed <= ERRORS_MAX * total), percent(failed, total))
+        }
         Goal::OwnWrites => check_rule(&analysis.own_writes, "missing"),
         Goal::Freshness => check_rule(&analysis.freshness, "late"),
         Goal::UniqueTickets => check_rule(&analysis.sales, "sold twice"),
+        Goal::SingleWrites => check_rule(&analysis.single_writes, "repeated"),
+        Goal::Durability => check_durability(run),
         Goal::SellOut => {
             let sold = tickets_sold(run);
             (Some(100 * sold >= SOLD_PERCENT * TICKETS), format!("{} sold", number(sold)))
@@ -65,32 +52,48 @@ pub(super) fn check(run: &Run<'_>, goal: Goal) -> (Option<bool>, String) {
     }
 }
 
+/// Whether the site keeps up for as long as nothing crashes.
+pub(crate) fn is_fast_enough(run: &Run<'_>) -> bool {
+    let (before, _) = split_at_crashes(run);
+    first_bad_phase(run, before).is_none()
+}
+
 pub(super) fn tickets_sold(run: &Run<'_>) -> u64 {
     (run.analysis.sales.checked - run.analysis.sales.broken) * run.setup.scale()
 }
 
+/// A slight overload may not make anyone slow within a run, but its queue would keep growing.
 pub(super) fn first_bad_phase<'a>(run: &Run<'_>, phases: &'a [Period]) -> Option<&'a Period> {
-    phases.iter().find(|phase| !phase.is_healthy() || is_falling_behind(run, phase))
+    phases.iter().find(|phase| !phase.is_healthy() || busiest(run, &phase.span).percent > 100)
 }
 
 /// Workers may fall behind for a while, since the freshness goal covers them.
-pub(super) fn busiest(run: &Run<'_>, phase: &Period) -> Usage {
-    let machines = run
-        .setup
-        .machines
-        .iter()
-        .filter(|it| it.tier != Tier::Worker || phase.span.end == DURATION);
-    let usage = machines.rev().map(|machine| Usage::of(run, machine.id, phase));
-    usage.max_by_key(|usage| usage.percent).expect("a site has machines")
+pub(super) fn busiest(run: &Run<'_>, span: &Range<u64>) -> Usage {
+    let is_last = span.end == DURATION;
+    let machines =
+        run.setup.machines.iter().filter(|machine| machine.tier != Tier::Worker || is_last);
+    let usages = machines.rev().map(|machine| run.usage(machine.id, span));
+    usages.max_by_key(|usage| usage.percent).expect("a site has machines")
 }
 
-/// A slight overload may not make anyone slow within a run, but its queue would keep growing. The
-/// phases between two crashes are too short to measure this.
-fn is_falling_behind(run: &Run<'_>, phase: &Period) -> bool {
-    (phase.span.start == 0 || phase.span.end == DURATION) && busiest(run, phase).percent > 100
+pub(super) fn describe(setup: &Setup, usage: &Usage) -> String {
+    if usage.percent == 0 {
+        return "nothing is running".into();
+    }
+    let name = setup.name(usage.machine.0);
+    format!("{name}, {} at {}%", usage.resource.name(), number(usage.percent))
 }
 
-fn check_phases(run: &Run<'_>, phases: &[Period]) -> (Option<bool>, String) {
+/// A nearly full uplink may overflow at any time, but never because of a crash.
+fn split_at_crashes<'a>(run: &'a Run<'_>) -> (&'a [Period], &'a [Period]) {
+    let phases = &run.analysis.phases;
+    let usage = first_bad_phase(run, phases).map(|phase| busiest(run, &phase.span));
+    let is_uplink =
+        usage.is_some_and(|usage| usage.resource == Resource::Uplink && usage.percent > 100);
+    phases.split_at(if is_uplink { phases.len() } else { 1 })
+}
+
+fn check_phases(run: &Run<'_>, phases: &[Period]) -> Result {
     let Some(bad) = first_bad_phase(run, phases) else {
         let p99 = phases.iter().map(|phase| phase.p99).max();
         return (p99.map(|_| true), format!("p99 {}", duration(p99.unwrap_or(0))));
@@ -98,14 +101,33 @@ fn check_phases(run: &Run<'_>, phases: &[Period]) -> (Option<bool>, String) {
     let measured = if bad.failed > 0 {
         format!("{} failed", percent(bad.failed, bad.total))
     } else if bad.is_healthy() {
-        busiest(run, bad).describe(run.setup)
+        describe(run.setup, &busiest(run, &bad.span))
     } else {
         format!("{} too slow", percent(bad.slow, bad.total))
     };
     (Some(false), measured)
 }
 
-fn check_rule(rule: &Rule, violation: &str) -> (Option<bool>, String) {
+/// `wanted` is how many in 1,000 requests must be on time.
+fn check_on_time(phase: &Period, wanted: u64) -> Result {
+    // Rounding up could make a miss look like a hit.
+    let tenths = 1_000 * phase.on_time() / phase.total.max(1);
+    (Some(tenths >= wanted), format!("{} on time", tenths_of_percent(tenths)))
+}
+
+fn check_durability(run: &Run<'_>) -> Result {
+    let Run { setup, analysis, .. } = run;
+    let Rule { checked, broken, .. } = analysis.durability;
+    if broken == 0 {
+        return check_rule(&analysis.durability, "lost");
+    }
+    let is_tolerated = setup.scenario.product == Product::Photos;
+    let writes_per_second = checked * SECOND / DURATION;
+    let lost = rounded(broken * setup.scale());
+    (Some(is_tolerated && broken <= writes_per_second), format!("about {lost} were lost"))
+}
+
+fn check_rule(rule: &Rule, violation: &str) -> Result {
     let checked = number(rule.checked);
     match (rule.checked, rule.broken) {
         (0, _) => (None, "nothing succeeded, so nothing was checked".into()),

@@ -23,10 +23,10 @@ impl Site {
             return Next::Go(self.me.id, Step::Authorize);
         }
         let is_pulled_feed = request.kind == Kind::Feed && self.design.feeds == Feeds::Pull;
+        // A runaway script never makes the same query twice.
+        let skips_cache = is_pulled_feed || request.is_hot || self.needs_primary(request);
         match self.cache_for(request.key) {
-            Some(cache) if !is_pulled_feed && !self.needs_primary(request) => {
-                Next::Go(cache, Step::CheckCache)
-            }
+            Some(cache) if !skips_cache => Next::Go(cache, Step::CheckCache),
             _ => self.ask_database(request),
         }
     }
@@ -42,7 +42,7 @@ impl Site {
             if self.design.invalidation != Invalidation::Expiry {
                 self.invalidate(cx, request.key);
             }
-            if self.is_fanned_out(request) {
+            if self.is_fanned_out(request) && !request.is_hot {
                 self.publish(cx, request);
             }
         }

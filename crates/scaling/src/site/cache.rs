@@ -1,7 +1,8 @@
 //! Redis. A server starts out warm, with the initial value of all but its least popular keys.
 //!
 //! It never runs out of memory, and only the popular page expires within a run. Keys that move here
-//! after another server's crash are missing until a request fills them.
+//! after another server's crash are missing until a request fills them, as are all keys after a
+//! restart.
 
 use std::collections::BTreeMap;
 
@@ -40,6 +41,7 @@ impl Key {
 pub(super) struct Cache {
     /// The version of each key that has changed during the run, or `None` if it was deleted.
     changes: BTreeMap<Key, Option<u64>>,
+    has_restarted: bool,
     popular_expires_at: Option<u64>,
     lease_expires_at: u64,
     /// The requests that wait for the holder of the lease.
@@ -49,6 +51,10 @@ pub(super) struct Cache {
 impl Cache {
     pub(super) fn invalidate(&mut self, key: Key) {
         self.changes.insert(key, None);
+    }
+
+    pub(super) fn empty(&mut self) {
+        *self = Self { has_restarted: true, ..Self::default() };
     }
 }
 
@@ -66,7 +72,7 @@ impl Site {
         let (key, now, app) = (Key::of(request), now(cx), NodeId(request.app));
         let is_rare = matches!(key, Key::Profile(WARM_PROFILES..));
         let is_mine = request.key % self.design.caches == self.me.index;
-        let initial = (is_mine && !is_rare).then_some(0);
+        let initial = (is_mine && !is_rare && !self.cache.has_restarted).then_some(0);
         let version = self.cache.changes.get(&key).copied().unwrap_or(initial);
         let is_popular = key == Key::Popular;
         let is_expired = is_popular && now >= self.cache.popular_expires_at.unwrap_or(FIRST_EXPIRY);

@@ -1,8 +1,12 @@
 //! The way into the site: the CDN, the uplink, the load balancer and photo storage.
 
+use std::collections::BTreeMap;
+
+use splitbrain_core::NodeId;
+
 use super::resource::{Demand, Resource};
 use super::{Cx, Next, Site, now, zipf};
-use crate::design::{Cdn, State, Tier};
+use crate::design::{Cdn, Cells, State, Tier};
 use crate::request::{Error, Request, Step};
 use crate::scenario::{Kind, MS, PHOTO_BYTES, SECOND};
 
@@ -14,7 +18,8 @@ pub(super) const STORAGE_LATENCY: u64 = 15 * MS;
 pub(super) struct Edge {
     /// The photos in a CDN's cache, starting with the most recently used.
     photos: Vec<u64>,
-    turn: u64,
+    /// How many pages each cell has had.
+    turns: BTreeMap<u64, u64>,
     /// When the waiting room admits its next buyer.
     admits_at: u64,
 }
@@ -34,7 +39,7 @@ impl Edge {
                 photos.push(photo);
             }
         }
-        Self { photos, turn: 0, admits_at: 0 }
+        Self { photos, turns: BTreeMap::new(), admits_at: 0 }
     }
 
     /// Marks a photo as recently used, and returns whether it is cached.
@@ -77,8 +82,7 @@ impl Site {
         let (server, step) = if request.kind == Kind::Photo {
             (self.photo_server(request), Step::ReadPhoto)
         } else {
-            self.edge.turn += u64::from(request.kind != Kind::Delivery);
-            (self.take_turn(Tier::App, self.edge.turn), Step::Render)
+            (self.app_server(request), Step::Render)
         };
         server.map_or(Next::Fail(Error::NoServer), |server| Next::Go(server, step))
     }
@@ -92,7 +96,21 @@ impl Site {
         cdn.map_or(reply, |cdn| Next::Go(cdn.id, Step::FillCdn))
     }
 
-    fn photo_server(&self, request: &Request) -> Option<splitbrain_core::NodeId> {
+    /// The servers of the request's cell take turns. Without cells, the whole site is one.
+    fn app_server(&mut self, request: &Request) -> Option<NodeId> {
+        let cells = if self.design.cells == Cells::On { self.design.shards } else { 1 };
+        let owner = if request.kind == Kind::Popular { request.serial } else { request.key };
+        let cell = self.shard_of(owner) % cells;
+        let turn = self.edge.turns.entry(cell).or_default();
+        *turn += u64::from(request.kind != Kind::Delivery);
+        let turn = usize::try_from(*turn).ok()?;
+        let all = self.machines(Tier::App, self.me.region).iter();
+        let mut servers = all.filter(|server| server.index % cells == cell);
+        let position = turn.checked_rem(servers.clone().count())?;
+        servers.nth(position).map(|server| server.id)
+    }
+
+    fn photo_server(&self, request: &Request) -> Option<NodeId> {
         let mut servers = self.machines(Tier::App, self.me.region).iter();
         let preferred = match self.design.state {
             State::Shared => self.machines(Tier::Storage, self.me.region).first(),

@@ -31,15 +31,15 @@ impl Site {
         self.design.fans_out() && !(write.is_celebrity && self.design.feeds == Feeds::Hybrid)
     }
 
-    /// Queues a job in every region. The author's visit follows the one in this region.
+    /// Queues a job in every region. Only the one in this region is followed.
     pub(super) fn publish(&mut self, cx: &mut Cx, write: &Request) {
         let (machine, at) = (self.me.id.0, now(cx));
         let hops = vec![Hop { machine, at, wait: 0, work: 0, note: "queues a job".into() }];
         let (step, version) = (Step::Enqueue, write.version);
         let job = Request { step, version, hops, ..write.follow_up(Kind::Delivery, at) };
         for queue in self.running.iter().filter(|it| it.tier == Tier::Queue) {
-            let visit = job.visit.filter(|_| queue.region == self.me.region);
-            cx.send(queue.id, Message::Request(Box::new(Request { visit, ..job.clone() })));
+            let is_followed = queue.region == self.me.region;
+            cx.send(queue.id, Message::Request(Box::new(Request { is_followed, ..job.clone() })));
         }
         if self.design.workers == 0 {
             self.forward(cx, Box::new(job), Next::Fail(Error::NoWorker));
@@ -51,7 +51,7 @@ impl Site {
         if job.is_celebrity {
             job.weight = 1;
             for _ in 1..CELEBRITY_JOBS {
-                self.assign(cx, Request { visit: None, ..job.clone() });
+                self.assign(cx, Request { is_followed: false, ..job.clone() });
             }
         }
         self.assign(cx, job.clone());
@@ -74,12 +74,12 @@ impl Site {
             _ => self.times.fan_out_ns,
         };
         let work_ns = followers * each_ns / self.design.regions();
-        if job.is_celebrity && job.step == Step::FanOut {
+        if job.step == Step::FanOut {
             return Demand::Work(Resource::Cpu, work_ns);
         }
-        let peers =
-            Vec::from_iter(self.machines(self.me.tier, self.me.region).iter().map(|it| it.id));
-        Demand::Shared { resource: Resource::Cpu, work_ns, shares: peers.len() as u64, peers }
+        let caches = self.machines(Tier::Cache, self.me.region);
+        let peers = caches.iter().map(|cache| cache.id).collect();
+        Demand::Shared(Resource::Cpu, work_ns / caches.len() as u64, peers)
     }
 
     pub(super) fn fan_out(&self, cx: &mut Cx, job: &mut Request) -> Next {

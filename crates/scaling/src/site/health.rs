@@ -17,15 +17,14 @@ impl Site {
             cx.send(self.nearest(Tier::Balancer, 0), Message::Heartbeat);
         }
         let now = now(cx);
-        let silent = self.heartbeats.iter().find(|(_, at)| now - **at > HEARTBEAT_TIMEOUT);
-        if let Some((&machine, _)) = silent {
+        let silent = self.heartbeats.extract_if(.., |_, at| now - *at > HEARTBEAT_TIMEOUT);
+        for (machine, _) in Vec::from_iter(silent) {
             cx.broadcast(Message::Down(machine));
             self.on_down(cx, machine);
         }
     }
 
     pub(super) fn on_down(&mut self, cx: &mut Cx, machine: NodeId) {
-        self.heartbeats.remove(&machine);
         self.running.retain(|it| it.id != machine);
         self.database.reset_connections();
         self.redeliver(cx, machine);

@@ -8,9 +8,8 @@ use crate::request::Request;
 use crate::scenario::Kind;
 use crate::topology::Machine;
 
-/// The fractional parts of the golden ratio, √2 and √3. Multiples of an irrational number spread
+/// The fractional parts of √2 and √3. Multiples of an irrational number spread
 /// more evenly than random numbers, so a small sample is as balanced as the full traffic would be.
-const SHARD_STRIDE: u64 = 0x9E37_79B9_7F4A_7C15;
 const REPLICA_STRIDE: u64 = 0x6A09_E667_F3BC_C908;
 const CACHE_STRIDE: u64 = 0xBB67_AE85_84CA_A73B;
 
@@ -41,7 +40,7 @@ impl Site {
     }
 
     pub(super) fn shard_of(&self, key: u64) -> u64 {
-        spread(key, SHARD_STRIDE, self.design.active_shards())
+        key % self.design.active_shards()
     }
 
     pub(super) fn needs_primary(&self, request: &Request) -> bool {

@@ -1,99 +1,71 @@
-//! The users of one region. They make requests, and record what they get for the checker.
+//! The users of one region. They wait for responses, retry, and record the results for the checker.
 //!
-//! Most visits are a single request. A write is followed by its author's reload, and by its
-//! delivery to another user if the design pushes or polls.
+//! A write is followed by its author's reload, and by its delivery to another user if the design
+//! pushes or polls.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
-use splitbrain_core::RequestId;
-
-use super::edge::PHOTO_BITS;
 use super::resource::Demand;
-use super::{Cx, Next, Site, now, random_below, zipf};
-use crate::design::{Cdn, Tier};
-use crate::request::{Error, Request, Step};
-use crate::scenario::{CELEBRITY_POSTS_AT, FRESHNESS_TARGET, Kind, Product, SECOND};
-use crate::setup::Setup;
+use super::{Cx, Next, Site, now, random_below};
+use crate::bad_day::BadDay;
+use crate::design::{Cdn, Retries, Tier};
+use crate::request::{Error, Request, Step, Trouble};
+use crate::scenario::{FRESHNESS_TARGET, Kind, MS, Product, SECOND};
 
-pub(crate) const VISIT_TIMEOUT: u64 = 6 * SECOND;
-/// The sampled traffic covers 2^13 - 1 profiles.
-const PROFILE_BITS: u32 = 13;
+/// How long a user waits for each attempt, and how long they pause before the next.
+pub(crate) const USER_TIMEOUT: u64 = SECOND;
+const RETRY_PAUSE: u64 = 200 * MS;
+const RETRIES_MAX: u8 = 2;
+/// A retry budget allows one retry for this many requests.
+const REQUESTS_PER_RETRY: u64 = 10;
+/// It saves up for at most this many simulated retries.
+const SAVED_RETRIES_MAX: u64 = 50;
 
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+type RequestKey = (u64, Kind);
+
+#[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub(super) struct Users {
-    /// Each kind of request with its rate, and how many have been made.
-    mix: Vec<(Kind, u64, u64)>,
-    visits: BTreeMap<u32, Visit>,
-    awaits_celebrity: bool,
-}
-
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Visit {
-    id: RequestId,
-    start: u64,
-    pending: Vec<Request>,
+    /// The latest attempt of each request that has no result yet.
+    pending: BTreeMap<RequestKey, Request>,
+    /// When each attempt times out, with the number of retries before it.
+    deadlines: VecDeque<(u64, RequestKey, u8)>,
     finished: Vec<Request>,
-}
-
-impl Users {
-    pub(super) fn new(setup: &Setup) -> Self {
-        let traffic =
-            setup.scenario.traffic(&setup.design).into_iter().filter(|(_, rate)| *rate > 0);
-        Self {
-            mix: traffic.map(|(kind, rate)| (kind, rate, 0)).collect(),
-            visits: BTreeMap::new(),
-            awaits_celebrity: setup.scenario.celebrity_followers > 0,
-        }
-    }
-
-    /// Picks the kind that is most overdue, which keeps the sample's mix the same as the real one.
-    fn next_kind(&mut self) -> (Kind, u64) {
-        let overdue = self.mix.iter_mut().min_by_key(|(_, rate, made)| (made << 32) / rate);
-        let (kind, _, made) = overdue.expect("users only arrive if some rate is positive");
-        *made += 1;
-        (*kind, *made)
-    }
+    /// The responses to first attempts that their users never saw.
+    unseen: Vec<Request>,
+    /// The requests that have not paid for a retry yet, in real numbers.
+    budget: u64,
 }
 
 impl Site {
-    pub(super) fn start_visit(&mut self, cx: &mut Cx, id: RequestId) {
-        let ((kind, serial), start) = (self.users.next_kind(), now(cx));
-        let key = match kind {
-            Kind::Popular => 0,
-            Kind::Feed | Kind::Purchase => serial,
-            Kind::Photo => zipf(cx, PHOTO_BITS),
-            _ => zipf(cx, PROFILE_BITS),
-        };
-        let (visit, region, weight) = (Some(id.sequence), self.me.region, self.scale);
-        let mut request =
-            Request { visit, serial, region, weight, ..Request::new(kind, key, start) };
-        if kind == Kind::Post && region == 0 && start >= CELEBRITY_POSTS_AT {
-            request.is_celebrity = std::mem::take(&mut self.users.awaits_celebrity);
-        }
-        let visit = Visit { id, start, pending: vec![request.clone()], finished: Vec::new() };
-        self.users.visits.insert(id.sequence, visit);
+    pub(super) fn start_request(&mut self, cx: &mut Cx, request: Request) {
+        let budget_max = SAVED_RETRIES_MAX * REQUESTS_PER_RETRY * self.scale;
+        self.users.budget = budget_max.min(self.users.budget + request.weight);
+        self.users.pending.insert((request.id, request.kind), request.clone());
         self.arrive(cx, Box::new(request));
+        self.time_out(cx);
     }
 
     pub(super) fn send_demand(&self, cx: &mut Cx, request: &Request) -> Demand {
         Demand::Delay(match self.design.poll_seconds().filter(|_| self.is_polled(request)) {
             Some(seconds) if request.hops.is_empty() => random_below(cx, seconds * SECOND),
             Some(seconds) => (request.sent + seconds * SECOND).saturating_sub(now(cx)),
+            None if request.retries > 0 => RETRY_PAUSE,
             None => 0,
         })
     }
 
     pub(super) fn send(&mut self, cx: &mut Cx, request: &mut Request) -> Next {
-        request.note("sends the request");
+        let key = (request.id, request.kind);
         if self.is_polled(request) {
             request.note("waits for the next poll");
             // The traffic mix already includes everyone's polls.
-            (request.sent, request.weight, request.missed_cache) = (now(cx), 1, false);
-            let visit = request.visit.and_then(|id| self.users.visits.get_mut(&id));
-            let mut pending = visit.into_iter().flat_map(|visit| &mut visit.pending);
-            if let Some(pending) = pending.find(|it| it.kind == Kind::Delivery) {
-                pending.clone_from(request);
-            }
+            request.weight = 1;
+            request.sent = now(cx);
+            request.missed_cache = false;
+            self.users.pending.insert(key, request.clone());
+        } else {
+            request.note("sends the request");
+            self.users.deadlines.push_back((now(cx) + USER_TIMEOUT, key, request.retries));
         }
         if request.kind == Kind::Photo && self.design.cdn != Cdn::None {
             return Next::Go(self.nearest(Tier::Cdn, request.region), Step::CheckCdn);
@@ -101,55 +73,122 @@ impl Site {
         Next::Go(self.nearest(Tier::Balancer, request.region), Step::Balance)
     }
 
-    pub(super) fn receive(&mut self, cx: &mut Cx, mut request: Request) {
-        request.end = now(cx);
-        let is_stale = request.error.is_none() && request.version < request.expected;
-        request.note(match request.error {
-            Some(_) if request.kind == Kind::Delivery => "never sees it",
+    pub(super) fn receive(&mut self, cx: &mut Cx, mut response: Request) {
+        response.end = now(cx);
+        if response.kind == Kind::Delivery {
+            return self.receive_delivery(cx, response);
+        }
+        let key = (response.id, response.kind);
+        let is_lost = self.is_during(BadDay::RetryStorm, response.end);
+        let is_awaited = |pending: &Request| pending.retries == response.retries;
+        if is_lost || !self.users.pending.get(&key).is_some_and(is_awaited) {
+            response.note(if is_lost { "never gets the response" } else { "has stopped waiting" });
+            if response.retries == 0 {
+                self.users.unseen.push(response);
+            }
+            return;
+        }
+        response.note(match response.error {
             Some(_) => "gets an error",
-            None if is_stale => "gets an old version",
-            None if request.kind == Kind::Delivery => "can see it now",
+            None if response.version < response.expected => "gets an old version",
             None => "gets the response",
         });
-        if is_stale && self.is_polled(&request) && request.latency() < FRESHNESS_TARGET {
-            return self.forward(cx, Box::new(request), Next::Go(self.me.id, Step::Send));
-        }
-        let follow_ups = self.follow_ups(&request);
-        let Some(mut visit) = request.visit.and_then(|id| self.users.visits.remove(&id)) else {
-            return;
-        };
-        visit.pending.extend(follow_ups.iter().cloned());
-        visit.finished.push(request);
-        visit.pending.retain(|pending| visit.finished.iter().all(|it| it.kind != pending.kind));
-        if visit.pending.is_empty() {
-            return cx.reply(visit.id, visit.finished);
-        }
-        self.users.visits.insert(visit.id.sequence, visit);
-        for request in follow_ups {
-            if request.kind == Kind::Reload || self.is_polled(&request) {
-                self.arrive(cx, Box::new(request));
+        self.end_attempt(cx, response);
+    }
+
+    /// Ends the attempts whose users have stopped waiting.
+    pub(super) fn time_out(&mut self, cx: &mut Cx) {
+        let end = now(cx);
+        while let Some((_, key, retries)) =
+            self.users.deadlines.pop_front_if(|(deadline, ..)| *deadline <= end)
+        {
+            let attempt = self.users.pending.get(&key).filter(|latest| latest.retries == retries);
+            if let Some(attempt) = attempt.cloned() {
+                self.end_attempt(cx, Request { end, error: Some(Error::NoResponse), ..attempt });
             }
         }
     }
 
-    pub(super) fn expire_visits(&mut self, cx: &mut Cx) {
+    /// Every request so far. A delivery that is still pending will never arrive.
+    pub(super) fn take_results(&mut self, cx: &mut Cx) -> Vec<Request> {
+        let Users { pending, finished, unseen, .. } = std::mem::take(&mut self.users);
+        let mut results = BTreeMap::new();
         let end = now(cx);
-        while let Some(oldest) = self.users.visits.first_entry()
-            && oldest.get().start + VISIT_TIMEOUT <= end
-        {
-            let Visit { id, pending, mut finished, .. } = oldest.remove();
-            let error = Some(Error::NoResponse);
-            finished.extend(pending.into_iter().map(|request| Request { end, error, ..request }));
-            cx.reply(id, finished);
+        let missing = |request| Request { end, error: Some(Error::NoResponse), ..request };
+        for request in finished.into_iter().chain(pending.into_values().map(missing)) {
+            results.entry((request.id, request.kind)).or_insert(request);
+        }
+        // These show where an attempt that timed out has spent its time.
+        for Request { id, kind, error, source, hops, .. } in unseen {
+            let error = error.unwrap_or(Error::NoResponse);
+            if let Some(request) = results.get_mut(&(id, kind)) {
+                request.trouble = Some(Box::new(Trouble { error, source, hops }));
+            }
+        }
+        results.into_values().collect()
+    }
+
+    fn end_attempt(&mut self, cx: &mut Cx, mut attempt: Request) {
+        let key = (attempt.id, attempt.kind);
+        let Some(mut request) = self.users.pending.remove(&key) else { return };
+        if let Some(error) = attempt.error {
+            if request.trouble.is_none() {
+                let hops = std::mem::take(&mut attempt.hops);
+                request.trouble = Some(Box::new(Trouble { error, source: attempt.source, hops }));
+            }
+            if self.may_retry(&request) {
+                request.retries += 1;
+                let retry = Request { trouble: None, ..request.clone() };
+                self.users.pending.insert(key, request);
+                return self.arrive(cx, Box::new(retry));
+            }
+        }
+        attempt.trouble = request.trouble;
+        if attempt.kind.is_write() && attempt.is_confirmed() && !attempt.is_hot {
+            self.follow_up(cx, &attempt);
+        }
+        self.users.finished.push(attempt);
+    }
+
+    fn may_retry(&mut self, request: &Request) -> bool {
+        if request.retries == RETRIES_MAX {
+            return false;
+        }
+        let price = REQUESTS_PER_RETRY * request.weight;
+        match self.design.retries {
+            Retries::Always => true,
+            Retries::Budget if self.users.budget < price => false,
+            Retries::Budget => {
+                self.users.budget -= price;
+                true
+            }
         }
     }
 
-    fn follow_ups(&self, request: &Request) -> Vec<Request> {
-        if !request.kind.is_write() || request.version == 0 {
-            return Vec::new();
+    fn follow_up(&mut self, cx: &mut Cx, write: &Request) {
+        let delivery = write.follow_up(Kind::Delivery, write.end);
+        let key = (delivery.id, delivery.kind);
+        if self.scenario.product == Product::Chat && self.is_polled(&delivery) {
+            self.arrive(cx, Box::new(delivery));
+        } else if self.is_fanned_out(write) {
+            self.users.pending.insert(key, delivery);
         }
-        let is_delivered = self.is_fanned_out(request) || self.scenario.product == Product::Chat;
-        let kinds = [Kind::Reload].into_iter().chain(is_delivered.then_some(Kind::Delivery));
-        kinds.map(|kind| request.follow_up(kind, request.end)).collect()
+        self.start_request(cx, write.follow_up(Kind::Reload, write.end));
+    }
+
+    fn receive_delivery(&mut self, cx: &mut Cx, mut delivery: Request) {
+        let is_stale = delivery.error.is_none() && delivery.version < delivery.expected;
+        delivery.note(match delivery.error {
+            Some(_) => "never sees it",
+            None if is_stale => "gets an old version",
+            None => "can see it now",
+        });
+        if is_stale && self.is_polled(&delivery) && delivery.latency() < FRESHNESS_TARGET {
+            return self.forward(cx, Box::new(delivery), Next::Go(self.me.id, Step::Send));
+        }
+        if delivery.is_followed {
+            self.users.pending.remove(&(delivery.id, delivery.kind));
+            self.users.finished.push(delivery);
+        }
     }
 }

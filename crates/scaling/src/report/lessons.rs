@@ -1,0 +1,39 @@
+//! The sections of the guide that explain each kind of failure.
+
+use serde::Serialize;
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+pub(super) struct Lesson {
+    title: &'static str,
+    page: &'static str,
+    section: &'static str,
+}
+
+const fn lesson(title: &'static str, page: &'static str, section: &'static str) -> Lesson {
+    Lesson { title, page, section }
+}
+
+pub(super) const SIZING: Lesson =
+    lesson("From users to machines", "scaling", "from-users-to-machines");
+pub(super) const QUEUES: Lesson = lesson("Why queues explode near the limit", "load", "queues");
+pub(super) const RETRY_STORM: Lesson = lesson("A retry storm", "load", "a-retry-storm");
+pub(super) const RETRY_BUDGET: Lesson = lesson("Retry budgets", "load", "slow-down-retries");
+pub(super) const OVERLOAD: Lesson = lesson("Overload and load shedding", "load", "overload");
+pub(super) const BALANCING: Lesson = lesson("Load balancing", "load", "balancing");
+pub(super) const CACHES: Lesson = lesson("Cold caches and stampedes", "load", "caches");
+pub(super) const STALE_CACHE: Lesson =
+    lesson("How a cache goes stale", "redis", "the-old-price-comes-back");
+pub(super) const LOST_UPDATE: Lesson = lesson("Races in SQL", "sql-races", "");
+pub(super) const IDEMPOTENCY: Lesson =
+    lesson("Idempotency keys", "retries", "let-the-receiver-recognise-the-retry");
+pub(super) const REPLICA_LAG: Lesson =
+    lesson("Replication lag", "postgres-replicas", "a-replica-is-always-a-little-behind");
+pub(super) const FAILOVER: Lesson =
+    lesson("What a failover loses", "postgres-replicas", "the-primary-dies");
+pub(super) const SYNC_REPLICATION: Lesson =
+    lesson("Waiting for a replica", "postgres-replicas", "wait-for-the-replica");
+pub(super) const SHARDS: Lesson = lesson("Sharding", "sharding", "which-shard-has-the-key");
+pub(super) const HOT_KEYS: Lesson = lesson("Hot keys", "sharding", "hot-keys");
+pub(super) const CELLS: Lesson = lesson("Cells", "failover", "cells");
+pub(super) const REGIONS: Lesson = lesson("Two regions", "failover", "where-is-the-second-copy");
+pub(super) const JOBS: Lesson = lesson("Job queues", "queues", "what-your-job-queue-does");
