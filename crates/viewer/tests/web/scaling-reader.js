@@ -67,6 +67,23 @@ export class Reader {
 
   async run() {
     await this.click('.run');
+    await this.page.until(`${GAME}.dataset.step !== 'design'`);
+    if (await this.isAsked()) await this.click('[data-key=predict-nothing]');
+    return this.verdict();
+  }
+
+  isAsked() {
+    return this.page.run(`${GAME}.dataset.step === 'predict'`);
+  }
+
+  /** Faces bad days until one is lost or none is left, and returns the last verdict. */
+  async faceBadDays() {
+    while (await this.page.run(`Boolean(${part('[data-key=bad-day]')})`)) {
+      await this.click('[data-key=bad-day]');
+      if (await this.isAsked()) await this.click('[data-key=predict-nothing]');
+      await this.page.frame();
+      await this.verdict();
+    }
     return this.verdict();
   }
 

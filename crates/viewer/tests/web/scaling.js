@@ -73,19 +73,43 @@ for (const device of DEVICES) describe(device.name, () => {
     for (const [index, { id, solutions: [best] }] of levels.entries()) {
       await reader.build(id, best);
       await checkOnScreen('.board', '.panel', '.run');
-      assert.equal(await reader.run(), 'Won with 3 of 3 stars', id);
+      assert.equal(await reader.run(), 'Won with 2 of 3 stars', id);
       await checkOnScreen('.board', '.timeline', '.won');
+      assert.equal(await reader.faceBadDays(), 'Survived with 3 of 3 stars', id);
       const next = levels[index + 1];
       if (!next) break;
-      await reader.press('Next');
+      await reader.press(next.open ? 'Next problem' : 'Next level');
       await reader.reach(next.id);
-      const expected = await model.describe(next.id, next.open ? next.start : best);
+      const expected = await model.describe(next.id, next.start);
       assert.equal(await reader.code(), expected.code);
     }
     await checkAccessibility();
     await reload();
     const earned = await page.run(`${part('.levels')}.querySelectorAll('.earned').length`);
     assert.equal(earned, 3 * levels.length);
+  });
+
+  it('opens with a failing site, and asks which part fails before it says', async () => {
+    await page.until(`${part('.lost')}?.textContent.includes('of requests fail')`);
+    assert.doesNotMatch(await reader.text('.panel'), /capacity/);
+    await reader.click('.run');
+    await page.until(part('[data-key=predict-app]'));
+    await checkAccessibility();
+    await reader.click('.board [data-key=app-0]');
+    await reader.verdict();
+    assert.match(await reader.text('.panel'), /You called it. 1 of 1 .*capacity/s);
+  });
+
+  it('links a lost bad day to its lesson, and repeats it after a fix', async () => {
+    await reader.build(first.id, { cores: 4 });
+    await reader.run();
+    assert.match(await reader.faceBadDays(), /too slow/);
+    assert.match(await reader.text('.panel'), /You picked: Nothing. It was: App servers/);
+    assert.match(await page.run(`${part('a.lesson')}.href`), /load.html#queues$/);
+    await checkAccessibility();
+    await reader.build(first.id, first.solutions[0]);
+    await reader.run();
+    assert.equal(await reader.faceBadDays(), 'Survived with 3 of 3 stars');
   });
 
   it('explains a loss, gives hints and clears the result after a change', async () => {
@@ -111,7 +135,14 @@ for (const device of DEVICES) describe(device.name, () => {
 describe('on any device', () => {
   useDevice(DEVICES[0]);
 
+  it('marks the stars from an earlier model', async () => {
+    await page.run(`localStorage.setItem('splitbrain-stars/scaling/${first.id}', '3')`);
+    await reload();
+    assert.match(await reader.text('.panel'), /3 stars here in an earlier version/);
+  });
+
   it('grades an estimate', async () => {
+    await reader.click('.board [data-key=app-0]');
     for (const [guess, response] of [
       ['lots', /Type a number/],
       [`${first.estimates[0].answer}k`, /1,000 times too high/],
@@ -145,6 +176,7 @@ describe('on any device', () => {
   it("offers an open problem's solution after the third loss", async () => {
     await reader.openLevel('tickets');
     for (const isOffered of [false, false, true]) {
+      await reader.click('[data-key=design]');
       await reader.run();
       assert.equal((await reader.text('.panel')).includes('Show a solution'), isOffered);
     }
@@ -216,7 +248,7 @@ describe('on any device', () => {
     await reader.press('Download');
     const note = readFileSync(await downloaded(`${first.id}.md`), 'utf8');
     assert.ok(note.startsWith(`# ${first.title}\n`) && note.includes(`Design code: \`${winning}\``));
-    assert.match(note, /## Design\n\n\|.*## Measurements\n\n\|.*## Reasoning\n\nOne <b>big/s);
+    assert.match(note, /## Design\n\n\|.*## Measurements\n\n\|.*## Bad days\n\n\|.*## Reasoning\n\nOne <b>big/s);
   });
 
   it('explains a bad link, a damaged save and full storage', async () => {

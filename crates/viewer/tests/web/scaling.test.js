@@ -61,7 +61,7 @@ test('a request stays at a machine while it queues, and then shows its outcome',
 });
 
 test('the first replica takes over from a crashed primary', () => {
-  const report = { events: [{ at: 5, until: 8, machine: 0 }], usage: [], interval: 1 };
+  const report = { events: [{ at: 5, until: 8, machines: [0] }], usage: [], interval: 1 };
   const roles = time =>
     statuses(board({ database: 3 }), report, time).map(it => (it.isDown ? 'down' : it.role));
   assert.deepEqual(roles(4), ['primary', 'replica', 'replica']);

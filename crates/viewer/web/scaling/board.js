@@ -20,8 +20,10 @@ export function boardView(game, playback, theme) {
   const { canvas, redraw } = surface(theme, (width, height) => {
     if (scene?.layout.width !== width || scene.layout.height !== height) {
       const layout = layOut(game.board, game.controls, width, height);
-      scene = new Scene(game.board, layout, game.report ?? game.preview);
-      refill(targets, scene.layout.cards.map(card => target(game, card)));
+      scene = new Scene(game.board, layout, game.report ?? game.opening?.report ?? null);
+      // A part that isn't there can't fail.
+      const cards = layout.cards.filter(card => game.step !== 'predict' || card.machines.length);
+      refill(targets, cards.map(card => target(game, card)));
     }
     return scene.draw(playback.time);
   });
@@ -40,16 +42,19 @@ function target(game, card) {
     { regions } = game.board,
     isSlot = !card.machines.length,
     { name, short } = isSlot && region ? { name: 'Second region', short: 'Region' } : TIERS[tier],
-    // Only one region gets badges. The users' control is about the second one.
-    hasBadges = region === (tier === 'users' ? 1 : 0),
-    isNew = hasBadges && !game.report && controlsOf(game.newControls, tier).length > 0,
+    // Only one region gets badges. The users' controls are mostly about the last one.
+    hasBadges = region === (tier === 'users' ? regions.length - 1 : 0),
+    isNew = hasBadges && game.step === 'design' && controlsOf(game.newControls, tier).length > 0,
     place = regions.length > 1 ? ` in ${regions[region]}` : '';
   const content = isSlot ? [h('b', null, '+ Add'), ' ', w < 110 ? short : name] : [
     h('span', { className: 'spoken' }, [name + place, ...inventory(card, game.board)].join(', ')),
     hasBadges && controlsOf(game.controls, tier).length > 0 &&
       h('span', { className: 'edit', 'aria-hidden': 'true' }),
   ];
-  const onclick = () => (isSlot ? game.add(tier) : game.select(tier));
+  const onclick = () => {
+    if (game.step === 'predict') return game.predict(tier);
+    return isSlot ? game.add(tier) : game.select(tier);
+  };
   const element = button([content, isNew && newBadge()], onclick, {
     className: isSlot ? 'tier slot' : 'tier',
     'aria-pressed': game.step === 'design' && game.tier === tier,

@@ -6,7 +6,7 @@ import { compact, duration } from './numbers.js';
 import { TIERS } from './tiers.js';
 
 const OUTCOMES = /** @type {const} */ ([
-  ['ok', 'green'], ['slow', 'amber'], ['failed', 'bad'], ['wrong', 'ink'],
+  ['ok', 'green'], ['slow', 'amber'], ['failed', 'bad'], ['wrong', 'ink'], ['retries', 'edge'],
 ]);
 /** The height of the row of event labels. */
 const TOP = 17;
@@ -18,7 +18,7 @@ const total = ({ ok, slow, failed, wrong }) => ok + slow + failed + wrong;
 export function chart(report, time, width, height) {
   const { traffic, events, interval } = report,
     sheet = new Sheet(),
-    peak = Math.max(1, ...traffic.map(total)),
+    peak = Math.max(1, ...traffic.map(counts => total(counts) + counts.retries)),
     xOf = (/** @type {number} */ at) => (at / report.duration) * width;
   traffic.forEach((counts, nth) => {
     let y = height;
@@ -28,12 +28,12 @@ export function chart(report, time, width, height) {
       sheet.rect('bars', xOf(nth * interval), (y -= size), xOf(interval) - 1, size, { fill });
     }
   });
-  events.forEach(({ at, until, text, machine }, nth) => {
+  events.forEach(({ at, until, text, machines }, nth) => {
     const x = xOf(at),
       room = xOf(events[nth + 1]?.at ?? report.duration) - x - 8;
     sheet.rect('back', x, 0, xOf(until) - x, height, { fill: 'grid' });
     sheet.lines('front', [x, 0, x, height], { stroke: 'ink', dash: [3, 2] });
-    const tier = machine === null ? '' : TIERS[report.board.machines[machine].tier].short,
+    const tier = report.day || !machines.length ? '' : TIERS[report.board.machines[machines[0]].tier].short,
       label = tier ? firstFitting([text, `✕ ${tier}`, '✕'], room) : fitted(text, room);
     sheet.text('text', x + 4, 8, label);
   });
@@ -44,9 +44,9 @@ export function chart(report, time, width, height) {
 }
 
 /** The chart's values at the playhead. @type {(report: Scaling.Report, time: number) => string} */
-export function readout({ traffic, interval, requests }, time) {
+export function readout({ traffic, interval }, time) {
   const now = traffic[Math.min(traffic.length - 1, Math.floor(time / interval))],
-    photos = requests.some(({ kind }) => kind === 'photo') ? ', photos included' : '',
+    retries = now.retries ? ` + ${compact(now.retries)} retries/s` : '',
     latency = now.p99 ? ` · read p99: ${duration(now.p99)}` : '';
-  return `${compact(total(now))} requests/s${photos}${latency}`;
+  return `${compact(total(now))} requests/s${retries}${latency}`;
 }

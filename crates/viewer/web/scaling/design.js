@@ -1,7 +1,8 @@
-/** The second step of a level: the selected tier's controls, or an overview of the design. */
+/** The first step of a level: the selected tier's controls, or an overview of the design. */
 import { h } from '../dom.js';
 import { marked } from '../stage/questions.js';
-import { count } from '../words.js';
+import { plural } from '../words.js';
+import { estimate, facts, knownEstimates } from './estimate.js';
 import { hints } from './hints.js';
 import { settings } from './note.js';
 import { dollars } from './numbers.js';
@@ -12,29 +13,29 @@ import { actions, button, heading, help, newBadge, pairs } from './widgets.js';
 
 /** @param {Game} game */
 export function designPanel(game) {
-  return [game.tier ? tierPanel(game, game.tier) : overview(game), estimates(game), hints(game)];
-}
-
-/** Keeps the answers that the reader has seen at hand. @param {Game} game */
-function estimates({ level, progress }) {
-  const rows = level.estimates
-    .filter((_, nth) => progress.get(level, `estimate-${nth}`))
-    .map(({ question, answer, unit }) => [question, `${count(answer)} ${unit}`]);
-  return rows.length > 0 && [heading('From your estimate'), pairs(rows)];
+  const { tier } = game;
+  return [tier ? tierPanel(game, tier) : overview(game), knownEstimates(game), hints(game)];
 }
 
 /** @param {Game} game */
 function overview(game) {
-  const { board, newControls } = game;
+  const { board, level, opening, newControls } = game;
+  const earlierStars = game.progress.earlierStars.of(game.index);
+  const hasOnlyEarlierStars = earlierStars > 0 && !game.progress.stars.of(game.index);
   return [
     game.isBorrowed && help('This design isn’t yours, so it earns no stars until you change it.'),
-    h('p', { className: 'callout' },
-      h('b', null, 'Click a part of the picture to change it.'),
-      ' Or run the site as it is, and see what happens.'),
+    h('div', { className: opening ? 'callout lost' : 'callout' },
+      opening && heading(opening.headline),
+      h('p', null, h('b', null, 'Click a part of the picture to change it.'), ' Then press Run.')),
+    opening && level.grows && help('Your machines have grown with the traffic. That wasn’t enough.'),
+    hasOnlyEarlierStars && help(
+      `You earned ${plural(earlierStars, 'star')} here in an earlier version of the game, `,
+      'which had no retries or bad days.'),
     newControls.length > 0 && [
       heading('New in this level'),
       actions(newControls.map(({ label, tier }) => button(label, () => game.select(tier)))),
     ],
+    facts(level, level.open),
     heading('Monthly bill'),
     pairs(board.bill.map(({ item, cost }) => [item, dollars(cost)])),
     heading('Settings'),
@@ -49,6 +50,7 @@ function tierPanel(game, tier) {
     { name, about } = TIERS[tier];
   return [
     h('div', { className: 'split' }, heading(name), button('Overview', () => game.select(null))),
+    estimate(game, tier),
     controls.map(control => field(game, control)),
     !controls.length && [h('p', null, about), help('There’s nothing to change here in this level.')],
   ];

@@ -1,6 +1,6 @@
 /**
- * The entry point of "Grow a site". game.js holds the state, picture.js draws it, and estimate.js,
- * design.js and result.js are the three steps of a level.
+ * The entry point of "Grow a site". game.js holds the state, picture.js draws it, and design.js,
+ * predict.js and result.js are the three steps of a level.
  */
 import { asset } from '../site/assets.js';
 import { h } from '../dom.js';
@@ -12,7 +12,6 @@ import { brief, goals, levelPicker, messages, runBar, stepPanel, stepPicker } fr
 import { Game } from './game.js';
 import { Model } from './model.js';
 import { Playback } from './playback.js';
-import { showPreview } from './preview.js';
 import { FRAGMENT, codeIn, invalidLink } from './sharing.js';
 import { timeline } from './timeline.js';
 
@@ -29,24 +28,24 @@ export async function mountGame(still, { autoplay }) {
     { levels } = catalog,
     game = new Game(model, catalog, await model.describe(levels[0].id, levels[0].start));
   await game.openLevel(Math.max(0, levels.findIndex(({ id }) => id === remembered(LEVEL_KEY))));
-  const element = assemble(game, theme);
+  const element = assemble(game, theme, autoplay);
   still.replaceWith(element);
   game.update();
   game.listeners.push(() => game.isBorrowed || remembered(LEVEL_KEY, game.level.id));
   keepInView(game, element);
   await followLinks(game, element);
-  if (autoplay && !game.isBorrowed) void showPreview(game);
 }
 
-/** @type {(game: Game, theme: string) => HTMLElement} */
-function assemble(game, theme) {
+/** @type {(game: Game, theme: string, autoplay: boolean) => HTMLElement} */
+function assemble(game, theme, autoplay) {
   const playback = new Playback(),
     element = h('section', { className: 'scaling', 'aria-label': 'Grow a site: the game' });
   game.listeners.push(() => {
     const { step, board, report } = game;
     Object.assign(element.dataset, { step, code: board.code, regions: board.regions.length });
     element.classList.toggle('has-report', Boolean(report));
-    playback.load(report ?? game.preview);
+    if (game.opening) playback.loadOpening(game.opening, autoplay);
+    else playback.load(report);
   });
   element.append(h('div', { className: 'game' },
     levelPicker(game),

@@ -2,8 +2,8 @@
 import { fill, h, set } from '../dom.js';
 import { marked } from '../stage/questions.js';
 import { designPanel } from './design.js';
-import { estimatePanel } from './estimate.js';
 import { dollars } from './numbers.js';
+import { predictPanel } from './predict.js';
 import { resultPanel } from './result.js';
 import { importDialog } from './sharing.js';
 import { button, heading, refill, stars } from './widgets.js';
@@ -27,9 +27,15 @@ function live(game, className, render) {
 export const levelPicker = game =>
   live(game, 'levels', () => game.catalog.levels.map(({ id, title, open }, index) => {
     const earned = game.progress.stars.of(index),
+      earlier = earned ? 0 : game.progress.earlierStars.of(index),
       name = open ? id : [index + 1, h('span', { className: 'name' }, ` ${id}`)],
       label = `${open ? 'Open problem' : `Level ${index + 1}`}: ${title}`;
-    return button([h('span', null, name), stars(earned)], () => game.openLevel(index), {
+    const score = stars(earned || earlier);
+    if (earlier) {
+      score.classList.add('earlier');
+      score.ariaLabel += ' in an earlier version';
+    }
+    return button([h('span', null, name), score], () => game.openLevel(index), {
       title: label,
       'aria-current': index === game.index,
       'data-key': id,
@@ -58,8 +64,10 @@ export function messages(game) {
   const notice = h('p', { className: 'notice', role: 'alert' }),
     verdict = h('p', { className: 'spoken', role: 'status' });
   game.listeners.push(() => {
-    const { report, progress } = game,
-      result = report && (report.failure?.headline ?? `Won with ${report.stars} of 3 stars`);
+    const { report, progress, day } = game;
+    const success = `${day ? 'Survived' : 'Won'} with ${game.stars} of 3 stars`;
+    const question = game.step === 'predict' ? 'Which part will fail first?' : null;
+    const result = report ? (report.failure?.headline ?? success) : question;
     set(notice, 'textContent', game.notice || (progress.isUnsaved ? UNSAVED : ''));
     set(verdict, 'textContent', result ?? '');
   });
@@ -68,32 +76,30 @@ export function messages(game) {
 
 /** @param {Game} game */
 export function stepPicker(game) {
-  /** @type {(step: Step, label: string) => HTMLElement} */
-  const tab = (step, label) =>
-    button(label, () => game.update({ step }), {
-      'aria-current': game.step === step,
-      'data-key': step,
-    });
+  /** @type {(step: Step, label: string, open: () => unknown) => HTMLElement} */
+  const tab = (step, label, open) =>
+    button(label, open, { 'aria-current': game.step === step, 'data-key': step });
+  const showResult = () => (game.report || game.isRunning ? game.update({ step: 'result' }) : game.run());
   return live(game, 'steps', () => [
-    tab('estimate', game.level.estimates.length ? '1. Estimate' : '1. Facts'),
-    tab('design', '2. Design'),
-    tab('result', '3. Result'),
+    tab('design', '1. Design', () => game.update({ step: 'design' })),
+    tab('predict', '2. Predict', () => game.step === 'predict' || showResult()),
+    tab('result', '3. Result', () => game.step === 'predict' || showResult()),
   ]);
 }
 
 /** @type {(game: Game, playback: Playback) => HTMLElement} */
 export function stepPanel(game, playback) {
-  const panels = { estimate: estimatePanel, design: designPanel, result: resultPanel },
+  const panels = { design: designPanel, predict: predictPanel, result: resultPanel },
     element = h('div', { className: 'panel', role: 'group', tabIndex: 0 });
   let shown = '';
   game.listeners.push(() => {
-    const page = [game.index, game.step, game.tier, game.question].join(),
+    const page = [game.index, game.step, game.tier, game.day?.id, game.answered].join(),
       { scrollTop } = element;
     refill(element, panels[game.step](game, playback));
     Object.assign(element, { ariaLabel: game.step, scrollTop: page === shown ? scrollTop : 0 });
     // A level's new controls may be at the end of a long list.
     const fresh = element.querySelector('.new')?.closest('fieldset');
-    if (fresh && page !== shown) {
+    if (fresh && page !== shown && !element.querySelector('.estimate, .callout[role]')) {
       const overflow = fresh.offsetTop + fresh.offsetHeight - element.clientHeight;
       element.scrollTop = Math.min(fresh.offsetTop, overflow);
     }
@@ -107,7 +113,7 @@ export function runBar(game) {
   const text = h('p', { role: 'status' }),
     bar = h('i'),
     cost = h('div', { className: 'cost' }, text, h('div', null, bar)),
-    run = button('', () => game.run(), { className: 'run' });
+    run = button('', () => game.step === 'predict' || game.run(), { className: 'run' });
   game.listeners.push(() => {
     const { board, level, isRunning } = game,
       isOver = board.cost > level.budget,
@@ -117,7 +123,8 @@ export function runBar(game) {
     }
     cost.classList.toggle('over', isOver);
     bar.style.width = `${Math.min(100, (board.cost / level.budget) * 100)}%`;
-    Object.assign(run, { textContent: isRunning ? 'Running' : 'Run', ariaDisabled: `${isRunning}` });
+    run.textContent = isRunning ? 'Running' : 'Run';
+    run.ariaDisabled = `${isRunning || game.step === 'predict'}`;
   });
   return h('div', { className: 'run-bar' }, cost, run);
 }

@@ -55,7 +55,7 @@ export function layOut(board, controls, width, height) {
       }
       if (machines.length) placeMachines(layout.cells, card, board);
       if (machines.length || (!region && tier !== 'worker')) layout.cards.push(card);
-      else if (tier === 'app' && controlsOf(controls, 'users').length) {
+      else if (tier === 'app' && controls.some(({ id }) => id === 'region')) {
         layout.cards.push({ ...card, tier: 'users' });
       }
     }

@@ -25,12 +25,22 @@ export class Model {
     return this.call({ op: 'open', code });
   }
 
+  /** @type {(level: string, won: Scaling.Design) => Promise<Scaling.Board>} */
+  start(level, won) {
+    return this.call({ op: 'start', level, won });
+  }
+
   /**
    * Simulates a design in a worker. Returns null if a later run cancels this one.
-   * @type {(code: string) => Promise<Scaling.Report | null>}
+   * @type {(code: string, day?: string) => Promise<Scaling.Report | null>}
    */
-  async run(code) {
-    return parse(await beside(this.module, { op: 'run', code }));
+  async run(code, day) {
+    return parse(await beside(this.module, { op: 'run', code, day }));
+  }
+
+  /** The same, with every bad day. @type {(code: string) => Promise<Scaling.Assessment | null>} */
+  async assess(code) {
+    return parse(await beside(this.module, { op: 'assess', code }));
   }
 
   /** @param {Scaling.Order} order */

@@ -9,15 +9,18 @@ export const settings = (controls, { design, disabled }) =>
     .map(control => [control.label, control.options[chosenIndex(control, design)].label]);
 
 /**
- * @type {(level: Scaling.Level, controls: Scaling.Control[], report: Scaling.Report,
- * reasoning: string) => string}
+ * @type {(game: import('./game.js').Game, assessment: Scaling.Assessment, reasoning: string) =>
+ * string}
  */
-export function designNote(level, controls, report, reasoning) {
-  const { board, failure, stars, measurements } = report;
+export function designNote({ catalog, level, controls }, assessment, reasoning) {
+  const { board, failure, stars, measurements, badDays } = assessment;
+  const days = badDays.map((report, position) =>
+    [level.badDays[position].title, report.failure?.headline ?? 'Survived']);
   const blocks = [
     `# ${level.title}`,
     level.brief,
     `Design code: \`${board.code}\``,
+    `Game model: ${catalog.model}`,
     '## Design',
     table(['Setting', 'Choice'], settings(controls, board)),
     '## Measurements',
@@ -26,6 +29,7 @@ export function designNote(level, controls, report, reasoning) {
       ['Budget used', `${dollars(board.cost)} of ${dollars(level.budget)} a month`],
       ...measurements,
     ]),
+    ...(days.length ? ['## Bad days', table(['Bad day', 'Result'], days)] : []),
     '## Reasoning',
     reasoning,
   ];

@@ -4,6 +4,8 @@ import { SECOND } from './numbers.js';
 const REDUCED_MOTION = matchMedia('(prefers-reduced-motion: reduce)');
 /** How long before its failure a lost run starts playing. */
 const LEAD_IN = 2 * SECOND;
+/** An opening has no pause button, so it stops after this long. */
+const OPENING = 5 * SECOND;
 
 export class Playback {
   /** @type {(() => void)[]} */
@@ -12,6 +14,7 @@ export class Playback {
   report = null;
   time = 0;
   isPlaying = false;
+  #end = 0;
   #isVisible = true;
   #frame = 0;
 
@@ -27,7 +30,17 @@ export class Playback {
   load(report) {
     if (report === this.report) return;
     this.report = report;
+    this.#end = report?.duration ?? 0;
     this.cue();
+  }
+
+  /** @param {Scaling.Opening} opening @param {boolean} autoplay */
+  loadOpening({ report, at }, autoplay) {
+    if (report === this.report) return;
+    this.report = report;
+    this.#end = Math.min(report.duration, at + OPENING);
+    const isStill = REDUCED_MOTION.matches || !autoplay;
+    this.seek(isStill ? this.#end : at, !isStill);
   }
 
   /** Plays a win from its start, and a loss from just before its failure. */
@@ -43,7 +56,7 @@ export class Playback {
 
   /** @type {(time: number, isPlaying: boolean) => void} */
   seek(time, isPlaying) {
-    const end = this.report?.duration ?? 0,
+    const end = this.#end,
       startedMs = performance.now();
     this.time = Math.max(0, Math.min(end, time));
     this.isPlaying = isPlaying && this.time < end;

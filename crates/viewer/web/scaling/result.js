@@ -1,13 +1,16 @@
-/** The last step of a level: why the design lost, or what its win has earned. */
+/** The result of a run: why the design lost, or what its win has earned and what comes next. */
 import { h } from '../dom.js';
+import { tourRoot } from '../site/assets.js';
+import { isStandalone } from '../site/save.js';
 import { marked } from '../stage/questions.js';
-import { plural } from '../words.js';
 import { hints } from './hints.js';
-import { dollars, duration } from './numbers.js';
+import { duration } from './numbers.js';
+import { predictionResult } from './predict.js';
+import { scorecard } from './scorecard.js';
 import { portfolioDialog, shareDialog } from './sharing.js';
 import { controlsOf } from './tiers.js';
 import { waterfall } from './waterfall.js';
-import { PRIMARY, actions, button, heading, help, pairs, stars } from './widgets.js';
+import { PRIMARY, actions, button, check, heading, help, pairs, stars } from './widgets.js';
 
 /**
  * @import { Game } from './game.js'
@@ -23,84 +26,89 @@ const ENDINGS = {
 
 /** @param {Game} game @param {Playback} playback */
 export function resultPanel(game, playback) {
-  const { report } = game;
-  if (game.isRunning) return h('p', { className: 'callout' }, 'Sending traffic to your site…');
+  const { report, day } = game;
+  if (game.isRunning) {
+    return h('p', { className: 'callout' }, day ? `${day.title}…` : 'Sending traffic to your site…');
+  }
   if (!report) return h('p', { className: 'callout' }, 'Press Run to test this design.');
-  const exports = [
-    button('Share', () => shareDialog(report.board)),
-    button('Save to portfolio', () => portfolioDialog(game, report)),
-  ];
+  const hasRecoveryTime = report.events.some(({ machines }) => machines.length > 0);
   return [
+    predictionResult(game),
     game.isBorrowed && help('You only keep the stars that your own designs earn.'),
-    report.failure ? loss(game, report.failure, playback) : win(game, report, exports),
-    heading('Goals'),
-    h('ul', { className: 'checks' }, report.goals.map(goal)),
-    report.events.some(({ at, until }) => until > at) &&
-      help('Slow and failed requests don’t count in the chart’s shaded recovery periods.'),
+    report.failure ? loss(game, report.failure, playback) : win(game),
+    heading(day ? `Goals: ${day.title}` : 'Goals'),
+    day && help(marked(day.brief)),
+    h('ul', { className: 'checks' },
+      report.goals.map(({ text, met, measured }) => check(met, marked(text), measured))),
+    hasRecoveryTime && help('Slow and failed requests don’t count while the chart is shaded.'),
     heading('Measurements'),
     pairs(report.measurements),
-    report.failure && actions(exports),
+    actions(
+      button('Share', () => shareDialog(report.board)),
+      button('Save to portfolio', () => portfolioDialog(game)),
+    ),
   ];
-}
-
-/** @param {Scaling.Report['goals'][number]} goal */
-function goal({ text, met, measured }) {
-  const [sign, label] = met === null ? ['–', 'Not tested'] : met ? ['✓', 'Met'] : ['✗', 'Missed'];
-  return h('li', null,
-    h('b', { role: 'img', 'aria-label': label }, sign),
-    h('span', null, marked(text), ' ', h('small', null, measured)));
 }
 
 /** @param {Game} game @param {Scaling.Failure} failure @param {Playback} playback */
-function loss(game, { headline, explanation, machine, request }, playback) {
-  const tier = machine === null ? null : game.board.machines[machine].tier,
-    canChange = tier && controlsOf(game.controls, tier).length > 0;
+function loss(game, { headline, explanation, lesson, machine, request }, playback) {
+  const tier = machine === null ? null : game.board.machines[machine].tier;
+  const canChange = tier && controlsOf(game.controls, tier).length > 0;
   return [
-    h('div', { className: 'callout lost' }, heading(headline), h('p', null, marked(explanation))),
+    h('div', { className: 'callout lost' },
+      heading(headline),
+      h('p', null, marked(explanation)),
+      lessonLink(lesson)),
     actions(
       button('Change the design', () => game.select(canChange ? tier : null), PRIMARY),
       request && button('Replay failure', () => playback.cue()),
+      game.win && nextLevel(game, {}),
     ),
+    hints(game),
+    game.win && scorecard(game),
     request && [
       heading(request.title),
       help(`${ENDINGS[request.outcome]} ${duration(request.end - request.start)}. `,
         'The red line shows its path.'),
       waterfall(request, game.board),
     ],
-    hints(game),
   ];
 }
 
-/** @param {Game} game @param {Scaling.Report} report @param {HTMLElement[]} exports */
-function win(game, report, exports) {
-  const { lesson, story, par } = game.level,
-    next = game.catalog.levels[game.index + 1];
+/** A page that was saved on its own has no other lessons. @param {Scaling.Lesson} lesson */
+function lessonLink({ title, page, section }) {
+  if (isStandalone()) return help(`The full guide explains this in “${title}”.`);
+  const href = `${tourRoot()}${page}.html#${section}`;
+  return h('p', null, 'Read: ', h('a', { href, target: '_blank', className: 'lesson' }, title));
+}
+
+/** @param {Game} game */
+function win(game) {
+  const { day, level, remainingDays } = game;
+  const hasMoreDays = remainingDays.length > 0;
+  const label = game.days.size > 0 ? 'Next bad day' : 'Face a bad day';
   return [
     h('div', { className: 'callout good won' },
-      h('div', { className: 'split' }, heading('Your site held up!'), stars(report.stars)),
-      h('p', null, nextStar(report, par))),
+      h('div', { className: 'split' },
+        heading(day ? `You survived: ${day.title}` : 'Your site held up!'),
+        stars(game.stars)),
+      hasMoreDays && !day && h('p', null, 'That was the peak that you planned for. Not every day is.')),
     actions(
-      next &&
-        button(next.open ? 'Next problem' : 'Next level', () => game.openLevel(game.index + 1), PRIMARY),
-      exports,
+      hasMoreDays && button(label, () => game.faceBadDays(), { ...PRIMARY, 'data-key': 'bad-day' }),
+      nextLevel(game, hasMoreDays ? {} : PRIMARY),
     ),
-    h('p', null, marked(lesson)),
+    scorecard(game),
+    h('p', null, marked(level.lesson)),
     heading('In the real world'),
-    h('p', null, marked(story.text)),
-    h('p', null, h('a', { href: story.url, target: '_blank', rel: 'noreferrer' }, story.title)),
+    h('p', null, marked(level.story.text)),
+    h('p', null,
+      h('a', { href: level.story.url, target: '_blank', rel: 'noreferrer' }, level.story.title)),
   ];
 }
 
-/** @type {(report: Scaling.Report, par: Scaling.Level['par']) => string} */
-function nextStar({ stars: earned, spareParts, board: { cost, parts } }, par) {
-  if (earned === 1) {
-    return `For a second star, use at most ${plural(par.parts, 'moving part')} `
-      + `instead of ${parts.length}. Our best design does without: ${spareParts.join(', ')}.`;
-  }
-  if (earned === 2) {
-    return `For a third star, get the bill down to ${dollars(Math.floor((par.cost * 11) / 10))}.`;
-  }
-  return cost < par.cost
-    ? `You beat our best design, which costs ${dollars(par.cost)} a month.`
-    : `It’s as simple as our best design, which costs ${dollars(par.cost)} a month.`;
+/** @param {Game} game @param {object} props */
+function nextLevel(game, props) {
+  const next = game.catalog.levels[game.index + 1];
+  const open = () => game.openLevel(game.index + 1);
+  return next && button(next.open ? 'Next problem' : 'Next level', open, props);
 }

@@ -74,23 +74,28 @@ export function importDialog(game) {
     actions(h('button', PRIMARY, 'Open'))));
 }
 
-/** @type {(game: Game, report: Scaling.Report) => void} */
-export function portfolioDialog({ level, controls, progress }, report) {
+/** @param {Game} game */
+export function portfolioDialog(game) {
+  const { level, progress } = game;
+  const assessment = game.model.assess(game.board.code).catch(() => null);
   const text = h('textarea', { rows: 8, value: progress.get(level, 'reasoning') }),
     status = h('p', { role: 'status' }),
     download = `${level.id}.md`;
   text.addEventListener('input', () => progress.set(level, 'reasoning', text.value));
-  const save = () => {
-    const note = designNote(level, controls, report, text.value),
-      href = URL.createObjectURL(new Blob([note], { type: 'text/markdown' }));
+  const save = async () => {
+    fill(status, 'Running every bad day…');
+    const result = await assessment;
+    if (!result) return fill(status, 'The simulation failed, so nothing was saved.');
+    const note = designNote(game, result, text.value);
+    const href = URL.createObjectURL(new Blob([note], { type: 'text/markdown' }));
     h('a', { href, download }).click();
     fill(status, marked(`Saved. Move \`${download}\` to the \`designs/\` directory in your lab.`));
   };
   openDialog('Save to portfolio',
-    h('p', null, 'The note lists your design and its measurements. Explain it as in an interview:'),
+    h('p', null, 'The note lists your design, its measurements and its bad days. Explain it as in an interview:'),
     h('ul', null,
       h('li', null, 'What load did you estimate, and how?'),
-      h('li', null, 'Which trade-offs did you make?'),
+      h('li', null, 'Which trade-offs did you make, and for which bad day?'),
       h('li', null, 'What breaks next if traffic grows tenfold?')),
     h('label', null, h('b', null, 'Your reasoning'), text),
     actions(button(`Download ${download}`, save, PRIMARY)),

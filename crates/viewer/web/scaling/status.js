@@ -1,5 +1,8 @@
 /** Works out what each machine is doing at one moment of a run. */
 import { GROUPS } from './layout.js';
+import { SECOND } from './numbers.js';
+
+const FAILOVER = SECOND;
 
 /**
  * @typedef {object} Status
@@ -13,14 +16,15 @@ import { GROUPS } from './layout.js';
 /** @type {(board: Scaling.Board, report: Scaling.Report | null, time: number) => Status[]} */
 export function statuses({ machines }, report, time) {
   const crashes = machines.map((_, index) =>
-    report?.events.find(event => event.machine === index && event.at <= time));
+    report?.events.find(event => event.machines.includes(index) && event.at <= time));
   /** @type {(index: number) => Status['role']} */
   const roleOf = index => {
     const candidates = machines.flatMap(({ tier, region, shard }, other) =>
       tier === 'database' && !region && shard === machines[index].shard ? [other] : []);
     if (index === candidates[0]) return 'primary';
     if (index !== candidates.find(other => !crashes[other])) return 'replica';
-    return time < (crashes[candidates[0]]?.until ?? 0) ? 'taking over' : 'promoted';
+    const { at = 0, until = 0 } = crashes[candidates[0]] ?? {};
+    return time < Math.min(until, at + FAILOVER) ? 'taking over' : 'promoted';
   };
   return machines.map(({ tier }, index) => {
     const usage = crashes[index] ? undefined : report?.usage[index],

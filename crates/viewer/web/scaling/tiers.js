@@ -26,14 +26,18 @@ export const TIERS = {
   worker: { name: 'Workers', short: 'Workers', about: 'They run queued jobs in the background.' },
 };
 
+const JOBS = ['queue', 'worker'];
+
 /**
- * A queue is useless without workers, so the two share their controls.
- * @type {(controls: Scaling.Control[], tier: Scaling.Tier) => Scaling.Control[]}
+ * A queue is useless without workers, so the two count as one part.
+ * @type {(one: string, other: string) => boolean}
  */
-export function controlsOf(controls, tier) {
-  const tiers = tier === 'queue' || tier === 'worker' ? ['queue', 'worker'] : [tier];
-  return controls.filter(control => tiers.includes(control.tier));
-}
+export const isSamePart = (one, other) =>
+  one === other || (JOBS.includes(one) && JOBS.includes(other));
+
+/** @type {(controls: Scaling.Control[], tier: Scaling.Tier) => Scaling.Control[]} */
+export const controlsOf = (controls, tier) =>
+  controls.filter(control => isSamePart(control.tier, tier));
 
 /** @type {(it: Scaling.Control, design: Scaling.Design) => number} */
 export const chosenIndex = ({ id, options }, design) =>

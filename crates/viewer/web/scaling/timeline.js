@@ -2,7 +2,6 @@
 import { fill, h, set } from '../dom.js';
 import { Sheet } from '../sheet.js';
 import { drawing } from '../stage/drawing.js';
-import { count } from '../words.js';
 import { chart, readout } from './chart.js';
 import { drawCrown, drawQueue } from './machines.js';
 import { SECOND } from './numbers.js';
@@ -52,7 +51,7 @@ export function timeline(game, playback, theme) {
 }
 
 /** @param {Scaling.Report} report */
-function legend({ requests, traffic, scale, board }) {
+function legend({ requests, traffic, board }) {
   const used = new Set([
     ...requests.map(request => request.kind),
     ...traffic.flatMap(counts => Object.entries(counts).map(([name, rate]) => rate && name)),
@@ -60,13 +59,11 @@ function legend({ requests, traffic, scale, board }) {
   return [
     MARKS.filter(([mark]) => used.has(mark)).map(([mark, label]) =>
       entry(label, sheet => drawMark(sheet, { x: 7, y: 7, mark }, 5))),
+    used.has('retries') && entry('retries', sheet => sheet.rect('bars', 2, 2, 10, 10, { fill: 'edge' })),
     entry('queued', sheet => drawQueue(sheet, { x: 0, y: 14, w: 14, h: 0, lane: 12 }, 20)),
     board.machines.some(it => it.tier === 'database') &&
       entry('primary', sheet => drawCrown(sheet, 2, 11, false)),
-    h('span', null, scale > 1
-      ? `Each simulated request stands for ${count(scale)} real ones.`
-      : 'Every request is simulated.'),
-    h('span', { className: 'wide-only' }, 'Dots are a slowed-down sample.'),
+    h('span', null, 'Dots are a slowed-down sample.'),
   ];
 }
 

@@ -4,7 +4,9 @@ declare namespace Scaling {
     | { op: 'catalog' } // Returns a Catalog.
     | { op: 'describe'; level: string; design: Design } // Returns a Board, without simulating.
     | { op: 'open'; code: string } // Returns the Board for a shared design.
-    | { op: 'run'; code: string }; // Returns a Report.
+    | { op: 'start'; level: string; won: Design } // Grows the previous level's winner into a Board.
+    | { op: 'run'; code: string; day?: string } // Returns a Report.
+    | { op: 'assess'; code: string }; // Returns an Assessment.
 
   /** The chosen value for each control. Missing controls have their first option. */
   type Design = Record<string, string | number>;
@@ -13,6 +15,8 @@ declare namespace Scaling {
     | 'users' | 'cdn' | 'balancer' | 'storage' | 'app' | 'cache' | 'queue' | 'worker' | 'database';
 
   interface Catalog {
+    /** Changes whenever a design can get a different result. */
+    model: number;
     levels: Level[];
     controls: Control[];
   }
@@ -46,13 +50,24 @@ declare namespace Scaling {
     /** Winning designs, for tests and for readers who give up. The first is the best. */
     solutions: Design[];
     goals: { id: string; text: string }[];
-    estimates: { question: string; unit: string; answer: number; working: string }[];
+    badDays: BadDay[];
+    /** Whether the previous level's design grows with the traffic. */
+    grows: boolean;
+    /** Each is asked when the reader opens its tier. */
+    estimates: { question: string; unit: string; answer: number; working: string; tier: Tier }[];
     /** The numbers that an estimate needs, as pairs of a label and a value. */
     facts: [string, string][];
     hints: string[];
     /** Shown after a win. */
     lesson: string;
     story: { text: string; title: string; url: string };
+  }
+
+  interface BadDay {
+    id: string;
+    title: string;
+    brief: string;
+    goals: { id: string; text: string }[];
   }
 
   interface Board {
@@ -84,9 +99,11 @@ declare namespace Scaling {
 
   interface Report {
     board: Board;
+    /** The ID of the bad day, or null for the usual peak. */
+    day: string | null;
     won: boolean;
-    /** One for a win, two with no more parts than par, and three within 10% of its cost too. */
-    stars: number;
+    /** Whether it has no more moving parts than the best known design. */
+    isSimple: boolean;
     /** The moving parts that the best known design does without. */
     spareParts: string[];
     /** `met` is null if the run has no evidence either way. */
@@ -100,22 +117,44 @@ declare namespace Scaling {
     target: number;
     /** Headline measurements, as pairs of a label and a value. */
     measurements: [string, string][];
-    /** A crashed `machine` stays down. Slow and failed requests are excused until `until`. */
-    events: { at: number; until: number; text: string; machine: number | null }[];
+    /** The crashed `machines` stay down. A cause, or the time to recover, lasts until `until`. */
+    events: { at: number; until: number; text: string; machines: number[] }[];
     /** The length of each interval in `traffic` and `usage`. */
     interval: number;
     /** Requests per second by outcome, and the p99 of successful reads, by start time. */
-    traffic: { ok: number; slow: number; failed: number; wrong: number; p99: number }[];
+    traffic: Record<'ok' | 'slow' | 'failed' | 'wrong' | 'retries' | 'p99', number>[];
     /** For each machine, its busiest resource in each interval, if any. `load` is a percentage. */
     usage: { resource: string[]; load: number[]; queue: number[]; hitPercent: number | null }[];
     /** A sample of about 600 requests, in order of their start. */
     requests: Request[];
   }
 
+  interface Assessment extends Report {
+    /** One each for winning, for being simple too, and for surviving every bad day too. */
+    stars: number;
+    /** In the level's order. A design that loses has none. */
+    badDays: Report[];
+  }
+
+  /** A run of a level's first design, without its diagnosis. It plays from `at`. */
+  interface Opening {
+    headline: string;
+    at: number;
+    report: Report;
+  }
+
+  /** A section of the guide. */
+  interface Lesson {
+    title: string;
+    page: string;
+    section: string;
+  }
+
   interface Failure {
     headline: string;
     /** The bottleneck or cause, with its measurements. */
     explanation: string;
+    lesson: Lesson;
     /** The machine at fault, and one affected request. Null if the design only costs too much. */
     machine: number | null;
     request: Request | null;

@@ -25,6 +25,15 @@ export const pairs = rows =>
   h('dl', null, rows.map(([label, value]) =>
     h('div', null, h('dt', null, label), h('dd', null, value))));
 
+/** An item of a checklist. @type {(met: boolean | null, text: Child, detail: Child) => HTMLElement} */
+export function check(met, text, detail) {
+  const result = met ? ['✓', 'Met'] : ['✗', 'Missed'];
+  const [sign, label] = met === null ? ['–', 'Not tested'] : result;
+  return h('li', null,
+    h('b', { role: 'img', 'aria-label': label }, sign),
+    h('div', null, text, ' ', h('div', { className: 'help' }, detail)));
+}
+
 /** @type {(count: number) => HTMLElement} */
 export const stars = count =>
   h('span', { className: 'stars', role: 'img', 'aria-label': `${count} of 3 stars` },

@@ -1,0 +1,25 @@
+/** Decides whether the reader has predicted the part that failed. */
+import { SECOND } from './numbers.js';
+import { isSamePart } from './tiers.js';
+
+/**
+ * @typedef {Scaling.Tier | 'nothing'} Part
+ * @typedef {{ guess: Part, actual: Part, isRight: boolean }} Prediction
+ */
+
+const OVERLOAD_PERCENT = 110;
+const OVERLOAD_DURATION = 4 * SECOND;
+
+/**
+ * Several parts can be overloaded at once, and then any of them is a right answer.
+ * @type {(report: Scaling.Report, guess: Part) => Prediction}
+ */
+export function judgePrediction({ board, failure, usage, interval }, guess) {
+  const actual = board.machines[failure?.machine ?? -1]?.tier ?? 'nothing';
+  const isOverloaded = board.machines.some(({ tier }, index) => {
+    const overloaded = usage[index].load.filter(load => load >= OVERLOAD_PERCENT);
+    return isSamePart(tier, guess) && overloaded.length * interval >= OVERLOAD_DURATION;
+  });
+  const isRight = isSamePart(guess, actual) || (actual !== 'nothing' && isOverloaded);
+  return { guess, actual, isRight };
+}

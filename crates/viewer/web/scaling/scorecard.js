@@ -1,0 +1,42 @@
+/** Lists the three stars of a winning design, and how it did on each bad day. */
+import { h } from '../dom.js';
+import { plural } from '../words.js';
+import { button, check, heading } from './widgets.js';
+
+/** @import { Game } from './game.js' */
+
+/** @param {Game} game */
+export function scorecard(game) {
+  const { win, level, board, days } = game;
+  if (!win) return null;
+  const parts = `You use ${plural(board.parts.length, 'moving part')}`;
+  const simplicity = win.isSimple
+    ? `${parts}.`
+    : `${parts}, and we need ${level.par.parts}. We do without: ${win.spareParts.join(', ')}.`;
+  const hasLostDay = [...days.values()].some(({ won }) => !won);
+  const survival = game.hasSurvived || (hasLostDay ? false : null);
+  return [
+    heading('Stars'),
+    h('ul', { className: 'checks scorecard' },
+      check(true, resultLink(game, null, 'Handle the usual peak'), ''),
+      check(win.isSimple, 'Keep it simple', simplicity),
+      check(survival, 'Survive every bad day',
+        h('ul', null, level.badDays.map(day => badDay(game, day))))),
+  ];
+}
+
+/** @param {Game} game @param {Scaling.BadDay} day */
+function badDay(game, day) {
+  const report = game.days.get(day.id);
+  if (report) {
+    return h('li', null, resultLink(game, day, day.title), report.won ? ': survived' : ': lost');
+  }
+  const isKnown = game.isBorrowed || game.progress.hasSeen(game.level, day);
+  return h('li', null, isKnown ? `${day.title}: not run yet` : 'One that you haven’t seen');
+}
+
+/** @type {(game: Game, day: Scaling.BadDay | null, label: string) => HTMLElement | string} */
+function resultLink(game, day, label) {
+  if (day === game.day) return label;
+  return button(label, () => game.review(day), { className: 'link', 'data-key': `review-${day?.id}` });
+}
