@@ -23,6 +23,7 @@ fn a_design_is_simulated_again_and_links_to_the_game() {
         "meets every goal",
         "<td>Cores per server</td><td>4",
         "One &lt;b&gt;big",
+        "alt=\"The forecast was wrong: ",
         &format!("href=\"portfolio/scaling.html#design={WINNER}\""),
         "Reproduce the results</h2>",
     ] {
@@ -37,6 +38,28 @@ fn a_design_is_simulated_again_and_links_to_the_game() {
     lab.says("verify .", 1, "its file has changed");
     lab.edit("designs/Launch (1).MD", WINNER, LOSER);
     lab.says("verify .", 1, "a win is claimed, but the design loses");
+}
+
+#[test]
+fn a_win_from_an_earlier_model_is_marked_and_never_refuted() {
+    let lab = Lab::new("lab-with-an-old-design");
+    let old_note =
+        note(LOSER, "It won once.").replace("| Result | Flawless", "| Budget used | $70");
+    lab.write("designs/a.md", &old_note);
+    lab.write("designs/b.md", &note(WINNER, "It still wins."));
+    lab.says("report", 0, "a.md was saved with an earlier model");
+    let readme = lab.read("README.md");
+    assert!(
+        readme.contains("with an earlier model") && !readme.contains("design loses"),
+        "{readme}"
+    );
+
+    lab.edit("report.html", "stars&quot;: 0", "stars&quot;: 3");
+    lab.says("verify .", 1, "a win is claimed");
+    lab.edit("report.html", "model&quot;: 2", "unknown&quot;: 2");
+    lab.says("verify .", 1, "a win is claimed");
+    lab.edit("report.html", "&quot;version&quot;: &quot;", "&quot;version&quot;: &quot;0.");
+    lab.says("verify .", 0, "its win is from an earlier model of the game; not checked");
 }
 
 #[test]

@@ -181,7 +181,7 @@ fn write_charts(portfolio: &Portfolio<'_>) -> Result<()> {
 fn write(portfolio: &Portfolio<'_>) -> Result<()> {
     let Portfolio { lab, claims, .. } = portfolio;
     if !portfolio.designs.is_empty() {
-        scaling::write_game(&lab.root)?;
+        scaling::write_files(&lab.root, &portfolio.designs)?;
     }
     let text = portfolio.markdown()?;
     let page = page::page(portfolio.title(), &markdown::html(&text, &lab.root), claims);

@@ -3,6 +3,7 @@
 //! Every design is simulated again, so its results never come from the learner's file. The
 //! portfolio carries its own copy of the game, so that its links work wherever it is published.
 
+mod chart;
 mod model;
 mod note;
 
@@ -13,6 +14,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use splitbrain_judges::show::visible::{count, plural, shown};
 use splitbrain_lab::write_out;
+use splitbrain_scaling::MODEL_VERSION;
 
 use super::markdown::text;
 use crate::commands::foreign::printable;
@@ -30,6 +32,8 @@ const NOTE_BYTES_MAX: u64 = 256 << 10;
 pub(super) struct Design {
     file: String,
     reasoning: String,
+    /// Whether the game's model has changed since the learner saved it.
+    is_outdated: bool,
     run: Run,
 }
 
@@ -66,7 +70,12 @@ impl Design {
     /// Tells the learner what the design still needs, if anything.
     pub(super) fn advice(&self) -> String {
         let (file, mut advice) = (&self.file, String::new());
-        if let Some(headline) = &self.run.failure {
+        if self.is_outdated {
+            _ = writeln!(
+                advice,
+                "{file} was saved with an earlier model of the game. Play it again, and save it."
+            );
+        } else if let Some(headline) = &self.run.failure {
             _ = writeln!(advice, "{file} loses its level: {headline}");
         }
         if !self.has_reasoning() {
@@ -82,19 +91,37 @@ impl Design {
         let metadata = path.metadata()?;
         ensure!(metadata.is_file(), "it is not a regular file");
         ensure!(metadata.len() <= NOTE_BYTES_MAX, "it is larger than {} kB", NOTE_BYTES_MAX >> 10);
-        let DesignNote { code, reasoning } = DesignNote::parse(fs::read(path)?)?;
-        Ok(Self { file: file.into(), reasoning, run: Run::simulate(&code)? })
+        let DesignNote { code, model, reasoning } = DesignNote::parse(fs::read(path)?)?;
+        let is_outdated = model.is_some_and(|model| model < MODEL_VERSION);
+        Ok(Self { file: file.into(), reasoning, is_outdated, run: Run::simulate(&code)? })
     }
 
     fn has_reasoning(&self) -> bool {
         placeholders::has_content(&self.reasoning)
     }
 
-    fn markdown(&self) -> String {
-        let Run { claim, title, brief, budget, settings, failure } = &self.run;
-        let verdict = match failure {
-            None => format!("**This design meets every goal**, with {} of 3 stars.", claim.stars),
-            Some(why) => format!("**This design loses.** {}.", text(why.trim_end_matches('.'))),
+    fn verdict(&self) -> String {
+        let stars = self.run.claim.stars;
+        let why = self.run.failure.as_ref().map(|why| text(why.trim_end_matches('.')));
+        let earlier = "**I saved this design with an earlier model of the game**, which had no \
+            retries or bad days. The results below are from today's model, in which it";
+        match (why, self.is_outdated) {
+            (None, false) => format!("**This design meets every goal**, with {stars} of 3 stars."),
+            (Some(why), false) => format!("**This design loses.** {why}."),
+            (None, true) => format!("{earlier} meets every goal, with {stars} of 3 stars."),
+            (Some(why), true) => format!("{earlier} needs more work. {why}."),
+        }
+    }
+
+    fn markdown(&self, position: usize) -> String {
+        let Run { claim, title, brief, budget, settings, bad_days, .. } = &self.run;
+        let verdict = self.verdict();
+        let results = claim.bad_days.iter().map(|[day, result]| text(&format!("{day}: {result}.")));
+        let chart = match bad_days.is_empty() {
+            true => String::new(),
+            false => {
+                format!("![{}]({})\n\n", Vec::from_iter(results).join(" "), chart_file(position))
+            }
         };
         // A block quote keeps an unclosed code block from swallowing the rest of the portfolio.
         let reasoning = match self.has_reasoning() {
@@ -103,7 +130,7 @@ impl Design {
         };
         format!(
             "### {}\n\n{}\n\n{verdict} The design costs \\${} a month, against a budget of \\${}. \
-             [Open it in the game]({GAME}#design={}).\n\n{}\n{reasoning}\n\n{}\n",
+             [Open it in the game]({GAME}#design={}).\n\n{}\n{reasoning}\n\n{chart}{}\n",
             text(title),
             text(brief),
             count(claim.cost),
@@ -123,7 +150,8 @@ pub(super) fn markdown(designs: &[Design]) -> String {
     let introduction = "The problems and components come from splitbrain's scaling game, and the \
         measurements are simulated. To play a design, open its link from a clone or from a hosted \
         copy of `report.html`.\n\n";
-    designs.iter().fold(introduction.into(), |all, design| all + &design.markdown())
+    let sections = designs.iter().enumerate().map(|(position, design)| design.markdown(position));
+    sections.fold(introduction.into(), |all, section| all + &section)
 }
 
 /// Counts the designs, as in `2 system designs (1 complete)`. A complete one wins and is explained.
@@ -133,35 +161,73 @@ pub(super) fn counted(designs: &[Design]) -> Option<String> {
     (!designs.is_empty()).then(|| format!("{all} ({complete} complete)"))
 }
 
-/// Writes the page that the designs link to.
-pub(super) fn write_game(root: &Path) -> Result<()> {
+/// Writes each design's chart, and the page that the designs link to.
+pub(super) fn write_files(root: &Path, designs: &[Design]) -> Result<()> {
+    for (position, design) in designs.iter().enumerate() {
+        if !design.run.bad_days.is_empty() {
+            places::write(&root.join(chart_file(position)), chart::svg(&design.run.bad_days))?;
+        }
+    }
     let page = splitbrain_sources::tour::standalone_page("scaling.html");
     places::write(&root.join(GAME), &page.context("this build does not include the game's page")?)
 }
 
-/// Returns how many claims are false. Across versions, it only checks that wins still win.
-pub(super) fn verify(root: &Path, claims: &[DesignClaim], is_same_version: bool) -> Result<usize> {
+fn chart_file(position: usize) -> String {
+    format!("portfolio/bad-days-{}.svg", position + 1)
+}
+
+/// Returns how many claims are false, and how many came from a model that no longer exists. Across
+/// versions, it only checks that wins still win.
+pub(super) fn verify(
+    root: &Path,
+    claims: &[DesignClaim],
+    is_same_version: bool,
+) -> Result<(usize, usize)> {
     let mut designs = if claims.is_empty() { Vec::new() } else { Design::all(root)? };
     let mut refuted = 0;
+    let mut skipped = 0;
     for claim in claims {
         let name = format!("design {}", shown(claim.code.split('/').nth(1).unwrap_or(""), 40));
         let index = designs.iter().position(|design| design.run.claim.code == claim.code);
-        let line = index.context("its file has changed or is missing").and_then(|index| {
-            let design = designs.remove(index);
-            let actual = &design.run.claim;
-            ensure!(actual.is_win() || !claim.is_win(), "a win is claimed, but the design loses");
-            ensure!(!is_same_version || actual == claim, "its results differ from the report's");
-            let result = match actual.stars {
-                0 => "loses its level".into(),
-                stars => format!("meets every goal, with {stars} of 3 stars"),
-            };
-            let reasoning = if design.has_reasoning() { "" } else { "; no reasoning" };
-            Ok(format!("✓ {name:<20} {result}{reasoning}\n"))
-        });
-        refuted += usize::from(line.is_err());
-        write_out(&printable(&line.unwrap_or_else(|why| format!("✗ {name:<20} {why:#}\n"))))?;
+        let design = index.map(|index| designs.remove(index));
+        let design = design.context("its file has changed or is missing");
+        let line = match design.and_then(|design| check(claim, &design, is_same_version)) {
+            Ok(Some(result)) => format!("✓ {name:<20} {result}\n"),
+            Ok(None) => {
+                skipped += 1;
+                format!("- {name:<20} its win is from an earlier model of the game; not checked\n")
+            }
+            Err(why) => {
+                refuted += 1;
+                format!("✗ {name:<20} {why:#}\n")
+            }
+        };
+        write_out(&printable(&line))?;
     }
-    Ok(refuted)
+    Ok((refuted, skipped))
+}
+
+/// Describes a true claim. Returns `None` if today's model can neither confirm nor refute it.
+fn check(claim: &DesignClaim, design: &Design, is_same_version: bool) -> Result<Option<String>> {
+    let actual = &design.run.claim;
+    // This version would never have written such a claim.
+    let is_outdated = claim.model < MODEL_VERSION && !is_same_version;
+    if claim.is_win() && !actual.is_win() {
+        ensure!(is_outdated, "a win is claimed, but the design loses");
+        return Ok(None);
+    }
+    ensure!(!is_same_version || actual == claim, "its results differ from the report's");
+    let mut result = match actual.stars {
+        0 => "loses its level".into(),
+        stars => format!("meets every goal, with {stars} of 3 stars"),
+    };
+    if is_outdated {
+        result += " today; reported with an earlier model";
+    }
+    if !design.has_reasoning() {
+        result += "; no reasoning";
+    }
+    Ok(Some(result))
 }
 
 fn table(header: &str, rows: &[[String; 2]]) -> String {

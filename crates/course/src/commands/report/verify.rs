@@ -59,6 +59,8 @@ struct Tally {
     /// These need `--real`.
     skipped: usize,
     inconclusive: usize,
+    /// The wins in an earlier model of the scaling game, which no option can check.
+    outdated: usize,
 }
 
 impl Tally {
@@ -90,7 +92,9 @@ pub fn verify(options: &Verify) -> Result<u8> {
     let (refuted, skipped) =
         shifts::verify(&folder, &claims.shifts, same, options.real.then_some(place), stop.flag())?;
     let mut tally = Tally { refuted, skipped, ..Tally::default() };
-    tally.refuted += scaling::verify(&folder, &claims.designs, same)?;
+    let (refuted, outdated) = scaling::verify(&folder, &claims.designs, same)?;
+    tally.refuted += refuted;
+    tally.outdated = outdated;
     // Neither designs nor shifts use the sandbox, so there is no need to build it for them.
     if claims.count() == claims.designs.len() + claims.shifts.len() {
         return conclude(options, &claims, same, tally);
@@ -208,7 +212,7 @@ fn other_version(claims: &Claims) -> String {
 
 /// The exit status and the last line, for these numbers of claims.
 fn summary(from: &str, all: usize, tally: Tally) -> (u8, String) {
-    let (refuted, left_out) = (tally.refuted, tally.skipped + tally.inconclusive);
+    let (refuted, left_out) = (tally.refuted, tally.skipped + tally.inconclusive + tally.outdated);
     let from = if from == "." { "the current directory" } else { from };
     match (refuted, left_out) {
         (0, 0) => (0, format!("confirmed in {from}\n")),

@@ -1,7 +1,7 @@
 //! Parses the Markdown notes that the scaling game saves.
 //!
-//! Only the design code and the reasoning are read. The note's tables are ignored, because anyone
-//! can edit them.
+//! Only the design code, the game's model and the reasoning are read. The note's tables are
+//! ignored, because anyone can edit them.
 
 use anyhow::{Result, anyhow, bail};
 
@@ -15,6 +15,8 @@ pub(super) const DIRECTORY: &str = "designs";
 #[derive(PartialEq, Eq, Debug)]
 pub struct DesignNote {
     pub(super) code: String,
+    /// The version of the game's model that saved it, unless the learner wrote it by hand.
+    pub(super) model: Option<u32>,
     /// Markdown without HTML or placeholders, whose links are relative to the lab. It may be empty.
     pub(super) reasoning: String,
 }
@@ -31,6 +33,7 @@ impl DesignNote {
         let Some(code) = lines.find_map(design_code) else {
             bail!("it has no 'Design code:' line; save it again, or move it out of {DIRECTORY}/");
         };
+        let mut model = None;
         loop {
             match lines.next() {
                 None => bail!("it has no '## Reasoning' heading after its design code"),
@@ -38,11 +41,11 @@ impl DesignNote {
                 Some(line) if design_code(line).is_some_and(|other| other != code) => {
                     bail!("it has two different design codes; give each design its own file");
                 }
-                Some(_) => {}
+                Some(line) => model = model.or_else(|| model_of(line)),
             }
         }
         let rest = placeholders::remove(&Vec::from_iter(lines).join("\n"), "");
-        Ok(Self { code, reasoning: design::moved(&rest, 0..rest.len(), DIRECTORY) })
+        Ok(Self { code, model, reasoning: design::moved(&rest, 0..rest.len(), DIRECTORY) })
     }
 }
 
@@ -50,6 +53,17 @@ fn design_code(line: &str) -> Option<String> {
     let (label, code) = line.split_once(':')?;
     let code = code.split('`').nth(1).unwrap_or(code);
     unadorned(label).eq_ignore_ascii_case("design code").then(|| unadorned(code).to_lowercase())
+}
+
+/// The first model had no line for this, but it wrote the same table of measurements.
+fn model_of(line: &str) -> Option<u32> {
+    let line = line.to_lowercase();
+    match line.split_once(':') {
+        Some((label, version)) if unadorned(label) == "game model" => {
+            unadorned(version).parse().ok()
+        }
+        _ => (line.starts_with('|') && line.contains("budget used")).then_some(1),
+    }
 }
 
 fn is_reasoning_heading(line: &str) -> bool {
@@ -85,7 +99,7 @@ mod tests {
             NOTE.replace('`', "").into(),
             format!("---\ntitle: `x`\n---\n# Reasoning\nA preamble.\n{NOTE}").into(),
         ] {
-            let DesignNote { code, reasoning } = DesignNote::parse(bytes).unwrap();
+            let DesignNote { code, reasoning, .. } = DesignNote::parse(bytes).unwrap();
             assert_eq!([code, reasoning], ["v1/launch/cores=4", "One.\nTwo."]);
         }
     }
