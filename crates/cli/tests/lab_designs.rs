@@ -7,8 +7,8 @@ const LOSER: &str = "v1/launch/";
 
 fn note(code: &str, reasoning: &str) -> String {
     format!(
-        "# Mine\n\nDesign code: `{code}`\n\n## Measurements\n\n| Result | Flawless |\n|---|---|\n\n\
-         ## Reasoning\n\n{reasoning}\n"
+        "# Mine\n\nDesign code: `{code}`\n\nGame model: 2\n\n## Measurements\n\n\
+         | Result | Flawless |\n|---|---|\n\n## Reasoning\n\n{reasoning}\n"
     )
 }
 
@@ -43,8 +43,7 @@ fn a_design_is_simulated_again_and_links_to_the_game() {
 #[test]
 fn a_win_from_an_earlier_model_is_marked_and_never_refuted() {
     let lab = Lab::new("lab-with-an-old-design");
-    let old_note =
-        note(LOSER, "It won once.").replace("| Result | Flawless", "| Budget used | $70");
+    let old_note = note(LOSER, "It won once.").replace("Game model: 2", "");
     lab.write("designs/a.md", &old_note);
     lab.write("designs/b.md", &note(WINNER, "It still wins."));
     lab.says("report", 0, "a.md was saved with an earlier model");

@@ -16,10 +16,10 @@ pub(crate) fn catalog() -> Result<Value, String> {
     Ok(json!({"model": MODEL_VERSION, "levels": levels, "controls": controls}))
 }
 
-/// The cost and the moving parts of the best known design.
-pub(crate) fn par(level: &'static Level) -> Result<(u64, Vec<&'static str>), String> {
+/// The moving parts of the best known design.
+pub(crate) fn par(level: &'static Level) -> Result<Vec<&'static str>, String> {
     let best = Setup::new(level, &controls::parse(level.solutions[0])?)?;
-    Ok((pricing::cost(&best), pricing::moving_parts(&best)))
+    Ok(pricing::moving_parts(&best))
 }
 
 fn describe(level: &'static Level) -> Result<Value, String> {
@@ -35,7 +35,6 @@ fn describe(level: &'static Level) -> Result<Value, String> {
         Ok(json!({"id": day, "title": day.title(), "brief": day.brief(), "goals": goals}))
     };
     let estimates = level.estimates.iter().map(|it| estimates::question(&start, *it));
-    let (cost, parts) = par(level)?;
     Ok(json!({
         "id": level.id,
         "title": level.title,
@@ -43,13 +42,13 @@ fn describe(level: &'static Level) -> Result<Value, String> {
         "audience": format!("{} {users}", rounded(level.scenario.users)),
         "brief": level.brief,
         "budget": level.budget,
-        "par": {"cost": cost, "parts": parts.len()},
+        "par": {"parts": par(level)?.len()},
         "controls": Value::from_iter(controls),
         "start": start.choices(),
         "solutions": solutions.collect::<Result<Value, _>>()?,
         "goals": describe_goals(&start),
         "badDays": level.bad_days.iter().map(bad_day).collect::<Result<Value, String>>()?,
-        "grows": level.sizes.is_some(),
+        "sizes": level.sizes.map(controls::parse).transpose()?,
         "estimates": Value::from_iter(estimates),
         "facts": estimates::facts(&start),
         "hints": level.hints,

@@ -10,7 +10,7 @@ use crate::levels::Estimate;
 use crate::scenario::{
     PAGES_PER_DAY, PEAK_FACTOR, PHOTO_BYTES, POPULAR_PERCENT, Product, SECOND, Scenario,
 };
-use crate::service_times::{API_CALL_US, ROW_LOCK_US, SOCKET_SEND_US};
+use crate::service_times::{API_CALL_US, CONFIRMATION_US, ROW_LOCK_US, SOCKET_SEND_US};
 use crate::setup::Setup;
 use crate::topology::OCEAN_LATENCY;
 
@@ -113,7 +113,14 @@ pub(crate) fn facts(setup: &Setup) -> Vec<(&'static str, String)> {
                 "Database CPU time",
                 format!("{popular} per seat map, {write} per sale, {profile} per list of tickets"),
             ),
-            ("A locked row", format!("is held for {}", duration(ROW_LOCK_US))),
+            (
+                "A locked row",
+                format!(
+                    "is held for {}, or {} with a replica's confirmation",
+                    duration(ROW_LOCK_US),
+                    duration(ROW_LOCK_US + CONFIRMATION_US)
+                ),
+            ),
             redis,
         ],
         Product::Chat => vec![

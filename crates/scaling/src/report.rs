@@ -32,7 +32,7 @@ pub(crate) fn play(setup: &Setup) -> Result<Value, String> {
     let sample = run.analysis.sample.iter();
     let requests = sample.map(|(request, outcome)| playback::request(setup, request, *outcome));
 
-    let (_, par_parts) = catalog::par(setup.level)?;
+    let par_parts = catalog::par(setup.level)?;
     let mut parts = pricing::moving_parts(setup);
     let is_simple = parts.len() <= par_parts.len();
     parts.retain(|part| !par_parts.contains(part));

@@ -132,7 +132,7 @@ pub(super) static READS: Level = Level {
     budget: 14_000,
     previous: Some(&PHOTOS),
     new_controls: &["caches", "invalidation", "refresh", "reads"],
-    sizes: Some(""),
+    sizes: Some("caches=2"),
     bad_days: &[BadDay::Peak, BadDay::ColdCache, BadDay::RetryStorm],
     estimates: &[Estimate::PopularCores, Estimate::FeedCores, Estimate::Bandwidth],
     hints: &[
@@ -165,7 +165,7 @@ pub(super) static FEEDS: Level = Level {
     budget: 24_500,
     previous: Some(&READS),
     new_controls: &["workers", "feeds"],
-    sizes: Some("caches=12"),
+    sizes: Some("caches=12,workers=5"),
     bad_days: &[BadDay::ColdCache, BadDay::LostZone],
     estimates: &[Estimate::FeedCores, Estimate::WorkerCores],
     hints: &[

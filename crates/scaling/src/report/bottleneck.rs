@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use splitbrain_core::NodeId;
+
 use super::lessons::{self, Lesson};
 use crate::bad_day::{self, BadDay};
 use crate::design::{Cells, Feeds, Keys, Refresh, ShardKey, Shedding, Tier};
@@ -24,11 +26,16 @@ pub(super) struct Cause {
 
 /// `suspect` is where a request has waited during this span.
 pub(super) fn explain(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Cause {
+    let is_amplified = suspect.with_retries > 100 && 2 * suspect.with_retries > 3 * suspect.percent;
+    let is_storm = is_amplified && run.setup.design.shedding == Shedding::Off;
+    let is_aftermath = run.setup.day.and_then(BadDay::aftermath).as_ref() == Some(span);
+    if is_storm && is_aftermath && suspect.percent <= 100 {
+        let text = format!("{} {}", measured(run.setup, suspect, true), storm(run.setup, suspect));
+        return Cause { machine: suspect.machine.0, text, lesson: lessons::RETRY_STORM };
+    }
     // Retries can keep a queue full long after a burst has started it, and move it elsewhere.
     let burst = worst_second(run, span).filter(|_| suspect.percent <= 100);
     let (usage, when) = burst.unwrap_or_else(|| (*suspect, span.clone()));
-    let is_amplified = suspect.with_retries > 100 && 2 * suspect.with_retries > 3 * suspect.percent;
-    let is_storm = is_amplified && run.setup.design.shedding == Shedding::Off;
 
     let mut sentences = vec![measured(run.setup, &usage, is_storm)];
     let mut lesson = if usage.percent > 100 { lessons::SIZING } else { lessons::QUEUES };
@@ -65,6 +72,7 @@ fn measured(setup: &Setup, usage: &Usage, is_storm: bool) -> String {
     let cores = machine.cores(design);
     let load = usage.percent;
     let needed = |units| ratio(load * units, 100);
+    let is_slight = cores == 1 && load < 150;
     match usage.resource {
         _ if load <= 100 && is_storm => {
             format!("New requests only need {load}% of {}.", resource_name(setup, usage))
@@ -73,7 +81,7 @@ fn measured(setup: &Setup, usage: &Usage, is_storm: bool) -> String {
             "Your traffic takes {load}% of {}. Requests arrive in random bursts, and that leaves too little room to catch up.",
             resource_name(setup, usage)
         ),
-        Resource::Cpu if cores == 1 && load < 150 || needed(cores) == number(cores) => {
+        Resource::Cpu if is_slight || needed(cores) == number(cores) => {
             format!("{name} is at {load}% of its CPU capacity.")
         }
         Resource::Cpu if load >= 1_000 => {
@@ -165,40 +173,47 @@ fn database_work(
     let count = |name| run.count(usage.machine, name, span);
     let work = count(Resource::Cpu.name()) + count(Resource::Cpu.retry_counter());
     let is_mostly = |name| is_cpu && 5 * count(name) > work * machine.cores(design);
-    let has_lost_cache = run
-        .crashes
-        .iter()
-        .any(|(at, crashed)| *at < span.end && machines[crashed.index()].tier == Tier::Cache);
-    Some(if is_mostly("popular-ns") && design.caches == u64::from(has_lost_cache) {
-        ("With no cache, every view of the shared page runs its slow query.", lessons::CACHES)
-    } else if is_mostly("popular-ns") && design.refresh == Refresh::Everyone {
-        (
-            "This is a cache stampede: when the shared page expires, every request runs its slow query until one of them has refilled the cache.",
-            lessons::CACHES,
-        )
-    } else if machine.tier != Tier::Database {
+    let is_cache = |machine: NodeId| machines[machine.index()].tier == Tier::Cache;
+    let has_lost_cache =
+        run.crashes.iter().any(|(at, crashed)| *at < span.end && is_cache(*crashed));
+    let has_no_cache_left = design.caches == u64::from(has_lost_cache);
+    if is_mostly("popular-ns") && has_no_cache_left {
+        let reason = "With no cache, every view of the shared page runs its slow query.";
+        return Some((reason, lessons::CACHES));
+    }
+    if is_mostly("popular-ns") && design.refresh == Refresh::Everyone {
+        let reason = "This is a cache stampede: when the shared page expires, every request runs its slow query until one of them has refilled the cache.";
+        return Some((reason, lessons::CACHES));
+    }
+    if machine.tier != Tier::Database {
         return None;
-    } else if design.active_shards() < design.shards {
-        (
+    }
+    let can_fan_out = level.offers("feeds") && design.feeds == Feeds::Pull;
+    match usage.resource {
+        _ if design.active_shards() < design.shards => Some((
             "All recent rows are in the same range of dates, so the other shards are idle.",
             lessons::HOT_KEYS,
-        )
-    } else if usage.resource == Resource::Disk && design.keys == Keys::On {
-        (
+        )),
+        Resource::Disk if design.keys == Keys::On => Some((
             "Each write also stores an idempotency key, and every replica repeats both.",
             lessons::SHARDS,
-        )
-    } else if usage.resource == Resource::Disk {
-        ("Replicas don't help, because each one repeats every write.", lessons::SHARDS)
-    } else if is_cpu && *day == Some(BadDay::ColdCache) {
-        ("It has to answer everything that the cache used to.", lessons::CACHES)
-    } else if is_mostly("feed-ns") && design.feeds == Feeds::Pull && level.offers("feeds") {
-        ("Much of that work is building feeds.", lessons::JOBS)
-    } else if is_cpu && design.shard_key == ShardKey::Random {
-        ("With rows split at random, every read has to ask every shard.", lessons::SHARDS)
-    } else if is_cpu && has_lost_cache {
-        ("It also has to rebuild everything that the crashed Redis server held.", lessons::CACHES)
-    } else {
-        return None;
-    })
+        )),
+        Resource::Disk => {
+            Some(("Replicas don't help, because each one repeats every write.", lessons::SHARDS))
+        }
+        Resource::Cpu if *day == Some(BadDay::ColdCache) => {
+            Some(("It has to answer everything that the cache used to.", lessons::CACHES))
+        }
+        Resource::Cpu if can_fan_out && is_mostly("feed-ns") => {
+            Some(("Much of that work is building feeds.", lessons::JOBS))
+        }
+        Resource::Cpu if design.shard_key == ShardKey::Random => {
+            Some(("With rows split at random, every read has to ask every shard.", lessons::SHARDS))
+        }
+        Resource::Cpu if has_lost_cache => Some((
+            "It also has to rebuild everything that the crashed Redis server held.",
+            lessons::CACHES,
+        )),
+        _ => None,
+    }
 }

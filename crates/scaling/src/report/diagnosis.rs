@@ -7,7 +7,7 @@ use splitbrain_core::NodeId;
 use super::bottleneck::{self, Cause};
 use super::lessons::{self, Lesson};
 use super::{playback, verdict};
-use crate::bad_day::BadDay;
+use crate::bad_day::{BadDay, RECOVERY, START};
 use crate::checker::{Outcome, Period};
 use crate::design::{
     Cells, Checkout, Invalidation, PROCESSES_PER_CORE, Placement, Reads, Retries, SecondRegion,
@@ -92,13 +92,14 @@ fn slow_sale(run: &Run<'_>) -> Failure {
 
 fn unhidden_errors(run: &Run<'_>) -> Failure {
     let Run { setup, analysis, .. } = run;
-    if setup.design.retries == Retries::Always {
-        return explain_outage(run, Goal::Service);
-    }
     let total = analysis.sum(|interval| interval.total);
     let share = percent(analysis.sum(|interval| interval.failed), total);
     let text = "Until the health checks noticed, most requests went to machines that were gone. Another try would have worked, but the retry budget was used up at once.";
-    let cause = Cause { machine: 0, text: text.into(), lesson: lessons::RETRY_BUDGET };
+    let failover = START..START + RECOVERY;
+    let cause = match setup.design.retries {
+        Retries::Budget => Cause { machine: 0, text: text.into(), lesson: lessons::RETRY_BUDGET },
+        Retries::Always => bottleneck::explain(run, &verdict::busiest(run, &failover), &failover),
+    };
     failure(format!("{share} of the day's requests end in an error"), cause, None)
 }
 
@@ -200,7 +201,8 @@ fn distance(setup: &Setup, request: &Request) -> Option<Cause> {
     let region = |machine: u16| setup.machines[usize::from(machine)].region;
     let abroad = request.path().iter().find(|hop| region(hop.machine) != request.region)?;
     let has_waited = request.path().iter().any(|hop| hop.wait > OCEAN_LATENCY);
-    if request.kind.target() > 2 * OCEAN_LATENCY || has_waited && design.regions() > 1 {
+    let is_overloaded = has_waited && design.regions() > 1;
+    if request.kind.target() > 2 * OCEAN_LATENCY || is_overloaded {
         return None;
     }
     let reason = match (design.region, design.reads) {

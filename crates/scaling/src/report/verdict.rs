@@ -22,6 +22,8 @@ type Result = (Option<bool>, String);
 pub(super) fn check(run: &Run<'_>, goal: Goal) -> Result {
     let Run { setup, analysis, .. } = run;
     let (before, after) = split_at_crashes(run);
+    let Rule { checked, broken, .. } = analysis.durability;
+    let has_lost_everything = checked > 0 && broken == checked;
     match goal {
         Goal::Speed => check_phases(run, before),
         Goal::Crashes if !is_fast_enough(run) => (None, "it fails even without a crash".into()),
@@ -35,6 +37,9 @@ pub(super) fn check(run: &Run<'_>, goal: Goal) -> Result {
             let total = analysis.sum(|interval| interval.total);
             let failed = analysis.sum(|interval| interval.failed);
             (Some(1_000 * failed <= ERRORS_MAX * total), percent(failed, total))
+        }
+        Goal::OwnWrites | Goal::Freshness if has_lost_everything => {
+            (None, "no write survived, so nothing was checked".into())
         }
         Goal::OwnWrites => check_rule(&analysis.own_writes, "missing"),
         Goal::Freshness => check_rule(&analysis.freshness, "late"),

@@ -73,7 +73,7 @@ fn each_level_opens_with_a_failing_site_even_if_its_machines_have_grown() {
             design["cores"].as_u64().unwrap() * design["servers"].as_u64().unwrap()
         };
         let has_enough = 10 * cores(&level["start"]) >= 9 * cores(&level["solutions"][0]);
-        assert_eq!(level["grows"], has_enough, "{}", level["id"]);
+        assert_eq!(level["sizes"].is_object(), has_enough, "{}", level["id"]);
     }
 }
 

@@ -50,6 +50,7 @@ const MISTAKES: &[[&str; 4]] = &[
     ["regions", "region=servers", "speed", "Asia has no"],
     ["regions", "reads=primary", "speed", "the primary in America"],
     ["regions", "invalidation=write", "freshness", "the author's region"],
+    ["regions/flood", "shedding=off", "recovery", "New requests only need"],
     ["regions/flood", "cells=off", "service", "reaches every server"],
     ["regions/flood", "shard-key=random,database-cores=16", "service", "reaches every cell"],
     ["tickets", "checkout=unlocked", "unique-tickets", "the same free ticket"],

@@ -1,7 +1,7 @@
 //! A player who never thinks: it keeps one set of options, and enlarges whichever tier is blamed.
 //!
 //! There are too many sets to play them all. Instead, a few options are shown to rule out a level
-//! whatever sizes and other options go with them, and every set has enough of those.
+//! when they are combined with each of its winners, and every set has enough of those.
 
 use serde_json::{Value, json};
 
@@ -10,15 +10,18 @@ use super::game::{assess, catalog, code, level};
 const LEVELS: [&str; 4] = ["reads", "feeds", "shards", "regions"];
 const RUNS_MAX: usize = 30;
 
-/// An option, a level, and the most stars that it can earn there.
-const LIMITS: [([&str; 2], &str, u64); 7] = [
-    (["feeds", "pull"], "feeds", 0),
-    (["feeds", "pull"], "regions", 0),
-    (["feeds", "push"], "shards", 0),
-    (["feeds", "hybrid"], "shards", 0),
-    (["invalidation", "expiry"], "regions", 0),
-    (["invalidation", "write"], "regions", 0),
-    (["invalidation", "log"], "feeds", 2),
+/// Some options, a level, and the most stars that they can earn there.
+const LIMITS: [(&[[&str; 2]], &str, u64); 9] = [
+    (&[["feeds", "pull"]], "feeds", 0),
+    (&[["feeds", "pull"]], "regions", 0),
+    (&[["feeds", "push"]], "shards", 0),
+    (&[["feeds", "hybrid"]], "shards", 0),
+    (&[["invalidation", "expiry"]], "regions", 0),
+    (&[["invalidation", "write"]], "regions", 0),
+    (&[["shedding", "off"], ["retries", "always"]], "regions", 2),
+    // With either of these, the log is one moving part too many.
+    (&[["invalidation", "log"], ["shedding", "on"]], "feeds", 2),
+    (&[["invalidation", "log"], ["retries", "budget"]], "feeds", 2),
 ];
 
 /// Returns the most stars that any of its designs has earned.
@@ -90,34 +93,44 @@ fn last_options() -> Value {
 
 #[test]
 fn every_set_of_options_loses_a_level_and_misses_three_stars_on_two() {
-    let options = |id: &str| {
-        let control = catalog("controls").into_iter().find(|control| control["id"] == id).unwrap();
-        control["options"].as_array().unwrap().clone()
-    };
-    for feeds in options("feeds") {
-        for invalidation in options("invalidation") {
-            let set = json!({"feeds": feeds["value"], "invalidation": invalidation["value"]});
-            let most_stars = LEVELS.map(|id| {
-                let limits = LIMITS
-                    .iter()
-                    .filter(|([control, value], level, _)| *level == id && set[control] == *value);
-                limits.map(|(.., stars)| *stars).min().unwrap_or(3)
-            });
-            assert!(most_stars.contains(&0), "{set}");
-            assert!(most_stars.iter().filter(|stars| **stars == 3).count() <= 2, "{set}");
+    let mut sets = vec![json!({})];
+    for control in catalog("controls") {
+        let id = control["id"].as_str().unwrap();
+        if ["feeds", "invalidation", "shedding", "retries"].contains(&id) {
+            let options = control["options"].as_array().unwrap();
+            let extend = |set: &Value, option: &Value| {
+                let mut set = set.clone();
+                set[id] = option["value"].clone();
+                set
+            };
+            let extended =
+                sets.iter().flat_map(|set| options.iter().map(|option| extend(set, option)));
+            sets = extended.collect();
         }
+    }
+    assert_eq!(sets.len(), 36);
+    for set in sets {
+        let applies = |options: &[[&str; 2]]| options.iter().all(|[id, value]| set[id] == *value);
+        let most_stars = LEVELS.map(|id| {
+            let limits =
+                LIMITS.iter().filter(|(options, level, _)| *level == id && applies(options));
+            limits.map(|(.., stars)| *stars).min().unwrap_or(3)
+        });
+        assert!(most_stars.contains(&0), "{set}");
+        assert!(most_stars.iter().filter(|stars| **stars == 3).count() <= 2, "{set}");
     }
 }
 
 #[test]
 fn the_limits_hold_with_each_winners_sizes_and_other_options() {
-    for ([control, value], id, stars_max) in LIMITS {
+    for (limited, id, stars_max) in LIMITS {
         let level = level(id);
-        let [best, other] = [0, 1].map(|position| &level["solutions"][position]);
-        for (sizes, options) in [(best, best), (other, other), (best, &last_options())] {
-            let mut options = options.clone();
-            options[control] = value.into();
-            let stars = play(&level, sizes, &options);
+        for winner in level["solutions"].as_array().unwrap() {
+            let mut options = winner.clone();
+            for [control, value] in limited {
+                options[control] = (*value).into();
+            }
+            let stars = play(&level, winner, &options);
             assert!(stars <= stars_max, "{id} has {stars} stars with {options}");
         }
     }

@@ -27,7 +27,7 @@ function overview(game) {
     h('div', { className: opening ? 'callout lost' : 'callout' },
       opening && heading(opening.headline),
       h('p', null, h('b', null, 'Click a part of the picture to change it.'), ' Then press Run.')),
-    opening && level.grows && help('Your machines have grown with the traffic. That wasn’t enough.'),
+    opening && level.sizes && help('Your machines have grown with the traffic. That wasn’t enough.'),
     hasOnlyEarlierStars && help(
       `You earned ${plural(earlierStars, 'star')} here in an earlier version of the game, `,
       'which had no retries or bad days.'),

@@ -79,11 +79,15 @@ export function stepPicker(game) {
   /** @type {(step: Step, label: string, open: () => unknown) => HTMLElement} */
   const tab = (step, label, open) =>
     button(label, open, { 'aria-current': game.step === step, 'data-key': step });
-  const showResult = () => (game.report || game.isRunning ? game.update({ step: 'result' }) : game.run());
+  const goOn = () => {
+    if (game.report || game.isRunning) game.update({ step: 'result' });
+    else if (game.day) game.update({ step: 'predict' });
+    else if (game.step !== 'predict') void game.run();
+  };
   return live(game, 'steps', () => [
     tab('design', '1. Design', () => game.update({ step: 'design' })),
-    tab('predict', '2. Predict', () => game.step === 'predict' || showResult()),
-    tab('result', '3. Result', () => game.step === 'predict' || showResult()),
+    tab('predict', '2. Predict', goOn),
+    tab('result', '3. Result', goOn),
   ]);
 }
 

@@ -117,7 +117,8 @@ export class Game {
     const [control] = controlsOf(this.controls, tier);
     this.select(tier);
     if (this.board.disabled[control.id] || chosenIndex(control, this.board.design)) return;
-    void this.change({ [control.id]: control.options[1].value });
+    const value = this.level.sizes?.[control.id] ?? control.options[1].value;
+    void this.change({ [control.id]: value });
   }
 
   /** @param {Scaling.Design} changes */

@@ -31,7 +31,7 @@ export function resultPanel(game, playback) {
     return h('p', { className: 'callout' }, day ? `${day.title}…` : 'Sending traffic to your site…');
   }
   if (!report) return h('p', { className: 'callout' }, 'Press Run to test this design.');
-  const hasRecoveryTime = report.events.some(({ machines }) => machines.length > 0);
+  const hasRecoveryTime = !day && report.events.some(({ machines }) => machines.length > 0);
   return [
     predictionResult(game),
     game.isBorrowed && help('You only keep the stars that your own designs earn.'),

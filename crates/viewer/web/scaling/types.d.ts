@@ -41,8 +41,8 @@ declare namespace Scaling {
     brief: string;
     /** In dollars per month. */
     budget: number;
-    /** The cost and the number of moving parts of the best known design. */
-    par: { cost: number; parts: number };
+    /** The number of moving parts of the best known design. */
+    par: { parts: number };
     /** The IDs of the available controls. */
     controls: string[];
     /** The first design for a reader who hasn't won the previous level. */
@@ -51,8 +51,8 @@ declare namespace Scaling {
     solutions: Design[];
     goals: { id: string; text: string }[];
     badDays: BadDay[];
-    /** Whether the previous level's design grows with the traffic. */
-    grows: boolean;
+    /** If the previous level's design grows with the traffic, the sizes that suit this level. */
+    sizes: Design | null;
     /** Each is asked when the reader opens its tier. */
     estimates: { question: string; unit: string; answer: number; working: string; tier: Tier }[];
     /** The numbers that an estimate needs, as pairs of a label and a value. */

@@ -92,7 +92,7 @@ impl Design {
         ensure!(metadata.is_file(), "it is not a regular file");
         ensure!(metadata.len() <= NOTE_BYTES_MAX, "it is larger than {} kB", NOTE_BYTES_MAX >> 10);
         let DesignNote { code, model, reasoning } = DesignNote::parse(fs::read(path)?)?;
-        let is_outdated = model.is_some_and(|model| model < MODEL_VERSION);
+        let is_outdated = model < MODEL_VERSION;
         Ok(Self { file: file.into(), reasoning, is_outdated, run: Run::simulate(&code)? })
     }
 

@@ -15,8 +15,8 @@ pub(super) const DIRECTORY: &str = "designs";
 #[derive(PartialEq, Eq, Debug)]
 pub struct DesignNote {
     pub(super) code: String,
-    /// The version of the game's model that saved it, unless the learner wrote it by hand.
-    pub(super) model: Option<u32>,
+    /// The version of the game's model that saved it. The first one didn't say.
+    pub(super) model: u32,
     /// Markdown without HTML or placeholders, whose links are relative to the lab. It may be empty.
     pub(super) reasoning: String,
 }
@@ -45,6 +45,7 @@ impl DesignNote {
             }
         }
         let rest = placeholders::remove(&Vec::from_iter(lines).join("\n"), "");
+        let model = model.unwrap_or(1);
         Ok(Self { code, model, reasoning: design::moved(&rest, 0..rest.len(), DIRECTORY) })
     }
 }
@@ -55,15 +56,10 @@ fn design_code(line: &str) -> Option<String> {
     unadorned(label).eq_ignore_ascii_case("design code").then(|| unadorned(code).to_lowercase())
 }
 
-/// The first model had no line for this, but it wrote the same table of measurements.
 fn model_of(line: &str) -> Option<u32> {
-    let line = line.to_lowercase();
-    match line.split_once(':') {
-        Some((label, version)) if unadorned(label) == "game model" => {
-            unadorned(version).parse().ok()
-        }
-        _ => (line.starts_with('|') && line.contains("budget used")).then_some(1),
-    }
+    let (label, version) = line.split_once(':')?;
+    let is_model = unadorned(label).eq_ignore_ascii_case("game model");
+    unadorned(version).parse().ok().filter(|_| is_model)
 }
 
 fn is_reasoning_heading(line: &str) -> bool {
