@@ -93,7 +93,7 @@ fn supervise() -> Result<()> {
     let log = log_path.map(|path| Log::create(Path::new(&path))).transpose()?;
     let kernel = Kernel::new(&setup)?;
     let channel = setup.hooks.as_ref().map(Channel::new).transpose()?;
-    let scheduler = Scheduler::new(setup.stalls, log, channel);
+    let scheduler = Scheduler::new(&setup, log, channel);
     let suspension = Suspension::default();
     let mut supervisor = Supervisor { setup, program: None, kernel, scheduler, suspension };
     wire::write(&mut reports, &Report::default())?;

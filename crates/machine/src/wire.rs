@@ -68,6 +68,8 @@ pub struct Setup {
     pub layers: Vec<PathBuf>,
     /// The directory in which machines share Python bytecode. See [`What::SaveBytecode`].
     pub bytecode: Option<PathBuf>,
+    /// An idle machine only wakes up for its timers at multiples of this many nanoseconds.
+    pub timer_slack: Option<u64>,
     /// Whether to fill in [`Report::inputs`].
     pub watches_files: bool,
     /// If this is set, the machine reports [`Effect::Observed`].

@@ -17,6 +17,7 @@ use super::kernel::Kernel;
 use super::syscall::{self, Log, MappingWatcher, Outcome, Syscall};
 use super::time_slices::TimeSlice;
 use super::tracee::{State, Stop, Thread, Tid};
+use crate::wire::Setup;
 
 const SYSCALL_TIME: u64 = MICROSECOND;
 const AHEAD_MAX: u64 = MILLISECOND;
@@ -29,13 +30,15 @@ const PREEMPTION_TIME: u64 = 5 * MILLISECOND;
 pub(super) struct Scheduler {
     rng: Rng,
     injects_stalls: bool,
+    timer_slack: u64,
     log: Option<Log>,
     pub(super) channel: Option<Channel>,
 }
 
 impl Scheduler {
-    pub(super) fn new(injects_stalls: bool, log: Option<Log>, channel: Option<Channel>) -> Self {
-        Self { rng: Rng::new(0), injects_stalls, log, channel }
+    pub(super) fn new(setup: &Setup, log: Option<Log>, channel: Option<Channel>) -> Self {
+        let timer_slack = setup.timer_slack.unwrap_or(1);
+        Self { rng: Rng::new(0), injects_stalls: setup.stalls, timer_slack, log, channel }
     }
 
     pub(super) fn boot(&mut self, seed: u64, now: u64) {
@@ -53,7 +56,8 @@ impl Scheduler {
             }
             kernel.fire_timers()?;
             if !self.run_turn(kernel)? {
-                break next_deadline(kernel);
+                let round_up = |time: u64| time.checked_next_multiple_of(self.timer_slack);
+                break next_deadline(kernel).map(|time| round_up(time).unwrap_or(time));
             }
             kernel.flush()?;
             if let Some(effect) = kernel.threads.termination.take() {

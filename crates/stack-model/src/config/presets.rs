@@ -61,6 +61,8 @@ pub struct Preset {
     /// Its kind of SQL, if it supports `sql` checks.
     pub(super) dialect: Option<Dialect>,
     pub(super) install: Install,
+    /// Its timers may fire this much later, so that several share one wake-up.
+    pub timer_slack_ms: Option<u64>,
     #[serde(default)]
     pub refuses_root: bool,
     /// Whether to stop it with SIGQUIT at the end of a real-time run.

@@ -45,6 +45,8 @@ pub struct Behavior {
     /// Whether a race is reported from the first trial that shows it, instead of from a repetition.
     /// The other trials then need no source lines.
     pub reports_first_trial: bool,
+    /// Whether presets get their timer slack.
+    pub has_timer_slack: bool,
 }
 
 impl Recipe {
@@ -83,6 +85,7 @@ impl Behavior {
             http_style: if version < 9 { Style::Sorted } else { Style::Browser },
             redacts_encodings_at_once: version >= 9,
             reports_first_trial: version >= 9,
+            has_timer_slack: version >= 9,
         }
     }
 

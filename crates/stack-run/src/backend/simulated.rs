@@ -124,6 +124,11 @@ impl<'a> Simulated<'a> {
             .collect()
     }
 
+    fn timer_slack(&self, host: HostId) -> Option<u64> {
+        let slack_ms = self.system.program(host).preset?.timer_slack_ms?;
+        self.system.behavior().has_timer_slack.then_some(slack_ms * MS)
+    }
+
     fn setup(&self, host: HostId, launch: &Launch) -> Setup {
         let System { hosts, programs, directory, .. } = self.system;
         let operator = (Some(host) == self.system.operator).then(|| "operator".into());
@@ -162,6 +167,7 @@ impl<'a> Simulated<'a> {
             private_dirs: private_dirs.filter(|_| self.system.private_files).collect(),
             layers: self.disks.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
+            timer_slack: self.timer_slack(host),
             watches_files: self.observations.is_some() && !is_known,
             hooks: launch.hooks.clone(),
             ..Setup::default()
