@@ -92,7 +92,9 @@ impl Changes {
             Some(earlier) => earlier.code.updated(&self.reuse.new_calls),
             None => observe(runner, baseline),
         };
-        let mut inputs = runner.inputs().ok_or("its setup could not be cached")?;
+        let mut inputs = runner
+            .inputs()
+            .ok_or("its setup could not be cached; if it writes files, set private-files = true")?;
         if let Some(earlier) = &earlier {
             inputs.inherit(&earlier.inputs);
         }

@@ -36,5 +36,4 @@ pub struct SlowRequest {
     pub time: Duration,
     /// The time of all requests, including this one.
     pub total: Duration,
-    pub has_password: bool,
 }

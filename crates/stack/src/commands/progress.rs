@@ -193,16 +193,9 @@ fn races_line(pairs_left: Option<usize>, unconfirmed: usize, confirmed: usize) -
     format!("  race trials: {pairs} left, {races} found{confirming}")
 }
 
-fn slow_request_note(SlowRequest { name, time, total, has_password }: &SlowRequest) -> String {
+fn slow_request_note(SlowRequest { name, time, total }: &SlowRequest) -> String {
     let percent = time.as_millis() * 100 / total.as_millis().max(1);
-    let advice = match has_password {
-        true => {
-            "If it hashes a password, use a cheap hasher in tests, such as Django's MD5PasswordHasher or a bcrypt cost of 4."
-        }
-        false => {
-            "To speed it up, give it less test data, turn off work such as image resizing in tests, or remove it from the client."
-        }
-    };
+    let advice = "If it hashes a password, use a cheap hasher in tests, such as Django's MD5PasswordHasher or a bcrypt cost of 4. Otherwise, give it less test data, or turn off work such as image resizing.";
     let text = format!(
         "note: {name} takes {}, which is {percent}% of a visit, and the test sends it many times. {advice}",
         span(*time)

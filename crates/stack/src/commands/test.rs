@@ -150,7 +150,11 @@ fn test_changes<'s>(
         verdict = pipeline.test_changes(fixed.to_vec(), setup, &mut changes.reuse)?;
     }
     (verdict.reused.changed, verdict.reused.reason) = changes.reuse.explain();
-    verdict.rows.push(("reused", verdict.reused.describe()));
+    if verdict.validity() != Validity::Invalid {
+        verdict.rows.push(("reused", verdict.reused.describe()));
+    } else if !verdict.reused.is_empty() {
+        verdict.warnings.push(("remark", format!("reused {}", verdict.reused.describe())));
+    }
     if (pipeline.clock)() != Clock::Interrupted {
         status.set("  saving the results for the next --changed");
         if let Err(why) = changes.save(runner) {

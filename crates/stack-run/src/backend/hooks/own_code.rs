@@ -82,7 +82,8 @@ impl<'a> OwnCode<'a> {
         if !own.is_empty() {
             return own;
         }
-        let line = select(stack, framework_name).into_iter().next();
+        let innermost = |name: fn(&str) -> Option<String>| select(stack, name).into_iter().next();
+        let line = innermost(framework_name).or_else(|| innermost(transaction_name));
         Vec::from_iter(line.map(|frame| Frame { is_own: false, ..frame }))
     }
 }
@@ -91,6 +92,12 @@ impl<'a> OwnCode<'a> {
 fn framework_name(file: &str) -> Option<String> {
     let (_, name) = ["-packages/", "/node_modules/"].iter().find_map(|it| file.rsplit_once(it))?;
     (!PLUMBING.iter().any(|start| name.starts_with(start))).then(|| name.into())
+}
+
+/// With `ATOMIC_REQUESTS`, nothing but Django's own transaction code is left in a commit's stack.
+fn transaction_name(file: &str) -> Option<String> {
+    const NAME: &str = "django/db/transaction.py";
+    file.ends_with(NAME).then(|| NAME.into())
 }
 
 fn select(stack: &[StackFrame], mut name: impl FnMut(&str) -> Option<String>) -> Vec<Frame> {

@@ -9,10 +9,9 @@ use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::config::{Builtin, Request, Role};
 use splitbrain_stack_model::ids::{CallId, HostId, Side};
-use splitbrain_stack_model::messages::http::{Body, Message, Reader};
+use splitbrain_stack_model::messages::http::{Message, Reader};
 use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::pair::Suspect;
-use splitbrain_stack_model::text::secrets::{Secrecy, secrecy};
 use splitbrain_stack_model::time::SECOND;
 
 use super::activity::{BRIEF, service_calls};
@@ -248,13 +247,9 @@ fn note_slow_request(driver: &Driver<'_, '_>, times: &[(usize, Duration)]) {
         return;
     }
     let step = &driver.steps[position];
-    let mut has_password = false;
-    if let Some(fields) = step.request.content.body.as_ref().and_then(Body::fields) {
-        walk(&fields, "", &mut |name, _| has_password |= secrecy(name) == Secrecy::All);
-    }
     let mut name = step.name.clone();
     driver.run.world.record.secrets.hide(&mut name);
-    let request = SlowRequest { name, time, total, has_password };
+    let request = SlowRequest { name, time, total };
     (driver.run.environment.on_trials)(TrialNews::Slow(request));
 }
 
