@@ -14,7 +14,7 @@ pub(crate) const START: u64 = 5 * SECOND;
 /// The traffic on [`BadDay::Peak`], as a percentage of the forecast.
 pub(crate) const PEAK_PERCENT: u64 = 130;
 /// The extra writes per second on [`BadDay::HotShard`].
-pub(crate) const HOT_WRITES: u64 = 3_400;
+pub(crate) const HOT_WRITES: u64 = 4_000;
 /// The extra reads on [`BadDay::Flood`], as a multiple of everyone else's pages.
 pub(crate) const FLOOD_FACTOR: u64 = 2;
 /// How long a site may take to become healthy again.
@@ -74,8 +74,31 @@ impl BadDay {
                 "One customer's script gets stuck in a loop. For {seconds}, it makes {FLOOD_FACTOR} requests for each one that everyone else makes."
             ),
             Self::LostZone => {
-                "One of your three data centers loses power for good. It takes a third of your servers with it, and your primary databases."
+                "One of your three data centers loses power for good. It takes about a third of your servers with it, and your primary databases."
                     .into()
+            }
+        }
+    }
+
+    pub(crate) const fn hint(self) -> &'static str {
+        match self {
+            Self::Peak => {
+                "Every tier needs room for 30% more. Look for one that is over 70% busy on a usual day."
+            }
+            Self::ColdCache => {
+                "The database can't answer everything, but it can refill the cache if it turns the rest away."
+            }
+            Self::RetryStorm => {
+                "Limit the retries at the users, or shed load at the balancer. If you can, let the app servers recognize a write that they have already saved."
+            }
+            Self::HotShard => {
+                "Spread the account's rows over all shards, and don't make their disks do extra work. A write can wait in a queue for a while."
+            }
+            Self::Flood => {
+                "Keep each user on one of four or more cells, and make sure that a flooded cell can recover from its retries."
+            }
+            Self::LostZone => {
+                "Two thirds of each tier must handle the peak. Retries can hide the failover, as long as no budget stops them."
             }
         }
     }

@@ -85,7 +85,10 @@ fn measurements(run: &Run<'_>) -> Vec<(&'static str, String)> {
         ("p99 of successful reads", p99.map_or_else(|| "none succeeded".into(), duration)),
         ("Errors in the whole run", percent(failed, total)),
         ("Extra traffic from retries", percent(retries, total)),
-        ("Busiest at the end", verdict::describe(setup, &verdict::busiest(run, &last_phase.span))),
+        (
+            "Busiest at the end, without retries",
+            verdict::describe(setup, &verdict::busiest(run, &last_phase.span)),
+        ),
         ("Cost per month", format!("${}", number(pricing::cost(setup)))),
         ("Moving parts", pricing::moving_parts(setup).len().to_string()),
     ]

@@ -208,12 +208,12 @@ pub(super) static SHARDS: Level = Level {
         "All new posts have today's date, and one account can be huge. Choose a shard key that spreads them out.",
     ],
     solutions: &[
-        "state=shared,database=separate,connections=pooled,cdn=large,uplink=40,invalidation=write,replicas=1,cores=32,servers=24,database-cores=16,caches=4,shards=5,shard-key=random",
+        "state=shared,database=separate,connections=pooled,cdn=large,uplink=40,invalidation=write,replicas=1,cores=32,servers=24,database-cores=16,caches=4,shards=5,shard-key=random,retries=budget",
         "state=shared,database=separate,connections=pooled,cdn=large,uplink=40,invalidation=write,replicas=1,cores=64,servers=12,database-cores=16,caches=4,shards=5,shard-key=owner",
     ],
-    lesson: "Shards divide the writes, provided that the key spreads them evenly. A random key always does, but then every read has to ask every shard. And fan-out, which saved you last time, only pays when reads far outnumber writes.",
+    lesson: "Shards divide the writes, provided that the key spreads them evenly. A random key always does, but then every read has to ask every shard. And fan-out, which saved you last time, only pays when reads far outnumber writes. Going without idempotency keys frees up your disks, at the price of some duplicate comments. Never make that trade for a payment.",
     story: Story {
-        text: "One PostgreSQL database lasted Notion five years. The team then split it into 480 shards on 32 databases. They kept each workspace's rows together, because people usually work in one workspace at a time.",
+        text: "One PostgreSQL database lasted Notion five years. The team then split it into 480 shards on 32 databases. They kept each workspace's rows together, because people usually work in one workspace at a time. That choice holds for as long as the biggest workspace fits on one database.",
         title: "Lessons learned from sharding Postgres at Notion (2021)",
         url: "https://www.notion.com/blog/sharding-postgres-at-notion",
     },

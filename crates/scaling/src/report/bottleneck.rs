@@ -30,8 +30,7 @@ pub(super) fn explain(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Caus
     let is_storm = is_amplified && run.setup.design.shedding == Shedding::Off;
     let is_aftermath = run.setup.day.and_then(BadDay::aftermath).as_ref() == Some(span);
     if is_storm && is_aftermath && suspect.percent <= 100 {
-        let text = format!("{} {}", measured(run.setup, suspect, true), storm(run.setup, suspect));
-        return Cause { machine: suspect.machine.0, text, lesson: lessons::RETRY_STORM };
+        return aftermath(run, suspect, span);
     }
     // Retries can keep a queue full long after a burst has started it, and move it elsewhere.
     let burst = worst_second(run, span).filter(|_| suspect.percent <= 100);
@@ -52,6 +51,16 @@ pub(super) fn explain(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Caus
         }
     }
     Cause { machine: usage.machine.0, text: sentences.join(" "), lesson }
+}
+
+/// A storm starves the machines behind its worst bottleneck, which hides their usual load.
+fn aftermath(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Cause {
+    let machines = run.setup.machines.iter().filter(|machine| machine.tier != Tier::Worker);
+    let usages = machines.map(|machine| run.usage(machine.id, span));
+    let worst = usages.max_by_key(|usage| usage.with_retries).unwrap_or(*suspect);
+    let usual = run.usage(worst.machine, &(SECOND..bad_day::START));
+    let text = format!("{} {}", measured(run.setup, &usual, true), storm(run.setup, &worst));
+    Cause { machine: worst.machine.0, text, lesson: lessons::RETRY_STORM }
 }
 
 /// The highest load on any machine since the trouble could have begun, if it is a burst.
@@ -140,6 +149,8 @@ fn extra_work(run: &Run<'_>, usage: &Usage, span: &Range<u64>) -> Option<(String
         let reason = format!("The celebrity's post alone has to be added to {followers} feeds.");
         return Some((reason, lessons::JOBS));
     }
+    let sheds_slight_overload =
+        design.shedding == Shedding::On && usage.resource == Resource::Disk && usage.percent <= 108;
     let is_scattered = design.shard_key == ShardKey::Random;
     let (reason, lesson) = match (day, design.cells) {
         (Some(BadDay::Flood), Cells::Off) => {
@@ -154,6 +165,10 @@ fn extra_work(run: &Run<'_>, usage: &Usage, span: &Range<u64>) -> Option<(String
         (Some(BadDay::HotShard), _) if tier == Tier::Database && !is_scattered => {
             ("All of the broadcaster's rows are on this one shard.", lessons::HOT_KEYS)
         }
+        (Some(BadDay::HotShard), _) if sheds_slight_overload => (
+            "Writes may take a second, so a queue could have absorbed that. Load shedding rejects them after 100 ms instead.",
+            lessons::OVERLOAD,
+        ),
         (_, Cells::On) if tier == Tier::App => {
             ("The servers in other cells can't help out.", lessons::CELLS)
         }

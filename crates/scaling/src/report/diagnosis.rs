@@ -13,7 +13,7 @@ use crate::design::{
     Cells, Checkout, Invalidation, PROCESSES_PER_CORE, Placement, Reads, Retries, SecondRegion,
     State, Tier,
 };
-use crate::format::{duration, number, percent, rounded};
+use crate::format::{duration, number, percent, rounded, tenths_of_percent};
 use crate::goals::Goal;
 use crate::pricing;
 use crate::request::{Error, Request};
@@ -93,7 +93,8 @@ fn slow_sale(run: &Run<'_>) -> Failure {
 fn unhidden_errors(run: &Run<'_>) -> Failure {
     let Run { setup, analysis, .. } = run;
     let total = analysis.sum(|interval| interval.total);
-    let share = percent(analysis.sum(|interval| interval.failed), total);
+    let failed = analysis.sum(|interval| interval.failed);
+    let share = tenths_of_percent((1_000 * failed).div_ceil(total.max(1)));
     let text = "Until the health checks noticed, most requests went to machines that were gone. Another try would have worked, but the retry budget was used up at once.";
     let failover = START..START + RECOVERY;
     let cause = match setup.design.retries {
@@ -263,7 +264,7 @@ fn rejection(setup: &Setup, request: &Request) -> Option<Cause> {
             let text = format!(
                 "Your {cores} app cores run {wanted} processes, and each one wants its own connection. PostgreSQL only accepts {limit}."
             );
-            (source, text, lessons::SIZING)
+            (source, text, lessons::CONNECTIONS)
         }
     };
     Some(Cause { machine, text, lesson })

@@ -15,6 +15,7 @@ const fn lesson(title: &'static str, page: &'static str, section: &'static str) 
 
 pub(super) const SIZING: Lesson =
     lesson("From users to machines", "scaling", "from-users-to-machines");
+pub(super) const CONNECTIONS: Lesson = lesson("Counting connections", "scaling", "at-work");
 pub(super) const QUEUES: Lesson = lesson("Why queues explode near the limit", "load", "queues");
 pub(super) const RETRY_STORM: Lesson = lesson("A retry storm", "load", "a-retry-storm");
 pub(super) const RETRY_BUDGET: Lesson = lesson("Retry budgets", "load", "slow-down-retries");

@@ -36,7 +36,8 @@ pub(super) fn check(run: &Run<'_>, goal: Goal) -> Result {
         Goal::FewErrors => {
             let total = analysis.sum(|interval| interval.total);
             let failed = analysis.sum(|interval| interval.failed);
-            (Some(1_000 * failed <= ERRORS_MAX * total), percent(failed, total))
+            let tenths = (1_000 * failed).div_ceil(total.max(1));
+            (Some(tenths <= ERRORS_MAX), tenths_of_percent(tenths))
         }
         Goal::OwnWrites | Goal::Freshness if has_lost_everything => {
             (None, "no write survived, so nothing was checked".into())

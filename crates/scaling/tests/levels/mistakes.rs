@@ -46,6 +46,7 @@ const MISTAKES: &[[&str; 4]] = &[
     ],
     ["shards/hot-shard", "shard-key=owner", "service", "on this one shard"],
     ["shards/hot-shard", "keys=on", "service", "also stores an idempotency key"],
+    ["shards/hot-shard", "shedding=on", "service", "a queue could have absorbed that"],
     ["regions", "region=none", "speed", "All your servers are in America"],
     ["regions", "region=servers", "speed", "Asia has no"],
     ["regions", "reads=primary", "speed", "the primary in America"],
@@ -68,7 +69,6 @@ const SPARE_PARTS: &[[&str; 2]] = &[
     ["launch", "database=separate"],
     ["feeds", "invalidation=log"],
     ["shards", "refresh=lease"],
-    ["shards", "shedding=on"],
     ["tickets", "connections=pooled"],
 ];
 

@@ -33,6 +33,8 @@ export class Game {
   /** A shared design or a solution earns no stars, and isn't saved until the reader changes it. */
   isBorrowed = false;
   losses = 0;
+  /** The bad day that the latest loss was on, if any. @type {Scaling.BadDay | null} */
+  lostDay = null;
   hintsShown = 0;
   /** The estimate that the reader has just made. @type {number | null} */
   answered = null;
@@ -148,7 +150,7 @@ export class Game {
     else this.update({ step: 'predict' });
   }
 
-  /** Goes through the remaining bad days, and stops at one that is new to the reader or is lost. */
+  /** Goes through the remaining bad days. It stops at one that is new, lost, or was lost before. */
   async faceBadDays() {
     if (this.isRunning) return;
     for (const day of this.remainingDays) {
@@ -157,7 +159,7 @@ export class Game {
         return this.update({ step: 'predict' });
       }
       const report = await this.#reveal(null);
-      if (!report?.won) return;
+      if (!report?.won || day === this.lostDay) return;
     }
   }
 
@@ -198,7 +200,7 @@ export class Game {
     const { board, day, level, progress } = this;
     if (day) this.days.set(day.id, report);
     else if (report.won) this.win = report;
-    if (!report.won) this.losses++;
+    if (!report.won) this.#addLoss(day);
     if (guess) {
       this.prediction = judgePrediction(report, guess);
       progress.addPrediction(this.prediction.isRight);
@@ -209,6 +211,13 @@ export class Game {
       progress.stars.earn(this.index, this.stars);
       progress.set(level, 'win', board.code);
     }
+  }
+
+  /** @param {Scaling.BadDay | null} day */
+  #addLoss(day) {
+    this.losses++;
+    if (day !== this.lostDay) this.hintsShown = 0;
+    this.lostDay = day;
   }
 
   /** This is a real run, but it earns nothing, and doesn't name the part at fault. */
@@ -251,7 +260,7 @@ export class Game {
   /** @param {Scaling.Board} board */
   #enter(board) {
     this.#setBoard(board);
-    Object.assign(this, { tier: null, losses: 0, hintsShown: 0, answered: null });
+    Object.assign(this, { tier: null, losses: 0, lostDay: null, hintsShown: 0, answered: null });
   }
 
   /** @param {number} index */

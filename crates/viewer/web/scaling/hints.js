@@ -8,17 +8,18 @@ const OPEN_PROBLEM_ATTEMPTS = 3;
 
 /** @param {import('./game.js').Game} game */
 export function hints(game) {
-  const { level, hintsShown } = game,
-    props = { 'data-key': 'hint', 'aria-describedby': hintsShown ? `hint-${hintsShown}` : null };
+  const { level, lostDay, hintsShown } = game;
+  const available = lostDay && !level.open ? [lostDay.hint] : level.hints;
+  const props = { 'data-key': 'hint', 'aria-describedby': hintsShown ? `hint-${hintsShown}` : null };
   const reveal = () => {
     game.update({ hintsShown: hintsShown + 1 });
     document.querySelector('.scaling [data-key=hint]')?.scrollIntoView({ block: 'nearest' });
   };
   return game.losses >= (level.open ? OPEN_PROBLEM_ATTEMPTS : 1) && [
-    level.hints.slice(0, hintsShown).map((hint, nth) =>
+    available.slice(0, hintsShown).map((hint, nth) =>
       h('p', { className: 'callout', id: `hint-${nth + 1}` },
         h('b', null, `Hint ${nth + 1}. `), marked(hint))),
-    actions(hintsShown < level.hints.length
+    actions(hintsShown < available.length
       ? button(hintsShown ? 'Another hint' : 'Get a hint', reveal, props)
       : button('Show a solution', () => game.showSolution(), props)),
   ];

@@ -15,7 +15,8 @@ const OVERLOAD_DURATION = 4 * SECOND;
  * @type {(report: Scaling.Report, guess: Part) => Prediction}
  */
 export function judgePrediction({ board, failure, usage, interval }, guess) {
-  const actual = board.machines[failure?.machine ?? -1]?.tier ?? 'nothing';
+  const machine = failure?.machine ?? null;
+  const actual = machine === null ? 'nothing' : board.machines[machine].tier;
   const isOverloaded = board.machines.some(({ tier }, index) => {
     const overloaded = usage[index].load.filter(load => load >= OVERLOAD_PERCENT);
     return isSamePart(tier, guess) && overloaded.length * interval >= OVERLOAD_DURATION;

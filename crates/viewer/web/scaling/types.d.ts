@@ -67,6 +67,7 @@ declare namespace Scaling {
     id: string;
     title: string;
     brief: string;
+    hint: string;
     goals: { id: string; text: string }[];
   }
 

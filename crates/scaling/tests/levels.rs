@@ -1,9 +1,13 @@
 //! Plays every level and its bad days.
 #![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
+#[path = "levels/game.rs"]
 mod game;
+#[path = "levels/mistakes.rs"]
 mod mistakes;
+#[path = "levels/queueing.rs"]
 mod queueing;
+#[path = "levels/script.rs"]
 mod script;
 
 use serde_json::{Value, json};
