@@ -1,7 +1,8 @@
 //! Prints and saves each race while the test is still running.
 //!
-//! A number that was printed stays valid. The unconfirmed trial is replaced by the run that confirms
-//! it, and then by the final report. If the report leads with it, it is also saved as the newest run.
+//! A number that was printed stays valid. The unconfirmed trial is replaced by the run that
+//! confirms it, and then by the final report. The race that leads the report is also saved as the
+//! newest run.
 
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};

@@ -96,13 +96,7 @@ impl Pipeline<'_, '_> {
         let (sender, events) = mpsc::channel();
         context(sender).explore(options.race_part.index, jobs);
         events.into_iter().for_each(|event| self.on_event(event, &mut reports, use_spare_threads));
-        let mut outcome = Ok(());
-        for shard in std::mem::take(&mut reports.shards).into_values() {
-            match shard {
-                Ok(shard) => trials.merge(*shard),
-                Err(halt) => outcome = outcome.and(Err(halt)),
-            }
-        }
+        let mut outcome = reports.merge_shards(trials);
 
         // A suspect has been skipped if one from another shard seemed to cover it.
         let (sender, events) = mpsc::channel();
@@ -234,6 +228,18 @@ impl Pipeline<'_, '_> {
 }
 
 impl Reports {
+    /// Returns the first error, but keeps what the other shards have found.
+    fn merge_shards(&mut self, trials: &mut Trials) -> Result<(), Halt> {
+        let mut outcome = Ok(());
+        for shard in std::mem::take(&mut self.shards).into_values() {
+            match shard {
+                Ok(shard) => trials.merge(*shard),
+                Err(halt) => outcome = outcome.and(Err(halt)),
+            }
+        }
+        outcome
+    }
+
     /// Where a suspect's confirmation is, if it has had one.
     fn position(&self, sighting: &Sighting) -> Option<usize> {
         self.confirmations.iter().position(|(suspect, _)| *suspect == sighting.suspect)
