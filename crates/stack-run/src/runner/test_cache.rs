@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
 use splitbrain_machine::inputs::{FileInput, FileState};
+use splitbrain_machine::pyc;
 use splitbrain_machine::wire;
 use splitbrain_stack_model::config::{Installed, System};
 
@@ -64,6 +65,10 @@ impl Inputs {
             }
             edited.insert(path);
         }
+        // An edit also outdates the installed bytecode, but Python then runs the source instead.
+        let files = self.files();
+        edited
+            .retain(|path| source_of_bytecode(path).is_none_or(|source| !files.contains(&*source)));
         Ok(edited)
     }
 
@@ -100,4 +105,9 @@ impl<'a> TestCache<'a> {
         wire::write(&mut File::create(staging.join(RESULTS))?, results)?;
         self.storage.store(self.key, &staging)
     }
+}
+
+fn source_of_bytecode(path: &Path) -> Option<PathBuf> {
+    let cache = path.parent().filter(|directory| directory.ends_with("__pycache__"))?;
+    pyc::source_in(cache.parent()?, path)
 }
