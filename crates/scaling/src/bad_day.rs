@@ -14,7 +14,7 @@ pub(crate) const START: u64 = 5 * SECOND;
 /// The traffic on [`BadDay::Peak`], as a percentage of the forecast.
 pub(crate) const PEAK_PERCENT: u64 = 130;
 /// The extra writes per second on [`BadDay::HotShard`].
-pub(crate) const HOT_WRITES: u64 = 4_000;
+pub(crate) const HOT_WRITES: u64 = 4_400;
 /// The extra reads on [`BadDay::Flood`], as a multiple of everyone else's pages.
 pub(crate) const FLOOD_FACTOR: u64 = 2;
 /// How long a site may take to become healthy again.
