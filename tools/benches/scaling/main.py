@@ -2,6 +2,7 @@
 
 import argparse
 import asyncio
+import gc
 import json
 import os
 import random
@@ -33,6 +34,8 @@ def main() -> None:
         sys.exit("error: this benchmark needs Linux and two cores")
     site_core, *_, other_core = sorted(os.sched_getaffinity(0))
     random.seed(0)
+    # A pause in the load generator would count as the site's latency.
+    gc.disable()
 
     with servers.redis(other_core) as redis, servers.postgres(site_core) as postgres:
         print("loading a million posts")
@@ -47,7 +50,7 @@ def main() -> None:
             for name, value in times.items():
                 print(f"  {name:<16}{value:>12,.1f}")
             real = real_saturation(app, postgres, seconds=1 if options.quick else 6)
-            seconds = 2 if options.quick else 20
+            seconds = 2 if options.quick else 10
             real_p99s = [real_p99(app, postgres, real * share // 100, seconds) for share in LOADS]
 
     simulated = simulate(options.simulator, times, op="capacity")["pagesPerSecond"]
@@ -69,21 +72,22 @@ def populate(postgres: Server, redis: Server) -> None:
 
 
 def real_saturation(app: Server, postgres: Server, seconds: float) -> int:
-    def sustains(rate: int) -> bool:
-        step = asyncio.run(load.run_step(app, postgres, rate, seconds))
-        verdict = "passed" if step.passed() else "failed"
-        cpu = f"{step.demand:>12.0%}{step.other_work:>12.0%}"
-        print(f"{rate:>9}{step.p99_ms:>10.0f}{step.failures:>10}{cpu}  {verdict}")
-        return step.passed()
-
     print(f"\n{'pages/s':>9}{'p99 (ms)':>10}{'failures':>10}{'CPU demand':>12}{'other work':>12}")
-    return load.saturation(sustains)
+    return load.saturation(lambda rate: run_step(app, postgres, rate, seconds).passed())
 
 
 def real_p99(app: Server, postgres: Server, rate: int, seconds: float) -> float:
-    """The median of several runs, each as long as one of the game's."""
-    steps = [asyncio.run(load.run_step(app, postgres, rate, seconds)) for _ in range(LATENCY_RUNS)]
+    steps = [run_step(app, postgres, rate, seconds) for _ in range(LATENCY_RUNS)]
     return statistics.median(step.p99_ms for step in steps)
+
+
+def run_step(app: Server, postgres: Server, rate: int, seconds: float) -> load.Step:
+    gc.collect()
+    step = asyncio.run(load.run_step(app, postgres, rate, seconds))
+    verdict = "passed" if step.passed() else "failed"
+    cpu = f"{step.demand:>12.0%}{step.other_work:>12.0%}"
+    print(f"{rate:>9}{step.p99_ms:>10.0f}{step.failures:>10}{cpu}  {verdict}")
+    return step
 
 
 def simulate(simulator: str, times: dict[str, float], **order: object) -> dict[str, int]:
