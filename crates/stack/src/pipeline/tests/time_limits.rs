@@ -102,7 +102,7 @@ fn stopped_race_trials_keep_their_counts_and_suspects() {
     let suspect = "a possible RACE-ERROR when POST /orders is sent twice at once";
     check(stop(Clock::Interrupted, 2, 0), 2, &["no trials finished", "was interrupted"]);
     check(stop(Clock::Interrupted, 2, 2), 1, &["before the search", "when POST /orders"]);
-    check(stop(Clock::Interrupted, 3, 0), 2, &["trials on", suspect]);
+    check(stop(Clock::Interrupted, 3, 0), 2, &["1 trial on 1 pair", suspect]);
     check(stop(Clock::Interrupted, 4, 0), 1, &["before the search", "when POST /refunds"]);
     check(stop(Clock::Overtime, 2, 1), 2, &["1 trial on", "--for", "any race of POST /refunds"]);
     check(stop(Clock::Overtime, 2, 2), 1, &["RACE-ERROR"]);
