@@ -1,4 +1,5 @@
 //! What makes a test of a `system.toml` fast must not change its result.
+#![expect(clippy::unwrap_used, reason = "tests may unwrap")]
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read};
