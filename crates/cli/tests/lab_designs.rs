@@ -30,7 +30,8 @@ fn a_design_is_simulated_again_and_links_to_the_game() {
         assert!(page.contains(part), "{part} is missing from {page}");
     }
     assert!(!page.contains("Flawless"));
-    assert!(lab.read("portfolio/scaling.html").contains("id=\"stage/scaling.wasm.gz\""));
+    let model = include_str!("../../../tour/assets/scaling.js");
+    assert!(lab.read("portfolio/scaling.html").contains(model));
     lab.says("verify .", 0, "meets every goal");
     lab.edit("report.html", "cost&quot;: ", "cost&quot;: 1");
     lab.says("verify .", 1, "results differ");
