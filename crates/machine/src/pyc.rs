@@ -19,7 +19,7 @@ pub fn source_in(directory: &Path, bytecode: &Path) -> Option<PathBuf> {
 }
 
 /// The source of a file in a `__pycache__` directory.
-pub(crate) fn source_of_installed(bytecode: &Path) -> Option<PathBuf> {
+pub fn source_of_installed(bytecode: &Path) -> Option<PathBuf> {
     let cache = bytecode.parent().filter(|directory| directory.ends_with("__pycache__"))?;
     source_in(cache.parent()?, bytecode)
 }

@@ -67,8 +67,9 @@ impl Inputs {
         }
         // An edit also outdates the installed bytecode, but Python then runs the source instead.
         let files = self.files();
-        edited
-            .retain(|path| source_of_bytecode(path).is_none_or(|source| !files.contains(&*source)));
+        edited.retain(|path| {
+            pyc::source_of_installed(path).is_none_or(|source| !files.contains(&*source))
+        });
         Ok(edited)
     }
 
@@ -105,9 +106,4 @@ impl<'a> TestCache<'a> {
         wire::write(&mut File::create(staging.join(RESULTS))?, results)?;
         self.storage.store(self.key, &staging)
     }
-}
-
-fn source_of_bytecode(path: &Path) -> Option<PathBuf> {
-    let cache = path.parent().filter(|directory| directory.ends_with("__pycache__"))?;
-    pyc::source_in(cache.parent()?, path)
 }
