@@ -67,6 +67,8 @@ pub struct Behavior {
     pub lets_splice_fall_back: bool,
     /// A sleep of a few dozen microseconds lasts until the next tick of a 100 Hz timer.
     pub lengthens_brief_sleeps: bool,
+    /// The setup gets other random numbers than any run.
+    pub seeds_setup_separately: bool,
 }
 
 impl Behavior {
@@ -102,6 +104,7 @@ impl Behavior {
             keeps_files_sparse: revision >= 4,
             lets_splice_fall_back: revision >= 4,
             lengthens_brief_sleeps: revision >= 5,
+            seeds_setup_separately: revision >= 5,
         }
     }
 }

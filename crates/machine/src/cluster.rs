@@ -218,6 +218,8 @@ impl<W: Workload> Machines<W> {
             | Effect::Listens(_)
             | Effect::NotTested(..)
             | Effect::ThreadIo { .. }
+            | Effect::OutOfSpace
+            | Effect::FileOperation { .. }
             | Effect::Observed(_) => {}
         }
         Ok(())

@@ -115,10 +115,14 @@ impl Supervisor {
             What::Run { now, wall, input: Input::ListWaiting } => {
                 report = self.list_waiting(now, wall)?;
             }
-            What::Run { now, wall, input } => report.wake = self.run(now, wall, input)?,
+            What::Run { now, wall, input } => {
+                report.wake = self.run(now, wall, input)?;
+                report.is_busy = self.scheduler.is_busy;
+            }
             What::Crash { undone, loss } => report.lost = self.crash(undone, loss)?,
             What::StopHooks => self.scheduler.channel.iter_mut().for_each(Channel::stop),
             What::ResumeHooks => self.scheduler.channel.iter_mut().for_each(Channel::resume),
+            What::ReportFileOperations => self.scheduler.file_gate.is_active = true,
             What::Rot(choice) => fs::flip_bit(choice)?,
             What::Suspend(now) => self.suspension.begin(now),
             What::Unsuspend(now) => self.suspension.end(now),
@@ -167,6 +171,9 @@ impl Supervisor {
                 kernel.stdio.write(&[]);
             }
             Input::Stop => kernel.threads.terminate_all()?,
+            Input::FinishFileOperation { thread, fails } => {
+                self.scheduler.file_gate.release(thread, fails);
+            }
             Input::Wake | Input::ListWaiting => {}
         }
         if self.suspension.is_active() {

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
-use crate::hooks::{Hooks, Observation, TerminalRequest, Waiting};
+use crate::hooks::{Hooks, Observation, StackFrame, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
 
 /// The data directory on a machine's disk.
@@ -132,6 +132,8 @@ pub enum What {
     /// Stop reporting the origins of writes, which slows a program down.
     StopHooks,
     ResumeHooks,
+    /// Report each [`FileOperation`] from now on, and wait for [`Input::FinishFileOperation`].
+    ReportFileOperations,
     Install(Program),
     /// Copy the disk into this new directory.
     Save(PathBuf),
@@ -156,6 +158,11 @@ pub enum Input {
         from: u16,
         segment: Segment,
     },
+    /// Let a thread do its file operation, or fail it with `ENOSPC`.
+    FinishFileOperation {
+        thread: i32,
+        fails: bool,
+    },
     Wake,
     /// Like `Wake`, but also fills in [`Report::waiting`] if the machine has hooks.
     ListWaiting,
@@ -166,6 +173,8 @@ pub struct Report {
     pub effects: Vec<Effect>,
     /// When the machine must run again, even without input.
     pub wake: Option<u64>,
+    /// Whether that is because it has work left, and not because of a timer.
+    pub is_busy: bool,
     /// The number of writes that a crash lost.
     pub lost: u32,
     /// Whether an interactive program is blocked in a read of its stdin.
@@ -223,6 +232,34 @@ pub enum Effect {
     NotTested(PowerCutLimit, String),
     /// The supervisor has failed.
     Broken(String),
+    /// A call has failed because the disk is full.
+    OutOfSpace,
+    /// A thread is waiting to use a file. Its stack is only known if the machine has hooks.
+    FileOperation {
+        thread: i32,
+        operation: FileOperation,
+        frames: Vec<StackFrame>,
+    },
+}
+
+/// Something that a program does to a file with its data.
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq)]
+pub struct FileOperation {
+    pub verb: FileVerb,
+    pub path: PathBuf,
+}
+
+#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq)]
+pub enum FileVerb {
+    Read,
+    Create,
+    Truncate,
+    Write,
+    /// Another file is renamed to this one.
+    Replace,
+    Remove,
+    /// A transaction changes this SQLite database.
+    Commit,
 }
 
 /// Why a power cut cannot affect a file.

@@ -97,10 +97,7 @@ impl Channel {
                     let data = syscall::bytes_to_write(call, INSPECTED_MAX).unwrap_or_default();
                     native.origins(call, connection, bytes, &data)?
                 }
-                _ => {
-                    let frames = self.stack_of(kernel, call.tid)?;
-                    vec![(bytes, self.interpret(hook_of(kernel, call.tid), frames, false).frames)]
-                }
+                _ => vec![(bytes, self.origin_of(kernel, call.tid)?)],
             };
             for (bytes, frames) in origins {
                 let origin = Origin { bytes, is_plaintext: false, frames };
@@ -108,6 +105,15 @@ impl Channel {
             }
         }
         Ok(())
+    }
+
+    /// The code that has made a thread's current system call. Empty if it is not known.
+    pub(super) fn origin_of(&mut self, kernel: &mut Kernel, tid: Tid) -> Result<Vec<StackFrame>> {
+        if self.is_stopped {
+            return Ok(Vec::new());
+        }
+        let frames = self.stack_of(kernel, tid)?;
+        Ok(self.interpret(hook_of(kernel, tid), frames, false).frames)
     }
 
     /// Returns the blocked threads, and asks the hooks to report their tasks when they next run.

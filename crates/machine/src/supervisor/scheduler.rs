@@ -8,16 +8,17 @@
 //! clock terminate. A machine gets at most a millisecond ahead of the simulator.
 
 use anyhow::{Context, Result};
+use nix::libc;
 use splitbrain_core::Rng;
 
 use super::abi::size;
 use super::channel::Channel;
 use super::clock::{MICROSECOND, MILLISECOND};
 use super::kernel::Kernel;
-use super::syscall::{self, Log, MappingWatcher, Outcome, Syscall};
+use super::syscall::{self, Admission, FileGate, Log, MappingWatcher, Outcome, Syscall};
 use super::time_slices::TimeSlice;
-use super::tracee::{State, Stop, Thread, Tid};
-use crate::wire::Setup;
+use super::tracee::{Call, State, Stop, Thread, Tid};
+use crate::wire::{Effect, Setup};
 
 const SYSCALL_TIME: u64 = MICROSECOND;
 const AHEAD_MAX: u64 = MILLISECOND;
@@ -33,16 +34,28 @@ pub(super) struct Scheduler {
     timer_slack: u64,
     log: Option<Log>,
     pub(super) channel: Option<Channel>,
+    pub(super) file_gate: FileGate,
+    /// Whether the last run ended before all threads had blocked.
+    pub(super) is_busy: bool,
 }
 
 impl Scheduler {
     pub(super) fn new(setup: &Setup, log: Option<Log>, channel: Option<Channel>) -> Self {
         let timer_slack = setup.timer_slack.unwrap_or(1);
-        Self { rng: Rng::new(0), injects_stalls: setup.stalls, timer_slack, log, channel }
+        Self {
+            rng: Rng::new(0),
+            injects_stalls: setup.stalls,
+            timer_slack,
+            log,
+            channel,
+            file_gate: FileGate::default(),
+            is_busy: false,
+        }
     }
 
     pub(super) fn boot(&mut self, seed: u64, now: u64) {
         self.rng = Rng::new(!seed);
+        self.file_gate.forget_threads();
         self.log(now, |log| log.boot(seed));
     }
 
@@ -51,7 +64,8 @@ impl Scheduler {
     pub(super) fn run(&mut self, kernel: &mut Kernel, now: u64) -> Result<Option<u64>> {
         TimeSlice::align(kernel);
         let wake = loop {
-            if kernel.clock.now >= now + AHEAD_MAX {
+            self.is_busy = kernel.clock.now >= now + AHEAD_MAX;
+            if self.is_busy {
                 break Some(kernel.clock.now);
             }
             kernel.fire_timers()?;
@@ -112,7 +126,7 @@ impl Scheduler {
         if let Some(channel) = &mut self.channel {
             channel.before_call(kernel, &call)?;
         }
-        let outcome = syscall::dispatch(kernel, &mut call)?;
+        let outcome = self.attempt(kernel, &mut call)?;
         let now = kernel.clock.now;
         let thread = kernel.threads.all.get_mut(&tid);
         let Some(thread) = thread.filter(|thread| thread.state != State::Zombie) else {
@@ -135,6 +149,24 @@ impl Scheduler {
         }
         thread.state = State::Ready;
         Ok(true)
+    }
+
+    fn attempt(&mut self, kernel: &mut Kernel, call: &mut Call) -> Result<Outcome> {
+        match self.file_gate.admit(kernel, call) {
+            Admission::Proceed => syscall::dispatch(kernel, call),
+            Admission::Announce(operation) => {
+                let frames = match &mut self.channel {
+                    Some(channel) => channel.origin_of(kernel, call.tid)?,
+                    None => Vec::new(),
+                };
+                // What the program has sent so far comes first.
+                kernel.flush()?;
+                kernel.effects.push(Effect::FileOperation { thread: call.tid, operation, frames });
+                Ok(Outcome::Block)
+            }
+            Admission::Wait => Ok(Outcome::Block),
+            Admission::Fail => Ok(Outcome::Return(-i64::from(libc::ENOSPC))),
+        }
     }
 
     /// Runs a thread to its next stop. Returns whether its turn can continue.

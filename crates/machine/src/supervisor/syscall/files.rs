@@ -139,7 +139,8 @@ pub(super) fn fallocate(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, mode, offset, length, ..] = call.args;
     match int(mode) & libc::FALLOC_FL_PUNCH_HOLE {
         0 => {
-            check_space_to_write(kernel, &descriptor(kernel, call, fd)?, offset, length)?;
+            let file = descriptor(kernel, call, fd)?;
+            check_space_to_write(kernel, &file, offset, length)?;
             resize(kernel, call, 0, 0)
         }
         _ => resize(kernel, call, offset, length),
@@ -236,9 +237,10 @@ fn try_lock(kernel: &mut Kernel, call: &Call, command: i32) -> Result {
     Ok(Outcome::Continue)
 }
 
-fn check_space_to_create(kernel: &Kernel, call: &Call, path: PathArg) -> Result<()> {
+fn check_space_to_create(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result<()> {
     let is_new = |entry: Entry| entry.is_on_disk && inode(&entry).is_none();
     if kernel.disk.is_full && paths::entry(kernel, call, path)?.is_some_and(is_new) {
+        kernel.effects.push(Effect::OutOfSpace);
         return Err(Errno::NOSPC.into());
     }
     Ok(())
@@ -246,13 +248,14 @@ fn check_space_to_create(kernel: &Kernel, call: &Call, path: PathArg) -> Result<
 
 /// As on ext4, overwriting needs no space.
 fn check_space_to_write(
-    kernel: &Kernel,
+    kernel: &mut Kernel,
     file: &Descriptor,
     offset: u64,
     length: u64,
 ) -> Result<()> {
     let grows = length > file.stat.st_size.unsigned_abs().saturating_sub(offset);
     if kernel.disk.is_full && grows && kernel.metadata.is_disk(file.stat.st_dev) {
+        kernel.effects.push(Effect::OutOfSpace);
         return Err(Errno::NOSPC.into());
     }
     Ok(())

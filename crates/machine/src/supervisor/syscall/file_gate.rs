@@ -1,0 +1,164 @@
+//! Stops a thread before it uses a data file, until the simulator lets it continue.
+//!
+//! This gives race trials the same control over files that they have over network calls. Only the
+//! operations that can decide a race stop: the start of a read or write, a rename or removal, and
+//! a SQLite commit. Logs, source code and the pages of other storage engines pass.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use nix::libc;
+use rustix::fs::{OFlags, fcntl_getfl};
+use syscalls::Sysno;
+
+use super::handler::descriptor;
+use super::paths::{self, PathArg};
+use crate::supervisor::abi::{int, size};
+use crate::supervisor::descriptor::Descriptor;
+use crate::supervisor::kernel::Kernel;
+use crate::supervisor::tracee::{Call, Tid, procfs};
+use crate::wire::{DISK, FileOperation, FileVerb};
+
+/// See <https://www.sqlite.org/fileformat2.html> for these.
+const WAL: &str = "-wal";
+const JOURNAL: &str = "-journal";
+const WAL_FRAME_HEADER: u64 = 24;
+const JOURNAL_HEADER_MIN: u64 = 512;
+
+const IGNORED_SUFFIXES: [&str; 6] = [WAL, JOURNAL, "-shm", ".log", ".pid", ".pyc"];
+
+#[derive(Default)]
+pub(crate) struct FileGate {
+    pub(crate) is_active: bool,
+    /// A file only holds shared data if it is both read and written.
+    read: BTreeSet<PathBuf>,
+    written: BTreeSet<PathBuf>,
+    last: Option<FileOperation>,
+    /// What each stopped thread has been told so far.
+    stopped: BTreeMap<Tid, Admission>,
+}
+
+pub(crate) enum Admission {
+    Proceed,
+    /// The thread must wait, and the simulator does not know yet.
+    Announce(FileOperation),
+    Wait,
+    Fail,
+}
+
+impl FileGate {
+    /// Decides about one attempt at a system call.
+    pub(crate) fn admit(&mut self, kernel: &Kernel, call: &Call) -> Admission {
+        if !self.is_active {
+            return Admission::Proceed;
+        }
+        if !call.is_first_attempt {
+            return match self.stopped.get(&call.tid) {
+                Some(Admission::Wait) => Admission::Wait,
+                _ => self.stopped.remove(&call.tid).unwrap_or(Admission::Proceed),
+            };
+        }
+        let Some(operation) = self.operation(kernel, call) else { return Admission::Proceed };
+        if operation.verb != FileVerb::Read {
+            self.written.insert(operation.path.clone());
+        }
+        self.last = Some(operation.clone());
+        self.stopped.insert(call.tid, Admission::Wait);
+        Admission::Announce(operation)
+    }
+
+    pub(crate) fn release(&mut self, tid: Tid, fails: bool) {
+        if let Some(admission) = self.stopped.get_mut(&tid) {
+            *admission = if fails { Admission::Fail } else { Admission::Proceed };
+        }
+    }
+
+    pub(crate) fn forget_threads(&mut self) {
+        self.stopped.clear();
+    }
+
+    fn operation(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
+        let (verb, argument) = match Sysno::new(size(call.number))? {
+            Sysno::read | Sysno::readv => return self.on_read(kernel, call),
+            Sysno::write | Sysno::writev => return self.on_write(kernel, call),
+            Sysno::pwrite64 => return sqlite_commit(kernel, call),
+            Sysno::openat => (open_verb(call.args[2])?, PathArg::At(1)),
+            Sysno::renameat | Sysno::renameat2 => (FileVerb::Replace, PathArg::At(3)),
+            Sysno::unlinkat => (FileVerb::Remove, PathArg::At(1)),
+            #[cfg(target_arch = "x86_64")]
+            Sysno::open => (open_verb(call.args[1])?, PathArg::Cwd(0)),
+            #[cfg(target_arch = "x86_64")]
+            Sysno::rename => (FileVerb::Replace, PathArg::Cwd(1)),
+            #[cfg(target_arch = "x86_64")]
+            Sysno::unlink => (FileVerb::Remove, PathArg::Cwd(0)),
+            _ => return None,
+        };
+        let entry = paths::entry(kernel, call, argument).ok()??;
+        let is_data = is_private(kernel, entry.directory.device, &entry.path);
+        (is_data && !is_ignored(&entry.path)).then_some(FileOperation { verb, path: entry.path })
+    }
+
+    fn on_read(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
+        let (file, path) = data_file(kernel, call)?;
+        if rustix::fs::tell(&file.fd).ok()? > 0 || is_ignored(&path) {
+            return None;
+        }
+        self.read.insert(path.clone());
+        self.written.contains(&path).then_some(FileOperation { verb: FileVerb::Read, path })
+    }
+
+    fn on_write(&self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
+        let (file, path) = data_file(kernel, call).filter(|(_, path)| !is_ignored(path))?;
+        let appends = fcntl_getfl(&file.fd).ok()?.contains(OFlags::APPEND);
+        let is_start = !appends && rustix::fs::tell(&file.fd).ok()? == 0;
+        let is_read_back = self.read.contains(&path);
+        let operation = FileOperation { verb: FileVerb::Write, path };
+        let is_next_chunk = self.last.as_ref() == Some(&operation);
+        (is_start || is_read_back && !is_next_chunk).then_some(operation)
+    }
+}
+
+fn open_verb(flags: u64) -> Option<FileVerb> {
+    if int(flags) & libc::O_EXCL != 0 {
+        return Some(FileVerb::Create);
+    }
+    (int(flags) & libc::O_TRUNC != 0).then_some(FileVerb::Truncate)
+}
+
+/// Recognizes the write that starts a rollback journal, or the one that commits to a write-ahead
+/// log. At both, other connections can still read the old rows.
+fn sqlite_commit(kernel: &Kernel, call: &Call) -> Option<FileOperation> {
+    let [_, buffer, length, offset, ..] = call.args;
+    let (_, path) = data_file(kernel, call)?;
+    let path = path.to_str()?;
+    let database = if let Some(database) = path.strip_suffix(WAL) {
+        let header = (length == WAL_FRAME_HEADER).then(|| call.memory.bytes(buffer, 8).ok())??;
+        // Only the last frame of a transaction has the size of the database.
+        (header[4..] != [0; 4]).then_some(database)?
+    } else {
+        path.strip_suffix(JOURNAL).filter(|_| offset == 0 && length >= JOURNAL_HEADER_MIN)?
+    };
+    Some(FileOperation { verb: FileVerb::Commit, path: database.into() })
+}
+
+/// The file behind a call's first argument, if it may hold the program's data.
+fn data_file(kernel: &Kernel, call: &Call) -> Option<(Descriptor, PathBuf)> {
+    let file = descriptor(kernel, call, call.args[0]).ok()?;
+    if !file.kind().is_file() || !kernel.metadata.is_private(file.stat.st_dev) {
+        return None;
+    }
+    let path = fs::read_link(procfs::fd_path(&file.fd)).ok()?;
+    is_private(kernel, file.stat.st_dev, &path).then_some((file, path))
+}
+
+/// Whether a file is in the data directory, or among the machine's private files. The wire format
+/// only carries UTF-8 paths.
+fn is_private(kernel: &Kernel, device: u64, path: &Path) -> bool {
+    path.to_str().is_some() && (path.starts_with(DISK) || kernel.metadata.is_overlay(device))
+}
+
+fn is_ignored(path: &Path) -> bool {
+    let name = path.to_string_lossy();
+    IGNORED_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+}
